@@ -12,8 +12,10 @@ const virtual = await startVirtual(() => running.program());
 
 const answer = async ({ source, schedule }: Question): Promise<void> => {
   const { program } = (await import(source)) as { readonly program: (run: unknown) => Promise<void> };
-  const { start } = (await import(join(dirname(source), 'start.ts'))) as { readonly start: () => unknown };
-  running.program = () => program(start());
+  const { startActionProcess } = (await import(join(dirname(source), 'start.ts'))) as {
+    readonly startActionProcess: () => unknown;
+  };
+  running.program = () => program(startActionProcess());
   process.send?.(await judge(virtual, schedule));
 };
 

@@ -2,27 +2,32 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Permission } from '../src/kube/objects/objects.ts';
-import { mergePermissions, OWN_PERMISSIONS, roleYaml, serviceProxyPermission } from '../src/kube/objects/rbac.ts';
-import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
-import { networkPolicies } from '../src/rules/policies/copied.ts';
+import {
+  BASE_PERMISSIONS,
+  buildServiceProxyPermission,
+  formatRoleYaml,
+  mergePermissions,
+} from '../src/kube/objects/rbac.ts';
+import { gatewayApiRouter } from '../src/routers/gateway-api/gateway-api.ts';
+import { networkPoliciesCheck } from '../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../src/workloads/index.ts';
 
 const NAME = 'canary-rollout';
 const SHOP = 'shop';
 const MONITORING = 'monitoring';
 
-const PROMETHEUS = serviceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
+const PROMETHEUS = buildServiceProxyPermission({ name: 'prometheus', port: '9090' }, 'query Prometheus');
 
 /** Without `list`, the canary could run outside stable's NetworkPolicies unchecked. */
-const NETWORK_POLICIES = networkPolicies.permissions.map((permission) => ({ ...permission, verbs: ['list'] }));
+const NETWORK_POLICIES = networkPoliciesCheck.permissions.map((permission) => ({ ...permission, verbs: ['list'] }));
 
 /** The permissions for a release through an HTTPRoute. The optional `watch` is included, because it replaces polling. */
 const permissions = (): readonly Permission[] =>
   mergePermissions([
-    ...OWN_PERMISSIONS,
+    ...BASE_PERMISSIONS,
     ...deploymentWorkload.permissions.filter(({ verbs, optional }) => verbs.length > 0 || optional?.includes('watch')),
     ...NETWORK_POLICIES,
-    ...gatewayApi.permissions.filter(
+    ...gatewayApiRouter.permissions.filter(
       ({ group, resource }) => group === 'gateway.networking.k8s.io' && resource === 'httproutes',
     ),
   ])
@@ -35,7 +40,7 @@ const permissions = (): readonly Permission[] =>
 /** For docs/reference/rbac.md: the Role of account.yaml, with each rule's purpose above it. */
 export const minimalRole = (): string => {
   const granted = permissions();
-  const lines = roleYaml(granted, SHOP).trimEnd().split('\n');
+  const lines = formatRoleYaml(granted, SHOP).trimEnd().split('\n');
   const rules = lines.splice(-granted.length).flatMap((rule, index) => [`  # ${granted[index]?.why}`, rule]);
   return ['```yaml', ...lines, ...rules, '```'].join('\n');
 };
@@ -61,9 +66,9 @@ kind: Secret
 type: kubernetes.io/service-account-token
 metadata: { name: ${NAME}, namespace: ${SHOP}, annotations: { kubernetes.io/service-account.name: ${NAME} } }
 `,
-    roleYaml(permissions(), SHOP),
+    formatRoleYaml(permissions(), SHOP),
     binding(SHOP),
-    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING}/${PROMETHEUS.name}\`.\n${roleYaml([PROMETHEUS], MONITORING)}`,
+    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING}/${PROMETHEUS.name}\`.\n${formatRoleYaml([PROMETHEUS], MONITORING)}`,
     binding(MONITORING),
   ].join('---\n');
 

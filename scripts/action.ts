@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { INPUTS } from '../src/config/inputs/inputs.ts';
-import { OUTPUTS } from '../src/config/inputs/outputs.ts';
+import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
 
 const inputs = Object.fromEntries(
   INPUTS.map((input) => [
@@ -16,7 +16,7 @@ const inputs = Object.fromEntries(
   ]),
 );
 
-const outputs = Object.fromEntries(OUTPUTS.map((output) => [output.name, { description: output.description }]));
+const outputs = Object.fromEntries(ACTION_OUTPUTS.map((output) => [output.name, { description: output.description }]));
 
 /** The text of action.yml. `required` is never true: the runner does not enforce it, and the config file may hold the value. */
 export const actionYml = (): string =>

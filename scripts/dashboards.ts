@@ -1,18 +1,18 @@
 // Writes a dashboard of Grafana for each preset, from the selectors that releases are judged by: `npm run docs`. A test holds them current.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tagsOf } from '../src/notifiers/grafana.ts';
+import { buildGrafanaTags } from '../src/notifiers/grafana.ts';
 import type { Preset, PresetVariant } from '../src/ports/preset.ts';
 import { PRESETS } from '../src/providers/presets/index.ts';
 import { bindPlaceholders } from '../src/rollout/model/placeholders.ts';
-import type { Arm } from '../src/util/units.ts';
+import type { VersionRole } from '../src/util/units.ts';
 
 const variable = (name: string): string => `\${${name}}`;
 const DATASOURCE = { type: 'prometheus', uid: variable('datasource') };
 const ARMS = ['stable', 'canary'] as const;
 const COLOURS = { stable: 'blue', canary: 'orange' } as const;
 
-const rate = (selector: string, arm: Arm): string => {
+const rate = (selector: string, arm: VersionRole): string => {
   const suffix = arm === 'canary' ? variable('suffix') : '';
   const deployment = variable('deployment') + suffix;
   const bound = bindPlaceholders(selector, {
@@ -28,9 +28,10 @@ const rate = (selector: string, arm: Arm): string => {
   return `rate(${bound}[$__rate_interval])`;
 };
 
-type Query = (variant: PresetVariant, arm: Arm) => string | null;
+type Query = (variant: PresetVariant, arm: VersionRole) => string | null;
 
-const selected = (variant: PresetVariant, arm: Arm) => (arm === 'canary' ? (variant.canary ?? variant) : variant);
+const selected = (variant: PresetVariant, arm: VersionRole) =>
+  arm === 'canary' ? (variant.canary ?? variant) : variant;
 
 const requests: Query = (variant, arm) => `sum(${rate(selected(variant, arm).requests, arm)})`;
 
@@ -92,7 +93,7 @@ const ANNOTATIONS = {
   iconColor: 'purple',
   target: {
     type: 'tags',
-    tags: tagsOf({ namespace: variable('namespace'), deployment: variable('deployment') }),
+    tags: buildGrafanaTags({ namespace: variable('namespace'), deployment: variable('deployment') }),
     matchAny: false,
     limit: 500,
   },

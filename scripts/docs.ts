@@ -1,11 +1,11 @@
 // Writes the tables of README.md and of the pages in docs/ from the data that the code itself uses: `npm run docs`. A test holds them current.
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { OUTPUTS } from '../src/config/inputs/outputs.ts';
+import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
 import { METRICS_PROVIDERS } from '../src/providers/index.ts';
-import { VENDORS } from '../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../src/providers/vendors/index.ts';
 import { REASONS } from '../src/rollout/model/reason.ts';
-import { REFUSED_ROUTES } from '../src/routers/refused.ts';
+import { UNSUPPORTED_ROUTERS } from '../src/routers/refused.ts';
 import { minimalRole } from './account.ts';
 import { importGraph } from './import-graph.ts';
 import { inputSections } from './inputs.ts';
@@ -26,14 +26,14 @@ export const WITH_TABLES: readonly string[] = [
   'docs/reference/rules.md',
   ...globSync('docs/routers/*.md', { cwd: join(import.meta.dirname, '..') })
     .map((file) => file.replaceAll('\\', '/'))
-    .filter((file) => !REFUSED_ROUTES.some(({ page }) => file === `docs/routers/${page}.md`))
+    .filter((file) => !UNSUPPORTED_ROUTERS.some(({ page }) => file === `docs/routers/${page}.md`))
     .sort(),
 ];
 
 const outputs = (): string =>
   table(
     ['Output', 'Meaning'],
-    OUTPUTS.map(({ name, description }) => [code(name), description]),
+    ACTION_OUTPUTS.map(({ name, description }) => [code(name), description]),
   );
 
 const reasons = (): string =>
@@ -51,7 +51,7 @@ const sources = (): string =>
 const stores = (): string =>
   table(
     ['`store`', '`bucket`', '`delay`', 'Queries in one request', 'Further settings'],
-    VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
+    METRICS_VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
       `[${code(name)}](${name}.md)`,
       `${bucketMs / 1000}s`,
       `${delayMs / 1000}s`,

@@ -4,15 +4,17 @@
 //   node scripts/read-manifests.ts [FOLDER]    with FOLDER, the kubectl or Helm in it converts what the reader refuses
 import { tmpdir } from 'node:os';
 import { json } from 'node:stream/consumers';
-import { createTools } from '../src/adapters/tools.ts';
-import { readObjects } from '../src/application/objects/convert.ts';
-import { parseObjects } from '../src/application/objects/documents.ts';
+import { createLocalTools } from '../src/adapters/tools.ts';
+import { readManifestObjects } from '../src/application/objects/convert.ts';
+import { parseKubeObjects } from '../src/application/objects/documents.ts';
 
 const [toolFolder] = process.argv.slice(2);
 const environment = { PATH: toolFolder, HOME: process.env['HOME'] };
-const tools = createTools({ workspace: tmpdir(), temporary: null, environment, kubeconfig: () => '' });
+const tools = createLocalTools({ workspace: tmpdir(), temporary: null, environment, kubeconfig: () => '' });
 
 const results: unknown[] = [];
 for (const text of (await json(process.stdin)) as readonly string[])
-  results.push(toolFolder === undefined ? parseObjects('app.yaml', text) : await readObjects(tools, 'app.yaml', text));
+  results.push(
+    toolFolder === undefined ? parseKubeObjects('app.yaml', text) : await readManifestObjects(tools, 'app.yaml', text),
+  );
 process.stdout.write(JSON.stringify(results));

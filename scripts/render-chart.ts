@@ -4,11 +4,11 @@
 //
 //   node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
 import { json } from 'node:stream/consumers';
-import { createTools } from '../src/adapters/tools.ts';
-import { createHelm } from '../src/application/helm/client.ts';
-import { readHelmCommand } from '../src/application/helm/command.ts';
-import { takesValue } from '../src/application/helm/flags.ts';
-import { createSecrets } from '../src/application/secrets.ts';
+import { createLocalTools } from '../src/adapters/tools.ts';
+import { createHelmClient } from '../src/application/helm/client.ts';
+import { parseHelmCommand } from '../src/application/helm/command.ts';
+import { helmFlagTakesValue } from '../src/application/helm/flags.ts';
+import { createSecretMasker } from '../src/application/secrets.ts';
 
 const [helmFolder = '', workspace = '', namespace = ''] = process.argv.slice(2);
 const { kubeconfig, lines, flags } = (await json(process.stdin)) as {
@@ -17,16 +17,16 @@ const { kubeconfig, lines, flags } = (await json(process.stdin)) as {
   flags: string[];
 };
 const environment = { PATH: helmFolder, HOME: workspace, EMPTY: '' };
-const tools = createTools({ workspace, temporary: workspace, environment, kubeconfig: () => kubeconfig });
+const tools = createLocalTools({ workspace, temporary: workspace, environment, kubeconfig: () => kubeconfig });
 
 const render = async (line: string): Promise<string | null> => {
-  const command = readHelmCommand(line, environment);
+  const command = parseHelmCommand(line, environment);
   if (!command.ok) return null;
-  const reader = { tools, secrets: createSecrets(), logToolError: () => undefined };
-  const rendered = await createHelm({ ...reader, command: command.value, namespace }).render(false);
+  const reader = { tools, secrets: createSecretMasker(), logToolError: () => undefined };
+  const rendered = await createHelmClient({ ...reader, command: command.value, namespace }).render(false);
   return rendered.ok ? (rendered.value?.manifest ?? null) : null;
 };
 
 const manifests: (string | null)[] = [];
 for (const line of lines) manifests.push(await render(line));
-process.stdout.write(JSON.stringify({ manifests, valueFlags: flags.filter(takesValue) }));
+process.stdout.write(JSON.stringify({ manifests, valueFlags: flags.filter(helmFlagTakesValue) }));

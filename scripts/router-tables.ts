@@ -1,16 +1,16 @@
 // Generates the tables in docs/routers from the router registry and the rows of the e2e suite.
 import { ALL_ROWS, type RouterRow } from '../e2e/suites/routers/rows.ts';
-import { groupOf, type Permission } from '../src/kube/objects/objects.ts';
+import { getApiGroup, type Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
-import { gatewayApi } from '../src/routers/gateway-api/gateway-api.ts';
-import { GENERIC, PROFILES, type Profile } from '../src/routers/gateway-api/profiles.ts';
+import { gatewayApiRouter } from '../src/routers/gateway-api/gateway-api.ts';
+import { GATEWAY_PROFILES, type GatewayProfile, GENERIC_GATEWAY_PROFILE } from '../src/routers/gateway-api/profiles.ts';
 import { routers } from '../src/routers/index.ts';
-import { istio } from '../src/routers/istio/istio.ts';
-import { nginx } from '../src/routers/nginx/nginx.ts';
-import { REFUSED_ROUTES } from '../src/routers/refused.ts';
-import { replicas } from '../src/routers/replicas.ts';
-import { traefik } from '../src/routers/traefik/traefik.ts';
+import { istioRouter } from '../src/routers/istio/istio.ts';
+import { nginxRouter } from '../src/routers/nginx/nginx.ts';
+import { UNSUPPORTED_ROUTERS } from '../src/routers/refused.ts';
+import { replicasRouter } from '../src/routers/replicas.ts';
+import { traefikRouter } from '../src/routers/traefik/traefik.ts';
 import { formatDuration } from '../src/util/format.ts';
 import { code, table } from './tables.ts';
 
@@ -69,7 +69,7 @@ export const routersTable = (folder: string): string =>
     ]),
   );
 
-const MOST_USED: readonly TrafficRouter[] = [gatewayApi, istio, nginx, traefik, replicas];
+const MOST_USED: readonly TrafficRouter[] = [gatewayApiRouter, istioRouter, nginxRouter, traefikRouter, replicasRouter];
 
 /** For the README. `prefix` is the path from the document to docs/routers. */
 export const fewRoutersTable = (prefix: string): string =>
@@ -97,7 +97,9 @@ const testedText = (router: TrafficRouter): string => {
 
 const kindsText = ({ kinds }: TrafficRouter): string =>
   kinds
-    .map((kind) => `${code(`${kind.aliases[0]}/NAME`)} (${kind.kind}, ${groupOf(kind)}/${kind.versions.join(', ')})`)
+    .map(
+      (kind) => `${code(`${kind.aliases[0]}/NAME`)} (${kind.kind}, ${getApiGroup(kind)}/${kind.versions.join(', ')})`,
+    )
     .join(', ');
 
 const permissionsText = (permissions: readonly Permission[]): string =>
@@ -130,10 +132,10 @@ const routerFacts = (router: TrafficRouter): string => {
   return `${testedText(router)}\n\n${list.join('\n')}`;
 };
 
-const limitsText = ({ limits }: Profile): string =>
+const limitsText = ({ limits }: GatewayProfile): string =>
   `weights up to ${limits.relative.largest.toLocaleString('en-US')}, ${limits.maxBackends} backends`;
 
-const NOTES: readonly ((profile: Profile) => string)[] = [
+const NOTES: readonly ((profile: GatewayProfile) => string)[] = [
   ({ acceptance }) => `accepted ${acceptance}`,
   limitsText,
   ({ stickiness }) => `sticky sessions: ${stickiness}`,
@@ -144,10 +146,10 @@ const NOTES: readonly ((profile: Profile) => string)[] = [
 const gatewayImplementations = (): string =>
   table(
     ['Implementation', 'Verification, settle time', 'Notes'],
-    [...PROFILES, GENERIC].map((profile) => [
+    [...GATEWAY_PROFILES, GENERIC_GATEWAY_PROFILE].map((profile) => [
       profile.title,
       `${LEVELS[profile.accepted]}, ${formatDuration(profile.settleMs)}`,
-      NOTES.filter((note) => profile === GENERIC || note(profile) !== note(GENERIC))
+      NOTES.filter((note) => profile === GENERIC_GATEWAY_PROFILE || note(profile) !== note(GENERIC_GATEWAY_PROFILE))
         .map((note) => note(profile))
         .join('; '),
     ]),
@@ -163,7 +165,7 @@ export const ROUTER_TABLES: Readonly<Record<string, () => string>> = {
 export const refusedRoutes = (): string =>
   table(
     ['Unsupported', 'Why', 'Instead'],
-    REFUSED_ROUTES.map(({ name, why, wayOut, page }) => [
+    UNSUPPORTED_ROUTERS.map(({ name, why, wayOut, page }) => [
       page === undefined ? name : `[${name}](${page}.md)`,
       why,
       wayOut,

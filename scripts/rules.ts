@@ -8,13 +8,13 @@ import { METRICS_CATALOG } from '../src/findings/catalog/metrics.ts';
 import { POLICIES_CATALOG } from '../src/findings/catalog/policies.ts';
 import { ROLLOUT_CATALOG } from '../src/findings/catalog/rollout.ts';
 import { ROUTES_CATALOG } from '../src/findings/catalog/routes.ts';
-import type { Rule } from '../src/findings/catalog/rule.ts';
+import type { FindingDefinition } from '../src/findings/catalog/rule.ts';
 import { STICKY_CATALOG } from '../src/findings/catalog/sticky.ts';
 import { WORKLOAD_CATALOG } from '../src/findings/catalog/workload.ts';
 import { code } from './tables.ts';
 
 /** By heading. */
-export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> = {
+export const CATALOGS: Readonly<Record<string, Readonly<Record<string, FindingDefinition>>>> = {
   Configuration: CONFIG_CATALOG,
   'Cluster access, discovery and checks': CLUSTER_CATALOG,
   'Steps and the plan': ROLLOUT_CATALOG,
@@ -29,7 +29,7 @@ export const CATALOGS: Readonly<Record<string, Readonly<Record<string, Rule>>>> 
 };
 
 /** GitHub makes the anchor `#id` of the heading. */
-const ruleSection = ([id, rule]: readonly [string, Rule]): string =>
+const ruleSection = ([id, rule]: readonly [string, FindingDefinition]): string =>
   `### ${id}\n\n${{ error: `Error, ${code(rule.code)}`, warning: 'Warning', note: 'Note' }[rule.severity]}. ${rule.summary}`;
 
 export const ruleSections = (): string =>

@@ -1,9 +1,9 @@
 // Writes schema/canary.schema.json, the JSON Schema of the config file: `node scripts/schema.ts`.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { configJsonSchema } from '../src/config/inputs/config-file-shape.ts';
+import { buildConfigJsonSchema } from '../src/config/inputs/config-file-shape.ts';
 
-export const schemaText = (): string => `${JSON.stringify(configJsonSchema(), null, 2)}\n`;
+export const schemaText = (): string => `${JSON.stringify(buildConfigJsonSchema(), null, 2)}\n`;
 
 if (import.meta.main) {
   const folder = join(import.meta.dirname, '../schema');

@@ -1,6 +1,6 @@
-import { start } from './action/start.ts';
+import { startActionProcess } from './action/start.ts';
 
-const actionProcess = start();
+const actionProcess = startActionProcess();
 // The rest of the action is a separate bundle, because it takes several times as long to load as everything that runs
 // before the first log line.
 const { program } = await import(/* webpackIgnore: true */ './action/program.ts');

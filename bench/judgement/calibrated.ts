@@ -1,4 +1,4 @@
-import { calibrate } from '../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../src/analysis/calibration.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import { ERRORS } from './ours.ts';
@@ -7,6 +7,6 @@ import { canaryPods } from './world.ts';
 
 /** What preflight finds out about the one metric. */
 export const calibrated = (history: (metric: string) => Sample): Calibration => ({
-  ...calibrate(ERRORS, history(ERRORS.name), canaryPods(weightOf(0))),
+  ...calibrateMetric(ERRORS, history(ERRORS.name), canaryPods(weightOf(0))),
   part: 1,
 });

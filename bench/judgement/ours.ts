@@ -1,16 +1,32 @@
 import { findObviousFailure } from '../../src/analysis/backstop.ts';
-import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
-import { inForce, relearnt } from '../../src/analysis/learning.ts';
-import { noOverdispersion, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
-import { type EvidenceSpec, judge, MIN_FAILURES, ODDS, settingsOf } from '../../src/analysis/verdict.ts';
-import { clockStands } from '../../src/rollout/machine/step-gate.ts';
+import {
+  addRequestCounts,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+} from '../../src/analysis/evidence.ts';
+import { applyLatestDispersionEstimate, withLearnedDispersion } from '../../src/analysis/learning.ts';
+import {
+  createDispersionState,
+  recordReferenceDispersion,
+  recordSubjectBursts,
+} from '../../src/analysis/overdispersion.ts';
+import {
+  analyseMetrics,
+  buildEvidenceSettings,
+  type EvidenceSpec,
+  MIN_FAILURES_FOR_ROLLBACK,
+  ODDS_THRESHOLDS,
+} from '../../src/analysis/verdict.ts';
+import { isStepClockStopped } from '../../src/rollout/machine/step-gate.ts';
 import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
-import type { MetricVerdict, Rollout, Stream, Tally } from '../../src/rollout/model/rollout.ts';
+import type { EvidenceStream, MetricVerdict, RequestCounts, Rollout } from '../../src/rollout/model/rollout.ts';
 import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
 import type { Random } from './random.ts';
 import { canaryPods, TICK, type Traffic, type World } from './world.ts';
 
-const NOTHING: Tally = { requests: 0, failures: 0 };
+const NOTHING: RequestCounts = { requests: 0, failures: 0 };
 const MIN_REQUESTS = 20;
 /** Seconds that steps may stand for evidence in all, and that one may lack requests. */
 const PATIENCE = 300;
@@ -30,8 +46,8 @@ export const ERRORS: EvidenceSpec = {
 
 /** What preflight plans, with the defaults of the inputs. */
 const planned = (calibration: Calibration): PlannedAnalysis => ({
-  ...ODDS.balanced,
-  minFailures: MIN_FAILURES,
+  ...ODDS_THRESHOLDS.balanced,
+  minFailures: MIN_FAILURES_FOR_ROLLBACK,
   minRequests: MIN_REQUESTS,
   requireEvidence: null,
   ignoreFirstMs: 0,
@@ -47,8 +63,8 @@ export interface Progress {
   readonly suspected: number;
   readonly seconds: number;
   readonly harmed: number;
-  readonly inStep: Readonly<Record<'canary' | 'stable', Tally>>;
-  readonly stream: Stream;
+  readonly inStep: Readonly<Record<'canary' | 'stable', RequestCounts>>;
+  readonly stream: EvidenceStream;
 }
 
 const START: Progress = {
@@ -84,7 +100,7 @@ export const ours = (
   for (;;) {
     const traffic = world.pass(look, weightOf(now.step));
     const stream = taught(now.stream, traffic, calibration);
-    const settings = settingsOf(ERRORS, inForce(calibration, stream), WEIGHTS.length, null);
+    const settings = buildEvidenceSettings(ERRORS, withLearnedDispersion(calibration, stream), WEIGHTS.length, null);
     const brought = arriving(traffic);
     const pending = merged(now.stream.pending, brought);
     const { canary, stable } = pending;
@@ -96,13 +112,13 @@ export const ours = (
       seconds: now.seconds + look,
       harmed: now.harmed + traffic.canary.failures,
       inStep: {
-        canary: addTallies(now.inStep.canary, brought.canary ?? NOTHING),
-        stable: addTallies(now.inStep.stable, brought.stable ?? NOTHING),
+        canary: addRequestCounts(now.inStep.canary, brought.canary ?? NOTHING),
+        stable: addRequestCounts(now.inStep.stable, brought.stable ?? NOTHING),
       },
       stream: {
         ...stream,
         pending: isTick ? { canary: null, stable: null } : pending,
-        evidence: isTick ? addTick(stream.evidence, tick, settings) : stream.evidence,
+        evidence: isTick ? updateEvidence(stream.evidence, tick, settings) : stream.evidence,
       },
     };
     seen(now);
@@ -113,10 +129,13 @@ export const ours = (
   }
 };
 
-const taught = (stream: Stream, { pods }: Traffic, calibration: Calibration): Stream => {
+const taught = (stream: EvidenceStream, { pods }: Traffic, calibration: Calibration): EvidenceStream => {
   if (pods === undefined) return stream;
-  const clumps = withSubject(stream.clumps ?? noOverdispersion(calibration), pods.canary);
-  return relearnt({ ...stream, clumps: withReference(clumps, pods.stable, TICK * 1000) }, calibration);
+  const clumps = recordSubjectBursts(stream.clumps ?? createDispersionState(calibration), pods.canary);
+  return applyLatestDispersionEstimate(
+    { ...stream, clumps: recordReferenceDispersion(clumps, pods.stable, TICK * 1000) },
+    calibration,
+  );
 };
 
 const UNHEARD: MetricVerdict = { kind: 'pending', odds: null, explanation: '' };
@@ -124,11 +143,11 @@ const UNHEARD: MetricVerdict = { kind: 'pending', odds: null, explanation: '' };
 /** Within a step, below the odds that hold it, the judge lets the clock run whatever it says: most of the time goes there. */
 const isQuiet = ({ held, stream }: Progress, { holdOdds }: PlannedAnalysis, settings: EvidenceSettings): boolean =>
   held + TICK < INTERVAL &&
-  oddsOf(stream.evidence, settings) < holdOdds &&
+  computeEvidenceScore(stream.evidence, settings) < holdOdds &&
   findObviousFailure(stream.evidence, null) === null;
 
 const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: PlannedAnalysis): MetricVerdict => {
-  const [verdict] = judge([{ spec: ERRORS, state: { streams: [stream], step: inStep, failuresByPod: {} } }], {
+  const [verdict] = analyseMetrics([{ spec: ERRORS, state: { streams: [stream], step: inStep, failuresByPod: {} } }], {
     judgement,
     subject: 'canary',
     steps: WEIGHTS.length,
@@ -142,7 +161,7 @@ const verdictOf = ({ stream, inStep, step, suspected }: Progress, judgement: Pla
 
 /** The clock of a step: it may stand on suspicion, and nothing but a pass ends the step (core/decide.ts). */
 const afterLook = (now: Progress, verdict: MetricVerdict, look: number): Progress => {
-  const stands = clockStands(seenByClock(verdict));
+  const stands = isStepClockStopped(seenByClock(verdict));
   const held = now.held + (stands ? 0 : look);
   const isOver = held >= INTERVAL;
   const suspected = now.suspected + (verdict.kind === 'held' && (stands || isOver) ? look : 0);
@@ -172,18 +191,18 @@ const endingOf = ({ seconds, harmed, suspected, stream }: Progress, rolledBack: 
   held: suspected > 0,
 });
 
-type Brought = Stream['pending'];
+type Brought = EvidenceStream['pending'];
 
 const merged = (pending: Brought, more: Brought): Brought => ({
-  canary: more.canary === null ? pending.canary : addTallies(pending.canary ?? NOTHING, more.canary),
-  stable: more.stable === null ? pending.stable : addTallies(pending.stable ?? NOTHING, more.stable),
+  canary: more.canary === null ? pending.canary : addRequestCounts(pending.canary ?? NOTHING, more.canary),
+  stable: more.stable === null ? pending.stable : addRequestCounts(pending.stable ?? NOTHING, more.stable),
 });
 
 /** Counters lose nothing: what a lost sample would have brought comes with that version's next one. */
 const createSamples = (random: Random, loss: number): ((traffic: Traffic) => Brought) => {
   let unseen: Traffic = { canary: NOTHING, stable: NOTHING };
-  const arm = (name: 'canary' | 'stable', traffic: Traffic): Tally | null => {
-    const all = addTallies(unseen[name], traffic[name]);
+  const arm = (name: 'canary' | 'stable', traffic: Traffic): RequestCounts | null => {
+    const all = addRequestCounts(unseen[name], traffic[name]);
     const arrived = loss === 0 || random.uniform() >= loss;
     unseen = { ...unseen, [name]: arrived ? NOTHING : all };
     return arrived ? all : null;

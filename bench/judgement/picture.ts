@@ -1,5 +1,5 @@
-import { oddsOf } from '../../src/analysis/evidence.ts';
-import { ODDS, settingsOf } from '../../src/analysis/verdict.ts';
+import { computeEvidenceScore } from '../../src/analysis/evidence.ts';
+import { buildEvidenceSettings, ODDS_THRESHOLDS } from '../../src/analysis/verdict.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';
 import { ERRORS, ours } from './ours.ts';
 import { type Ending, INTERVAL, WEIGHTS } from './ramp.ts';
@@ -27,11 +27,11 @@ const RELEASES = [
 
 const courseOf = ({ name, ratio, colour, seed }: (typeof RELEASES)[number]): Course => {
   const random = createRandom(seed);
-  const settings = settingsOf(ERRORS, CALIBRATION, WEIGHTS.length, null);
+  const settings = buildEvidenceSettings(ERRORS, CALIBRATION, WEIGHTS.length, null);
   const points: [number, number][] = [[0, 1]];
   const world = createWorld(SCENARIO, drawPods(STABLE_PODS, SCENARIO, random), ratio, random);
   const ending = ours(world, random, 0, CALIBRATION, ({ seconds, stream }) => {
-    points.push([seconds, oddsOf(stream.evidence, settings)]);
+    points.push([seconds, computeEvidenceScore(stream.evidence, settings)]);
   });
   return { name, colour, points, ending };
 };
@@ -78,8 +78,8 @@ const axes = (): readonly string[] => [
 
 const limits = (): readonly string[] =>
   [
-    [ODDS.balanced.rollbackOdds, 'roll back', '#cf222e'],
-    [ODDS.balanced.holdOdds, 'hold', '#9a6700'],
+    [ODDS_THRESHOLDS.balanced.rollbackOdds, 'roll back', '#cf222e'],
+    [ODDS_THRESHOLDS.balanced.holdOdds, 'hold', '#9a6700'],
   ].flatMap(([odds, name, colour]) => [
     `<line x1="${PLOT.left}" x2="${PLOT.right}" y1="${y(Number(odds))}" y2="${y(Number(odds))}" stroke="${colour}" stroke-dasharray="6 4"/>`,
     text(PLOT.right + 8, Number(y(Number(odds))) + 4, `${odds}: ${name}`, ` fill="${colour}"`),

@@ -1,11 +1,11 @@
-import type { Tally } from '../../src/rollout/model/rollout.ts';
+import type { RequestCounts } from '../../src/rollout/model/rollout.ts';
 import { type Ending, INTERVAL, WEIGHTS, weightOf } from './ramp.ts';
 import type { World } from './world.ts';
 
 /** The success rate that both tools' own examples ask for. */
 const LIMIT = 0.99;
 
-const succeeds = ({ requests, failures }: Tally): boolean => requests > 0 && 1 - failures / requests >= LIMIT;
+const succeeds = ({ requests, failures }: RequestCounts): boolean => requests > 0 && 1 - failures / requests >= LIMIT;
 
 /**
  * Flagger 1.44.0, pkg/controller/scheduler.go: one check an interval of the last minute, canary only, no data fails too;

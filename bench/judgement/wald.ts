@@ -1,4 +1,4 @@
-import { divergence } from '../../src/analysis/evidence.ts';
+import { computeKlDivergence } from '../../src/analysis/evidence.ts';
 
 /** Both errors that Wald's bound is computed for: a good release rolled back, a bad one not. */
 const ERROR = 0.01;
@@ -9,6 +9,6 @@ const ERROR = 0.01;
  */
 export const waldFloor = (good: number, bad: number): { readonly requests: number; readonly harmed: number } => {
   const information = (1 - ERROR) * Math.log((1 - ERROR) / ERROR) + ERROR * Math.log(ERROR / (1 - ERROR));
-  const requests = information / divergence(bad, good);
+  const requests = information / computeKlDivergence(bad, good);
   return { requests, harmed: bad * Math.max(1, requests) };
 };

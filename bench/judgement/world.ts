@@ -1,5 +1,5 @@
-import type { Counts } from '../../src/analysis/overdispersion.ts';
-import type { Tally } from '../../src/rollout/model/rollout.ts';
+import type { PodScrapeCounts } from '../../src/analysis/overdispersion.ts';
+import type { RequestCounts } from '../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../src/rollout/model/sample.ts';
 import type { Random } from './random.ts';
 
@@ -59,10 +59,10 @@ export const canaryPods = (weight: number): number => Math.max(1, Math.ceil(weig
 
 /** What happened in some seconds, by version. */
 export interface Traffic {
-  readonly canary: Tally;
-  readonly stable: Tally;
+  readonly canary: RequestCounts;
+  readonly stable: RequestCounts;
   /** The same pod by pod, where somebody learns from that. */
-  readonly pods?: Readonly<Record<'canary' | 'stable', readonly Counts[]>>;
+  readonly pods?: Readonly<Record<'canary' | 'stable', readonly PodScrapeCounts[]>>;
 }
 
 export interface World {
@@ -80,7 +80,8 @@ export const createWorld = (scenario: Scenario, stable: Pods, canaryBase: number
     const shared = scenario.incident ? incidentFactor(incidentAt, now, now + seconds) : 1;
     now += seconds;
     const requests = scenario.rate * seconds;
-    const count = (part: number, ratio: number): Tally => draw(requests * part, ratio * shared, scenario.clump, random);
+    const count = (part: number, ratio: number): RequestCounts =>
+      draw(requests * part, ratio * shared, scenario.clump, random);
     return {
       canary: count(weight, canaryBase * canaryTrouble(canaryPods(weight), seconds)),
       stable: count(1 - weight, scenario.base * stableTrouble(STABLE_PODS, seconds)),
@@ -112,7 +113,7 @@ export const createPodWorld = (scenario: Scenario, stable: Pods, canaryBase: num
       const shared = scenario.incident ? incidentFactor(incidentAt, now, now + seconds) : 1;
       const drifted = drifts(seconds);
       now += seconds;
-      const arm = (first: number, count: number, part: number, ratio: number): readonly Counts[] =>
+      const arm = (first: number, count: number, part: number, ratio: number): readonly PodScrapeCounts[] =>
         names.slice(first, first + count).map((pod, index) => {
           const own = (factors[first + index] ?? 1) * Math.exp((drifted[first + index] ?? 0) - drift ** 2 / 2);
           const { requests, failures } = draw((rate * seconds * part) / count, ratio * shared * own, clump, random);
@@ -125,15 +126,15 @@ export const createPodWorld = (scenario: Scenario, stable: Pods, canaryBase: num
   };
 };
 
-const NOTHING: Tally = { requests: 0, failures: 0 };
+const NOTHING: RequestCounts = { requests: 0, failures: 0 };
 
-export const plus = (a: Tally, b: Tally): Tally => ({
+export const plus = (a: RequestCounts, b: RequestCounts): RequestCounts => ({
   requests: a.requests + b.requests,
   failures: a.failures + b.failures,
 });
 
 /** Requests come by Poisson and each fails for itself: then failures and successes are two Poisson streams. */
-const draw = (requests: number, ratio: number, clump: number, random: Random): Tally => {
+const draw = (requests: number, ratio: number, clump: number, random: Random): RequestCounts => {
   const failing = Math.min(1, ratio);
   const failures = clump * random.poisson((requests * failing) / clump);
   return { failures, requests: failures + random.poisson(requests * (1 - failing)) };

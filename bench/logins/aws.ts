@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { MOTO_VERSION, type Moto, startMoto } from '../../e2e/stack/moto.ts';
 import { jwtOf, oidcVariables, ROLE, SUBJECT } from '../../sandbox/clouds.ts';
-import { createHttp } from '../../src/adapters/http/http.ts';
+import { createHttpClient } from '../../src/adapters/http/http.ts';
 import type { Http } from '../../src/ports/http.ts';
-import { elementIn, formTo } from '../../src/providers/auth/credentials.ts';
+import { buildFormPostRequest, findXmlElementText } from '../../src/providers/auth/credentials.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
-import { signed } from '../../src/providers/auth/sigv4.ts';
+import { signAwsRequest } from '../../src/providers/auth/sigv4.ts';
 import { startServer } from '../../test/adapters/http/server.ts';
 
 // The login to Amazon against code that is not ours: botocore signs the same requests, and moto plays STS.
@@ -45,7 +45,7 @@ const compareSignatures = ({ python }: Moto): void => {
   const printed = execFileSync(python, [join(import.meta.dirname, 'sign.py')], { input: JSON.stringify(cases) });
   const theirs: readonly string[] = JSON.parse(String(printed));
   const others = cases.filter(({ request, params, keys, scope }, index) => {
-    const ours = signed({ ...request, url: `${request.url}?${new URLSearchParams(params)}` }, keys, scope, NOW);
+    const ours = signAwsRequest({ ...request, url: `${request.url}?${new URLSearchParams(params)}` }, keys, scope, NOW);
     return ours.headers.at(-1)?.[1] !== theirs[index];
   });
   const seen = `${cases.length - others.length} of ${cases.length}, seed ${SEED} ${JSON.stringify(others[0]) ?? ''}`;
@@ -55,7 +55,7 @@ const compareSignatures = ({ python }: Moto): void => {
 type Texts = Readonly<Record<string, string>>;
 
 const post = async (http: Http, url: string, fields: Texts): Promise<string> => {
-  const { headers, body } = formTo(url, fields);
+  const { headers, body } = buildFormPostRequest(url, fields);
   const answer = await http.send('POST', url, body, {
     headers,
     ca: null,
@@ -70,7 +70,7 @@ const jobOf = ({ url }: Moto, service: string, role: string | null, environment:
   const masked: string[] = [];
   const clock = { now: () => Date.now() + time.ahead };
   const logins = createAuthenticators({
-    http: createHttp({ environment: {} }),
+    http: createHttpClient({ environment: {} }),
     clock,
     environment,
     readFile: () => null,
@@ -109,16 +109,24 @@ const logIn = async (moto: Moto, oidc: Texts): Promise<void> => {
     await job.ask(WHO);
     const answer = await checking(moto, () => job.ask(WHO));
     const holds = answer.includes('assumed-role/metrics/') && job.masked.length > before;
-    claim(`moto ${MOTO_VERSION} verifies new keys after ${hours} h`, holds, elementIn(answer, 'Arn') ?? answer);
+    claim(
+      `moto ${MOTO_VERSION} verifies new keys after ${hours} h`,
+      holds,
+      findXmlElementText(answer, 'Arn') ?? answer,
+    );
   }
   const [id = '', secret = '', session = ''] = job.masked.slice(-3);
   const left = { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: session };
   const wrong = await checking(moto, () =>
     jobOf(moto, 'sts', null, { ...left, AWS_SECRET_ACCESS_KEY: 'mistaken' }).ask(WHO),
   );
-  claim('and refuses a wrong secret', wrong.includes('SignatureDoesNotMatch'), elementIn(wrong, 'Code') ?? wrong);
+  claim(
+    'and refuses a wrong secret',
+    wrong.includes('SignatureDoesNotMatch'),
+    findXmlElementText(wrong, 'Code') ?? wrong,
+  );
   const after = jobOf(moto, 'sts', null, { ...left, ...oidc, GITHUB_RUN_ID: '2' });
-  const arn = elementIn(await after.ask(WHO), 'Arn') ?? '';
+  const arn = findXmlElementText(await after.ask(WHO), 'Arn') ?? '';
   claim("the role of a login action's keys is taken again", arn.endsWith('/metrics/canary-rollout-2'), arn);
 };
 

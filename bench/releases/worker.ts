@@ -25,10 +25,18 @@ export interface Outcome extends Task {
 const source = process.argv[2] ?? '';
 // 8f64e29 has the entry points directly in src/.
 const folder = existsSync(join(source, 'action')) ? join(source, 'action') : source;
-const load = (file: string): Promise<unknown> => import(pathToFileURL(join(folder, file)).href);
-const { program } = (await load('program.ts')) as { readonly program: (run: unknown) => Promise<void> };
-const { start } = (await load('start.ts')) as { readonly start: () => unknown };
-const virtual = await startVirtual(() => program(start()));
+type EntryPoint = (actionProcess?: unknown) => Promise<void>;
+
+/** Released versions export the entry points under the name of their file. */
+const loadEntryPoint = async (file: string, name: string): Promise<EntryPoint> => {
+  const module: Record<string, EntryPoint> = await import(pathToFileURL(join(folder, `${file}.ts`)).href);
+  const entryPoint = module[name] ?? module[file];
+  if (entryPoint === undefined) throw new Error(`${file}.ts in ${folder} does not export ${name}`);
+  return entryPoint;
+};
+const runAction = await loadEntryPoint('program', 'runAction');
+const startActionProcess = await loadEntryPoint('start', 'startActionProcess');
+const virtual = await startVirtual(() => runAction(startActionProcess()));
 
 process.on('message', async (task: Task) => {
   const scenario = [...SCENARIOS, ...VARIANTS].find(({ name }) => name === task.scenario);

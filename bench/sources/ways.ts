@@ -8,7 +8,7 @@ import { deploymentOf } from '../../sandbox/stores/counting.ts';
 import { startStandIn } from '../../sandbox/stores/index.ts';
 import { storeInputs } from '../../sandbox/stores/usages.ts';
 import type { CountProvider } from '../../src/ports/count-provider.ts';
-import { VENDORS } from '../../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
 import { startStore } from '../waits/store.ts';
 
 export interface Opened {
@@ -109,7 +109,7 @@ export const WAYS: readonly Way[] = [
   },
   { name: '`scrape`', tests: SCRAPE, triedOn: 'kube-apiserver', age: '1 s', open: scrape },
   { name: '`scrape-router`', tests: SCRAPE, triedOn: 'Traefik', age: '1 s', open: 'not measured' },
-  ...VENDORS.map(ofStore),
+  ...METRICS_VENDORS.map(ofStore),
   { name: '`url`', tests: ['test/providers/web/conformance', 'web'], triedOn: '*stand-in*', age: '2 s', open: web },
   {
     name: '`external`',

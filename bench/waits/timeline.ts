@@ -1,5 +1,5 @@
 import { plant } from '../../explore/plant.ts';
-import { ruleOf } from '../../src/rollout/machine/stage.ts';
+import { findStageDefinition } from '../../src/rollout/machine/stage.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 
 /** A rollout as it was after an event. */
@@ -39,7 +39,9 @@ const nameOf = ({ phase, stage, step }: Rollout): string =>
 
 /** Without what differs from pod to pod. */
 const waitOf = ({ at, rollout }: Turn): string =>
-  (ruleOf(rollout)?.waitingFor(rollout, at) ?? 'nothing').replace(/: pod .*/, '').replaceAll(/\b\d+ /g, '');
+  (findStageDefinition(rollout)?.waitingFor(rollout, at) ?? 'nothing')
+    .replace(/: pod .*/, '')
+    .replaceAll(/\b\d+ /g, '');
 
 /** Where a release spent its time: a turn lasts until the next. */
 export const timelineOf = (turns: readonly Turn[], startedAt: number, endedAt: number): readonly Spent[] => {

@@ -1,32 +1,38 @@
 import { systemClock } from '../adapters/clock.ts';
-import { finishRun } from '../commands/dispatch.ts';
+import { finishInterruptedRun } from '../commands/dispatch.ts';
 import { hasPosition } from '../findings/position.ts';
-import { adaptersOf, connectTo, hostOf, type Reporting, reportingOf } from '../frontend/compose.ts';
-import { askedIn } from '../frontend/configure.ts';
-import { execute } from '../frontend/execute.ts';
-import { loadUnsent, saveUnsent, type Unsent } from '../github/outbox.ts';
-import { resend } from '../github/resend.ts';
+import {
+  connectToCluster,
+  createCommandAdapters,
+  createCommandHost,
+  createReportingContext,
+  type ReportingContext,
+} from '../frontend/compose.ts';
+import { getParsedSpec } from '../frontend/configure.ts';
+import { executeInvocation } from '../frontend/execute.ts';
+import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../github/outbox.ts';
+import { resendUnsentReports } from '../github/resend.ts';
 import type { SavedRun } from '../ports/host.ts';
-import { renderSummary } from '../report/comment.ts';
-import { statusDescription } from '../report/headline.ts';
-import { plainText } from '../report/plain-text.ts';
-import { exitCode, outputsOf } from '../report/result.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
+import { renderJobSummary } from '../report/comment.ts';
+import { formatCommitStatusDescription } from '../report/headline.ts';
+import { markdownToPlainText } from '../report/plain-text.ts';
+import { buildActionOutputs, getOutcomeExitCode } from '../report/result.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import type { Released } from '../rollout/reconciler/run-to-end.ts';
-import { errorText } from '../util/format.ts';
-import { annotate } from './runner/annotations.ts';
-import { attempt, printLine } from './runner/log.ts';
+import type { JobResult } from '../rollout/reconciler/run-to-end.ts';
+import { getErrorMessage } from '../util/format.ts';
+import { printOutcomeAnnotations } from './runner/annotations.ts';
+import { printLine, tryWriteRunnerFile } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';
-import { loadRun, saveRun } from './runner/state.ts';
-import { mask } from './runner/toolkit.ts';
-import type { Process } from './start.ts';
-import { configureAgain, isMigration, type Step, withInputs } from './step-inputs.ts';
+import { loadSavedRun, saveRunForPostStep } from './runner/state.ts';
+import { registerSecrets } from './runner/toolkit.ts';
+import type { ActionProcess } from './start.ts';
+import { isMigrateCommand, readConfigForPostStep, type WorkflowStep, withActionInputs } from './step-inputs.ts';
 
-const runMainStep = async (run: Step): Promise<number> => {
+const runMainStep = async (run: WorkflowStep): Promise<number> => {
   // The migration code is loaded on demand, so that it does not delay a release.
-  if (isMigration(run)) return (await import('./migrate.ts')).migrate(run);
-  const { reporting, ended, asked } = await execute(run);
+  if (isMigrateCommand(run)) return (await import('./migrate.ts')).migrate(run);
+  const { reporting, ended, asked } = await executeInvocation(run);
   return reportOutcome(run, reporting, ended, asked);
 };
 
@@ -37,13 +43,17 @@ const MIN_REPORTED_WAIT_MS = 1_000;
  * outcome.
  */
 const reportOutcome = async (
-  run: Step,
-  reporting: Reporting,
-  { outcome, pods }: Released,
+  run: WorkflowStep,
+  reporting: ReportingContext,
+  { outcome, pods }: JobResult,
   spec: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
 ): Promise<number> => {
-  const stepExitCode = exitCode(outcome, spec?.failOnRollback ?? true);
-  annotate(outcome, { ...reporting.named, now: systemClock.now(), fails: stepExitCode !== 0 }, printLine);
+  const stepExitCode = getOutcomeExitCode(outcome, spec?.failOnRollback ?? true);
+  printOutcomeAnnotations(
+    outcome,
+    { ...reporting.named, now: systemClock.now(), fails: stepExitCode !== 0 },
+    printLine,
+  );
   printPlanOrRejection(run, outcome, reporting);
   await reporting.waits.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
   const waitedMs = reporting.waits.silentMs();
@@ -56,22 +66,25 @@ const reportOutcome = async (
     reportPath: reportPath(),
     logged: reporting.early.logged,
   };
-  attempt(run.log, 'outputs', () => writeOutputs(outputsOf(outcome, outputOptions)));
-  run.log.headline(statusDescription(outcome, systemClock.now(), reporting.named.cluster));
+  tryWriteRunnerFile(run.log, 'outputs', () => writeOutputs(buildActionOutputs(outcome, outputOptions)));
+  run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.named.cluster));
   const finishedRun = toFinishedRun(outcome);
-  if (finishedRun !== null) attempt(run.log, 'state for the post step', () => saveRun(finishedRun));
+  if (finishedRun !== null)
+    tryWriteRunnerFile(run.log, 'state for the post step', () => saveRunForPostStep(finishedRun));
   const { unsent } = reporting.outbox;
   if (run.isPost) await resendFinalReports(run, unsent);
-  else attempt(run.log, 'state for the post step', () => saveUnsent(unsent(), run.context.temporary));
+  else tryWriteRunnerFile(run.log, 'state for the post step', () => saveUnsentReports(unsent(), run.context.temporary));
   return stepExitCode;
 };
 
 /** Prints the full report for plans and rejections, which have no progress log. */
-const printPlanOrRejection = ({ log }: Step, outcome: Outcome, { named }: Reporting): void => {
+const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { named }: ReportingContext): void => {
   if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
-    plainText(renderSummary(outcome, { ...named, now: systemClock.now(), journal: [], pods: [], podLines: false })),
+    markdownToPlainText(
+      renderJobSummary(outcome, { ...named, now: systemClock.now(), journal: [], pods: [], podLines: false }),
+    ),
   );
 };
 
@@ -79,7 +92,7 @@ const printPlanOrRejection = ({ log }: Step, outcome: Outcome, { named }: Report
  * Builds the saved state that marks the run as finished, so that the post step skips it. Returns null if no rollout
  * ran.
  */
-const toFinishedRun = (outcome: Outcome): SavedRun | null => {
+const toFinishedRun = (outcome: RunOutcome): SavedRun | null => {
   if (outcome.kind === 'first-release' && outcome.times !== null) {
     const { deployment } = outcome.subject;
     const target = { namespace: outcome.subject.namespace ?? '', deployment };
@@ -93,19 +106,19 @@ const toFinishedRun = (outcome: Outcome): SavedRun | null => {
 const POST_STEP_TIMEOUT_MS = 4 * 60_000;
 
 /** Resends the final reports that did not reach GitHub. A failure is only a warning, and never fails the job. */
-const resendFinalReports = async (run: Step, getUnsent: () => Unsent | null): Promise<void> => {
+const resendFinalReports = async (run: WorkflowStep, getUnsent: () => UnsentReports | null): Promise<void> => {
   try {
     const reports = getUnsent();
-    const token = reports === null ? null : configureAgain(run).settings.githubToken;
-    if (reports !== null && token !== null) await resend(reports, { ...run, token });
+    const token = reports === null ? null : readConfigForPostStep(run).settings.githubToken;
+    if (reports !== null && token !== null) await resendUnsentReports(reports, { ...run, token });
   } catch (error) {
-    run.log.warning(`Could not send the final report: ${errorText(error)}`);
+    run.log.warning(`Could not send the final report: ${getErrorMessage(error)}`);
   }
 };
 
-const runPostStep = async (run: Step): Promise<number> => {
+const runPostStep = async (run: WorkflowStep): Promise<number> => {
   const stepExitCode = await finishInterruptedRollout(run);
-  await resendFinalReports(run, loadUnsent);
+  await resendFinalReports(run, loadUnsentReports);
   return stepExitCode;
 };
 
@@ -113,24 +126,24 @@ const runPostStep = async (run: Step): Promise<number> => {
  * Finishes a rollout that the main step had no time to finish. Uses the same Lease holder, and reads the state from the
  * cluster.
  */
-const finishInterruptedRollout = async (run: Step): Promise<number> => {
-  const savedRun = loadRun();
+const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
+  const savedRun = loadSavedRun();
   if (savedRun === null || savedRun.finished) return 0;
   run.log.headline('canary-rollout: The main step did not finish this rollout. Finishing it now');
-  const config = configureAgain(run);
-  const spec = askedIn(config);
+  const config = readConfigForPostStep(run);
+  const spec = getParsedSpec(config);
   if (spec === null) return 1;
-  const reporting = reportingOf(run, config.settings, spec, config.allow);
-  const cluster = connectTo(run, reporting, savedRun.holder);
+  const reporting = createReportingContext(run, config.settings, spec, config.allow);
+  const cluster = connectToCluster(run, reporting, savedRun.holder);
   if (!cluster.ok) {
     run.log.error(cluster.problem.message);
     return 1;
   }
-  const host = hostOf(run, reporting, spec, cluster.value, savedRun);
+  const host = createCommandHost(run, reporting, spec, cluster.value, savedRun);
   const giveUpAt = systemClock.now() + POST_STEP_TIMEOUT_MS;
   // The timeout ignores cancel signals, because finishing the rollout is the cleanup that a cancelled job needs.
   const finishResult = await Promise.race([
-    finishRun(host, adaptersOf(run, reporting, spec, cluster.value), savedRun, giveUpAt),
+    finishInterruptedRun(host, createCommandAdapters(run, reporting, spec, cluster.value), savedRun, giveUpAt),
     systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => 'late' as const),
   ]);
   if (finishResult === 'late') {
@@ -145,19 +158,24 @@ const finishInterruptedRollout = async (run: Step): Promise<number> => {
   return finishResult.kind === 'failed' ? 1 : 0;
 };
 
-const reportInternalError = (run: Process, error: unknown): number => {
-  run.log.error(`Internal error: ${errorText(error)}. Please report this bug`);
+const reportInternalError = (run: ActionProcess, error: unknown): number => {
+  run.log.error(`Internal error: ${getErrorMessage(error)}. Please report this bug`);
   run.log.debug(error instanceof Error ? (error.stack ?? '') : '');
   return 1;
 };
 
-const runCurrentStep = async (run: Process): Promise<number> => {
-  const postStepState = { saveRun, saveUnsent: (unsent: Unsent | null) => saveUnsent(unsent, run.context.temporary) };
-  return (run.isPost ? runPostStep : runMainStep)(withInputs({ ...run, mask, post: postStepState }));
+const runCurrentStep = async (run: ActionProcess): Promise<number> => {
+  const postStepState = {
+    saveRun: saveRunForPostStep,
+    saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.temporary),
+  };
+  return (run.isPost ? runPostStep : runMainStep)(
+    withActionInputs({ ...run, mask: registerSecrets, post: postStepState }),
+  );
 };
 
 /** Runs the action's main or post step, then exits the process with the step's exit code. */
-export const program = async (run: Process): Promise<void> => {
+export const program = async (run: ActionProcess): Promise<void> => {
   const stepExitCode = await runCurrentStep(run).catch((error: unknown) => reportInternalError(run, error));
   // The process exits explicitly, because open keep-alive connections would keep the step running.
   process.stdout.write('', () => process.exit(stepExitCode));

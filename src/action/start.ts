@@ -1,19 +1,19 @@
 import { basename } from 'node:path';
 import { INPUTS } from '../config/inputs/inputs.ts';
-import { inPieces, secretsOf } from '../config/secrets/secrets.ts';
-import type { Inputs } from '../frontend/invocation.ts';
-import { type RunContext, readContext } from '../github/context.ts';
-import type { Environment } from '../ports/host.ts';
-import { pieceRedactor } from '../util/redact.ts';
-import { maskSecrets, scanInputs } from './runner/inputs.ts';
-import { type ActionLog, createLog, outliveReaders, printLine } from './runner/log.ts';
-import { onCancel } from './runner/signals.ts';
+import { listInputSecrets, selectSecretsForSubstringMasking } from '../config/secrets/secrets.ts';
+import type { InvocationInputs } from '../frontend/invocation.ts';
+import { type RunContext, readRunContext } from '../github/context.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import { createSecretFragmentRedactor } from '../util/redact.ts';
+import { maskSecrets, readInputsFromEnvironment } from './runner/inputs.ts';
+import { type ActionLog, createActionLog, ignoreStreamErrors, printLine } from './runner/log.ts';
+import { onCancelSignal } from './runner/signals.ts';
 
 /** The running action: its environment, inputs, log and cancel signal. */
-export interface Process {
-  readonly environment: Environment;
+export interface ActionProcess {
+  readonly environment: EnvironmentVariables;
   readonly context: RunContext;
-  readonly inputs: Inputs;
+  readonly inputs: InvocationInputs;
   readonly log: ActionLog;
   readonly cancelled: AbortSignal;
   /** True if this process is the post step, which the runner starts at the end of the job. */
@@ -26,7 +26,7 @@ export interface Process {
  */
 const isPostStepScript = (script: string): boolean => basename(script) === 'post.js';
 
-const describeCancelEffect = ({ values }: Inputs): string =>
+const describeCancelEffect = ({ values }: InvocationInputs): string =>
   /keep/i.test(values['on-cancel'] ?? '')
     ? 'The rollout stays at its current weight, if that is still possible'
     : 'Shifting all traffic back to stable, if that is still possible';
@@ -34,19 +34,22 @@ const describeCancelEffect = ({ values }: Inputs): string =>
 /**
  * Masks secrets, listens for signals and logs the first line. This must happen before the rest of the action is loaded.
  */
-export const start = (): Process => {
-  outliveReaders([process.stdout, process.stderr]);
+export const startActionProcess = (): ActionProcess => {
+  ignoreStreamErrors([process.stdout, process.stderr]);
   const environment = process.env;
-  const inputs = scanInputs(
+  const inputs = readInputsFromEnvironment(
     environment,
     INPUTS.map(({ name }) => name),
   );
   // Users also put the kubeconfig's contents into the KUBECONFIG variable.
-  const secrets = [...secretsOf(inputs.values), ...secretsOf({ kubeconfig: environment['KUBECONFIG'] ?? '' })];
+  const secrets = [
+    ...listInputSecrets(inputs.values),
+    ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),
+  ];
   maskSecrets(secrets, printLine);
   const cancelController = new AbortController();
-  const log = createLog(printLine, pieceRedactor(inPieces(secrets)));
-  onCancel((signal) => {
+  const log = createActionLog(printLine, createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets)));
+  onCancelSignal((signal) => {
     if (!cancelController.signal.aborted)
       log.warning(`The run is being cancelled (${signal}). ${describeCancelEffect(inputs)}`);
     cancelController.abort();
@@ -55,7 +58,7 @@ export const start = (): Process => {
   if (!isPostStep) log.headline('canary-rollout: Reading the configuration');
   return {
     environment,
-    context: readContext(environment),
+    context: readRunContext(environment),
     inputs,
     log,
     cancelled: cancelController.signal,

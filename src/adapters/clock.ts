@@ -10,7 +10,7 @@ const MAX_TIMER_DELAY_MS = 2_147_483_647;
  * not delayed. Both sources return epoch milliseconds. The monotonic source counts on from a single reading of the wall
  * time.
  */
-export const clockOf = (readWallTime: () => Ms, readMonotonicTime: () => Ms): Clock => {
+export const createMonotonicClock = (readWallTime: () => Ms, readMonotonicTime: () => Ms): Clock => {
   const now = (): Ms => Math.max(readWallTime(), Math.floor(readMonotonicTime()));
   return {
     now,
@@ -23,7 +23,7 @@ export const clockOf = (readWallTime: () => Ms, readMonotonicTime: () => Ms): Cl
   };
 };
 
-export const systemClock: Clock = clockOf(
+export const systemClock: Clock = createMonotonicClock(
   () => Date.now(),
   () => performance.timeOrigin + performance.now(),
 );

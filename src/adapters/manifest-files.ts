@@ -1,7 +1,7 @@
 // Finds and reads the manifest files of a release on this machine.
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { encodingOf } from '../kube/kubeconfig/text.ts';
+import { detectTextEncoding } from '../kube/kubeconfig/text.ts';
 import { MAX_MANIFEST_BYTES, MAX_MANIFEST_MIB, measureExpandedSize } from '../kube/manifests/read.ts';
 import type { ManifestFiles } from '../ports/application.ts';
 
@@ -45,7 +45,7 @@ const findKustomizationFolder = (path: string): string | null => {
 
 /** Decodes a manifest as kubectl does, with U+FFFD for each invalid byte. Returns null for a binary file. */
 const decodeManifest = (bytes: Uint8Array): string | null => {
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+  const text = new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
   return text.includes('\0') ? null : text;
 };
 

@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { PrivateFolder, Program, ProgramResult, RunOptions, Tools } from '../ports/application.ts';
-import type { Environment } from '../ports/host.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
 import { findManifestFiles, MAX_MANIFEST_MIB, type ManifestRoots } from './manifest-files.ts';
 import { type FolderFiles, openPrivateFolder } from './private-folder.ts';
 
 export interface ToolsOptions extends ManifestRoots {
-  readonly environment: Environment;
+  readonly environment: EnvironmentVariables;
   /**
    * Returns a kubeconfig with only the context in use. It is called for each Helm command, because credentials may be
    * renewed.
@@ -22,7 +22,7 @@ const MAX_ERROR_LENGTH = 64 * 1024;
 
 interface LaunchOptions {
   readonly cwd: string;
-  readonly env: Environment;
+  readonly env: EnvironmentVariables;
   readonly stdin: string | undefined;
   /** The open file descriptors that the child process inherits after its standard streams. */
   readonly descriptors: readonly number[];
@@ -83,7 +83,7 @@ const runProgram = (
   const launch = { cwd: options.workspace, stdin, descriptors: folder.descriptors };
   if (program !== 'helm')
     return spawnProgram(program, args, { ...launch, env: { ...options.environment, ...environment } });
-  // The `HELM_KUBE*` variables can be dropped, because `readHelmCommand` has rejected any that differ from this
+  // The `HELM_KUBE*` variables can be dropped, because `parseHelmCommand` has rejected any that differ from this
   // kubeconfig.
   const inheritedVariables = Object.entries(options.environment).filter(
     ([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name),
@@ -95,7 +95,7 @@ const runProgram = (
   return spawnProgram(program, args.toSpliced(1, 0, `--kubeconfig=${kubeconfig}`), { ...launch, env });
 };
 
-export const createTools = (options: ToolsOptions): Tools => {
+export const createLocalTools = (options: ToolsOptions): Tools => {
   const withFolder = async <Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value> => {
     const folder = openPrivateFolder(options.temporary);
     const run: Tools['run'] = (program, args, runOptions) => runProgram(options, folder, program, args, runOptions);

@@ -5,37 +5,37 @@
 import { isClientError } from '../promql/statuses.ts';
 import type { OpenReading } from '../rollout/model/metric.ts';
 import {
-  addCounts,
-  type Counts,
-  FAILED,
-  keyOf,
-  partsOfKey,
-  REQUESTS,
-  type Reading,
+  addRouteCounts,
+  FAILED_KEY,
+  parseRouteCountKey,
+  REQUESTS_KEY,
+  type RouteCounts,
+  type ScrapeReading,
+  toRouteCountKey,
 } from '../rollout/model/readings.ts';
 import type { Ms } from '../util/units.ts';
 
-type ReadingCounts = Pick<Reading, 'requests' | 'failures' | 'counts'>;
+type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 
 /** The counts of both versions over the same time range. */
-export interface Pair extends Pick<OpenReading, 'step' | 'warmth' | 'to'> {
+export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'> {
   readonly subject: ReadingCounts;
   /** The reference version's counts. Null if it has no reading for this time range. */
   readonly reference: ReadingCounts | null;
   /** The reference version's requests, extrapolated to all of its scrape targets. */
   readonly referenceRequests: number;
   /** How long each scrape target of the version under test was counted, in milliseconds. */
-  readonly msByPod: Counts;
+  readonly msByPod: RouteCounts;
 }
 
-export interface Aligned {
+export interface AlignedReadings {
   /** The final pairs, which were compared with every scrape target of the reference version. */
-  readonly settled: readonly Pair[];
+  readonly settled: readonly ReadingPair[];
   /**
    * The pairs that were compared only with the reference targets scraped so far. They detect a bad version without
    * waiting for the remaining targets.
    */
-  readonly provisional: readonly Pair[];
+  readonly provisional: readonly ReadingPair[];
   readonly open: readonly OpenReading[];
   /** The readings of the version under test that no scrape of the reference version covers yet. */
   readonly uncovered: readonly OpenReading[];
@@ -43,8 +43,8 @@ export interface Aligned {
 
 interface AlignmentOptions {
   /** The recent readings of each version, oldest first. */
-  readonly subject: readonly Reading[];
-  readonly reference: readonly Reading[];
+  readonly subject: readonly ScrapeReading[];
+  readonly reference: readonly ScrapeReading[];
   /** The number of scrape targets that the reference version has. */
   readonly targets: number;
   readonly scrapeMs: Ms;
@@ -65,7 +65,7 @@ const sumReadingCounts = (readings: readonly ReadingCounts[]): ReadingCounts => 
   failures: (readings[0]?.failures ?? []).map((_, index) =>
     roundToSixDecimals(readings.reduce((sum, { failures }) => sum + (failures[index] ?? 0), 0)),
   ),
-  counts: addCounts(readings.map(({ counts }) => counts)),
+  counts: addRouteCounts(readings.map(({ counts }) => counts)),
 });
 
 /**
@@ -91,8 +91,8 @@ const hasFailureRateChanged = (
  * their rate has just changed: their timing within the reading is then unknown, so all of them may fall into the range.
  */
 const prorateReading = (
-  reading: Reading,
-  previous: Reading | undefined,
+  reading: ScrapeReading,
+  previous: ScrapeReading | undefined,
   timeFraction: number,
   share: number,
 ): ReadingCounts => {
@@ -108,11 +108,14 @@ const prorateReading = (
       (isUneven ? Math.max(count * timeFraction, Math.min(count, maxCount * timeFraction)) : count * timeFraction)
     );
   };
-  const counts: Counts = Object.fromEntries(
+  const counts: RouteCounts = Object.fromEntries(
     Object.entries(reading.counts).map(([key, count]) => {
-      const [countName, route] = partsOfKey(key);
-      if (countName !== FAILED && !isClientError(countName)) return [key, share * count * timeFraction];
-      return [key, prorateFailures(count, previous?.counts[key], reading.counts[keyOf(REQUESTS, route)] ?? 0)];
+      const [countName, route] = parseRouteCountKey(key);
+      if (countName !== FAILED_KEY && !isClientError(countName)) return [key, share * count * timeFraction];
+      return [
+        key,
+        prorateFailures(count, previous?.counts[key], reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0),
+      ];
     }),
   );
   const failures = reading.failures.map((count, index) =>
@@ -122,7 +125,7 @@ const prorateReading = (
 };
 
 /** Returns the index of the first reading that ends after `at`. */
-const findFirstReadingAfter = (readings: readonly Reading[], at: Ms): number => {
+const findFirstReadingAfter = (readings: readonly ScrapeReading[], at: Ms): number => {
   let [low, high] = [0, readings.length];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
@@ -134,7 +137,7 @@ const findFirstReadingAfter = (readings: readonly Reading[], at: Ms): number => 
 
 /** Returns one scrape target's counts between `from` and `to`. */
 const prorateReadingsToRange = (
-  readings: readonly Reading[],
+  readings: readonly ScrapeReading[],
   from: Ms,
   to: Ms,
   share: number,
@@ -150,14 +153,14 @@ const prorateReadingsToRange = (
   return parts;
 };
 
-const groupByScrapeTarget = (readings: readonly Reading[]): readonly (readonly Reading[])[] => [
+const groupByScrapeTarget = (readings: readonly ScrapeReading[]): readonly (readonly ScrapeReading[])[] => [
   ...Map.groupBy(readings, ({ pod }) => pod).values(),
 ];
 
-const getLastScrapeTime = (readings: readonly Reading[]): Ms => readings.at(-1)?.to ?? 0;
+const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.at(-1)?.to ?? 0;
 
 /** Merges the pairs of the same second and step, so that pods that are scraped together are compared together. */
-const mergeSimultaneousPairs = (pairs: readonly Pair[]): readonly Pair[] =>
+const mergeSimultaneousPairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
   [...Map.groupBy(pairs, ({ step, warmth, to }) => `${step} ${warmth} ${Math.round(to / 1000)}`).values()].flatMap(
     ([first, ...rest]) => {
       if (first === undefined) return [];
@@ -168,21 +171,21 @@ const mergeSimultaneousPairs = (pairs: readonly Pair[]): readonly Pair[] =>
         subject: sumReadingCounts(group.map(({ subject }) => subject)),
         reference: references.length === 0 ? null : sumReadingCounts(references),
         referenceRequests: group.reduce((sum, pair) => sum + pair.referenceRequests, 0),
-        msByPod: addCounts(group.map(({ msByPod }) => msByPod)),
+        msByPod: addRouteCounts(group.map(({ msByPod }) => msByPod)),
       };
     },
   );
 
-export const align = (
+export const alignReadingsByTime = (
   open: readonly OpenReading[],
   { subject, reference, targets, scrapeMs }: AlignmentOptions,
-): Aligned => {
+): AlignedReadings => {
   const [subjectTargets, referenceTargets] = [groupByScrapeTarget(subject), groupByScrapeTarget(reference)];
   const pairings = open.map((reading) => {
     const { from, to, step, warmth } = reading;
     // The reference counts are divided among the targets of the version under test, so that no reference request counts
     // twice.
-    const isActiveTarget = (targetReadings: readonly Reading[]): boolean =>
+    const isActiveTarget = (targetReadings: readonly ScrapeReading[]): boolean =>
       (targetReadings[0]?.from ?? to) < to &&
       getLastScrapeTime(targetReadings) > to - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     const share = 1 / Math.max(1, subjectTargets.filter(isActiveTarget).length);
@@ -207,7 +210,7 @@ export const align = (
       getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     const referenceRequests =
       (sameRangeCounts?.requests ?? 0) * Math.max(1, targets / Math.max(1, coveringTargets.length));
-    const msByPod = { [keyOf('ms', reading.pod?.slice(0, 253) ?? '')]: to - from };
+    const msByPod = { [toRouteCountKey('ms', reading.pod?.slice(0, 253) ?? '')]: to - from };
     const pair = { step, warmth, to, subject: reading, reference: referenceCounts, referenceRequests, msByPod };
     return { reading, pair, isSettled };
   });

@@ -1,12 +1,19 @@
-import type { Backtest, Remedy } from '../rollout/model/forecast.ts';
+import type { Backtest, BacktestRemedy } from '../rollout/model/forecast.ts';
 import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { Tally } from '../rollout/model/rollout.ts';
+import type { RequestCounts } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { findObviousFailure } from './backstop.ts';
-import { addTallies, addTick, NO_EVIDENCE, NONE } from './evidence.ts';
-import type { PodTick } from './history.ts';
-import { type Bench, type Case, type EvidenceSpec, judge, ODDS, settingsOf } from './verdict.ts';
+import { addRequestCounts, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from './evidence.ts';
+import type { PodInterval } from './history.ts';
+import {
+  type AnalysisContext,
+  analyseMetrics,
+  buildEvidenceSettings,
+  type EvidenceSpec,
+  type MetricInput,
+  ODDS_THRESHOLDS,
+} from './verdict.ts';
 
 // The A/A backtest replays the canary analysis on stable's history.
 
@@ -14,14 +21,14 @@ import { type Bench, type Case, type EvidenceSpec, judge, ODDS, settingsOf } fro
  * The false positive rate that `odds: balanced` guarantees. A higher rate indicates that failures are not split between
  * pods in proportion to their requests.
  */
-export const TOLERATED_ALARMS = 1 / 30;
+export const MAX_FALSE_POSITIVE_RATE = 1 / 30;
 
 /**
  * Replays the analysis on stable's history, with each pod in turn playing the canary against the others. The history is
  * cut into consecutive windows as long as the plan, ending at the newest sample. If the plan is longer than the
  * history, only its first part is replayed.
  */
-export const runBacktest = (history: readonly PastMetric[], plan: Course): Backtest => {
+export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPlan): Backtest => {
   const grid = buildHistoryGrid(history, plan);
   if (grid === null) return { kind: 'impossible', why: 'short' };
   if (grid.pods.length < 2) return { kind: 'impossible', why: 'pods' };
@@ -29,7 +36,7 @@ export const runBacktest = (history: readonly PastMetric[], plan: Course): Backt
   if (trials.length === 0) return { kind: 'impossible', why: 'short' };
   const verdicts = trials.map((trial) => ({ trial, ...replayTrial(grid, history, plan, trial) }));
   const alarms = verdicts.filter(({ rolledBack }) => rolledBack);
-  const isTooMany = alarms.length > TOLERATED_ALARMS * trials.length;
+  const isTooMany = alarms.length > MAX_FALSE_POSITIVE_RATE * trials.length;
   return {
     kind: 'replayed',
     pods: new Set(trials.map(({ pod }) => pod)).size,
@@ -62,16 +69,16 @@ interface TrialResult {
 /** The replay state of one error or latency test: its evidence, and each version's counts that are not paired yet. */
 interface ReplayStream {
   readonly evidence: Evidence;
-  readonly subject: Tally | null;
-  readonly reference: Tally | null;
+  readonly subject: RequestCounts | null;
+  readonly reference: RequestCounts | null;
 }
 
 const EMPTY_REPLAY_STREAM: ReplayStream = { evidence: NO_EVIDENCE, subject: null, reference: null };
 
 const replayTrial = (
   grid: HistoryGrid,
-  history: readonly PastMetric[],
-  plan: Course,
+  history: readonly MetricHistory[],
+  plan: BacktestPlan,
   { pod, from, to }: Trial,
 ): TrialResult => {
   let replayStreams = grid.metrics.map((streams) => streams.map(() => EMPTY_REPLAY_STREAM));
@@ -85,12 +92,12 @@ const replayTrial = (
         const next = addTimeSlotCounts(before, stream, pod, cell);
         if (next.subject === null || next.reference === null) return next;
         const tick = { step, subject: next.subject, reference: next.reference, frozen: null };
-        const settings = settingsOf(metric.spec, metric.calibration, plan.steps.length, stream.bound);
-        return { ...EMPTY_REPLAY_STREAM, evidence: addTick(before.evidence, tick, settings) };
+        const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.bound);
+        return { ...EMPTY_REPLAY_STREAM, evidence: updateEvidence(before.evidence, tick, settings) };
       }),
     );
     if (!canReachHoldThreshold(replayStreams, plan)) continue;
-    const verdicts = judge(buildReplayInputs(grid, history, replayStreams), buildReplayContext(history, plan));
+    const verdicts = analyseMetrics(buildReplayInputs(grid, history, replayStreams), buildReplayContext(history, plan));
     const failing = history.filter((_, index) => verdicts[index]?.kind === 'failed');
     for (const { spec } of failing) failedMetrics.add(spec.name);
     if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, loud: [...failedMetrics] };
@@ -105,7 +112,10 @@ const replayTrial = (
  * A cheap check before the full analysis. The evidence score is a mean of likelihood ratios, so it cannot reach a
  * threshold that none of them reaches.
  */
-const canReachHoldThreshold = (replayStreams: readonly (readonly ReplayStream[])[], { judgement }: Course): boolean => {
+const canReachHoldThreshold = (
+  replayStreams: readonly (readonly ReplayStream[])[],
+  { judgement }: BacktestPlan,
+): boolean => {
   const limit = Math.log(Math.min(judgement.holdOdds, judgement.rollbackOdds));
   const reachesLimit = (logs: readonly number[]): boolean => logs.some((log) => log >= limit);
   return replayStreams.some((streams) =>
@@ -138,12 +148,13 @@ const addTimeSlotCounts = (
   const [podIncrements, allIncrements] = [podGrid?.brought[cell] ?? 0, all.brought[cell] ?? 0];
   return {
     evidence: before.evidence,
-    subject: podIncrements === 0 ? before.subject : addTallies(before.subject ?? NONE, podCounts),
-    reference: allIncrements === podIncrements ? before.reference : addTallies(before.reference ?? NONE, others),
+    subject: podIncrements === 0 ? before.subject : addRequestCounts(before.subject ?? ZERO_COUNTS, podCounts),
+    reference:
+      allIncrements === podIncrements ? before.reference : addRequestCounts(before.reference ?? ZERO_COUNTS, others),
   };
 };
 
-const findStepAtTime = ({ steps }: Course, ms: Ms): number => {
+const findStepAtTime = ({ steps }: BacktestPlan, ms: Ms): number => {
   let end = 0;
   const index = steps.findIndex((step) => {
     end += step.ms;
@@ -152,14 +163,14 @@ const findStepAtTime = ({ steps }: Course, ms: Ms): number => {
   return index < 0 ? steps.length - 1 : index;
 };
 
-const ZERO_COUNTS_BY_VERSION = { stable: NONE, canary: NONE };
+const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
 const NO_PENDING_COUNTS = { stable: null, canary: null };
 
 const buildReplayInputs = (
   grid: HistoryGrid,
-  history: readonly PastMetric[],
+  history: readonly MetricHistory[],
   replayStreams: readonly (readonly ReplayStream[])[],
-): readonly Case[] =>
+): readonly MetricInput[] =>
   history.map(({ spec }, index) => ({
     spec,
     state: {
@@ -174,7 +185,10 @@ const buildReplayInputs = (
     },
   }));
 
-const buildReplayContext = (history: readonly PastMetric[], { judgement, steps }: Course): Bench => ({
+const buildReplayContext = (
+  history: readonly MetricHistory[],
+  { judgement, steps }: BacktestPlan,
+): AnalysisContext => ({
   judgement: {
     ...judgement,
     metrics: Object.fromEntries(history.map(({ spec, calibration }) => [spec.name, calibration])),
@@ -193,8 +207,8 @@ const FLOOR_FACTORS = [2, 3, 5];
 
 interface FalsePositives {
   readonly grid: HistoryGrid;
-  readonly past: readonly PastMetric[];
-  readonly course: Course;
+  readonly past: readonly MetricHistory[];
+  readonly course: BacktestPlan;
   readonly alarms: readonly { readonly trial: Trial; readonly loud: readonly string[] }[];
   readonly releases: number;
 }
@@ -204,30 +218,36 @@ interface FalsePositives {
  * simulated releases that were rolled back are replayed. With a higher threshold, a floor or a larger phi, a score that
  * stayed below the threshold cannot exceed it, because a power mean falls with its exponent.
  */
-const findFalsePositiveRemedies = ({ grid, past, course, alarms, releases }: FalsePositives): readonly Remedy[] => {
+const findFalsePositiveRemedies = ({
+  grid,
+  past,
+  course,
+  alarms,
+  releases,
+}: FalsePositives): readonly BacktestRemedy[] => {
   const [name = ''] =
     Object.entries(countByName(alarms.flatMap(({ loud }) => loud))).sort(([, a], [, b]) => b - a)[0] ?? [];
   const noisiestMetric = past.find(({ spec }) => spec.name === name);
   if (noisiestMetric === undefined) return [];
   const countRemainingRollbacks = (
-    change: (metric: PastMetric) => PastMetric,
+    change: (metric: MetricHistory) => MetricHistory,
     judgement: PlannedAnalysis = course.judgement,
   ): number => {
     const metrics = past.map((metric) => (metric === noisiestMetric ? change(metric) : metric));
     return alarms.filter(({ trial }) => replayTrial(grid, metrics, { ...course, judgement }, trial).rolledBack).length;
   };
-  const isStrict = course.judgement.rollbackOdds >= ODDS.strict.rollbackOdds;
-  const tryStrictOdds = (): Remedy => ({
+  const isStrict = course.judgement.rollbackOdds >= ODDS_THRESHOLDS.strict.rollbackOdds;
+  const tryStrictOdds = (): BacktestRemedy => ({
     kind: 'strict',
-    rolledBack: countRemainingRollbacks((metric) => metric, { ...course.judgement, ...ODDS.strict }),
+    rolledBack: countRemainingRollbacks((metric) => metric, { ...course.judgement, ...ODDS_THRESHOLDS.strict }),
   });
   const floors = FLOOR_FACTORS.map((factor) =>
     roundUpToTwoDigits(factor * computeHistoricalFailureRatio(noisiestMetric)),
-  ).map((floor) => (): Remedy => {
+  ).map((floor) => (): BacktestRemedy => {
     const rolledBack = countRemainingRollbacks((metric) => ({ ...metric, spec: { ...metric.spec, floor } }));
     return { kind: 'floor', metric: name, floor, rolledBack };
   });
-  const phis = PHI_FACTORS.map((factor) => factor * noisiestMetric.calibration.phi).map((phi) => (): Remedy => {
+  const phis = PHI_FACTORS.map((factor) => factor * noisiestMetric.calibration.phi).map((phi) => (): BacktestRemedy => {
     const rolledBack = countRemainingRollbacks((metric) => ({
       ...metric,
       calibration: { ...metric.calibration, phi },
@@ -236,7 +256,7 @@ const findFalsePositiveRemedies = ({ grid, past, course, alarms, releases }: Fal
   });
   const canSetFloor = noisiestMetric.spec.kind === 'counted' && noisiestMetric.spec.floor === null;
   return [isStrict ? [] : [tryStrictOdds], canSetFloor ? floors : [], phis].flatMap((group) =>
-    findFirstLazily(group, ({ rolledBack }) => rolledBack <= TOLERATED_ALARMS * releases),
+    findFirstLazily(group, ({ rolledBack }) => rolledBack <= MAX_FALSE_POSITIVE_RATE * releases),
   );
 };
 
@@ -249,7 +269,7 @@ const findFirstLazily = <T>(factories: readonly (() => T)[], isSufficient: (valu
   return [];
 };
 
-const computeHistoricalFailureRatio = ({ streams }: PastMetric): number => {
+const computeHistoricalFailureRatio = ({ streams }: MetricHistory): number => {
   const ticks = streams[0]?.ticks ?? [];
   const requests = ticks.reduce((sum, tick) => sum + tick.requests, 0);
   return requests === 0 ? 0 : ticks.reduce((sum, tick) => sum + tick.failures, 0) / requests;
@@ -265,7 +285,7 @@ const roundUpToTwoDigits = (ratio: number): number => {
 // The rest of this file lays out stable's history on a time grid for the A/A backtest.
 
 /** One metric's counts on stable's pods before the rollout. */
-export interface PastMetric {
+export interface MetricHistory {
   readonly spec: EvidenceSpec;
   readonly calibration: Calibration;
   readonly streams: readonly StreamHistory[];
@@ -274,11 +294,11 @@ export interface PastMetric {
 interface StreamHistory {
   /** The latency bound in the histogram's unit. Null if failed requests are counted instead of slow ones. */
   readonly bound: number | null;
-  readonly ticks: readonly PodTick[];
+  readonly ticks: readonly PodInterval[];
 }
 
 /** The part of a rollout plan that the backtest needs. */
-export interface Course {
+export interface BacktestPlan {
   readonly steps: readonly { readonly ms: Ms }[];
   /** The time between two polls, which is also the length of a time slot in the backtest. */
   readonly sampleMs: Ms;
@@ -327,7 +347,7 @@ const MAX_REPLAYED_TIME_SLOTS = 200_000;
  * Puts each counter increment into the time slot in which it ends, because the live analysis would see it then. Returns
  * null if the history is shorter than one slot.
  */
-const buildHistoryGrid = (history: readonly PastMetric[], { sampleMs }: Course): HistoryGrid | null => {
+const buildHistoryGrid = (history: readonly MetricHistory[], { sampleMs }: BacktestPlan): HistoryGrid | null => {
   const { from, to, pods } = measureHistoryExtent(history);
   const cells = Math.floor((to - from) / sampleMs);
   if (!(cells >= 1)) return null;
@@ -348,7 +368,7 @@ const buildHistoryGrid = (history: readonly PastMetric[], { sampleMs }: Course):
   return { pods, cells, metrics: history.map(({ streams }) => streams.map(buildStreamGrid)) };
 };
 
-const measureHistoryExtent = (history: readonly PastMetric[]) => {
+const measureHistoryExtent = (history: readonly MetricHistory[]) => {
   let [from, to] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
   const pods = new Set<string>();
   for (const { streams } of history)
@@ -367,26 +387,26 @@ const createEmptyPodGrid = (cells: number): PodGrid => ({
   brought: new Uint16Array(cells),
 });
 
-const addIntervalToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodTick): void => {
+const addIntervalToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodInterval): void => {
   pod.requests[cell] = (pod.requests[cell] ?? 0) + requests;
   pod.failures[cell] = (pod.failures[cell] ?? 0) + failures;
   pod.brought[cell] = (pod.brought[cell] ?? 0) + 1;
 };
 
-const getTimeSlotCounts = (pod: PodGrid | undefined, cell: number): Tally => ({
+const getTimeSlotCounts = (pod: PodGrid | undefined, cell: number): RequestCounts => ({
   requests: pod?.requests[cell] ?? 0,
   failures: pod?.failures[cell] ?? 0,
 });
 
 /** Returns the plan's length in time slots, capped at the length of the history. */
-const countTimeSlotsPerTrial = ({ cells }: HistoryGrid, { steps, sampleMs }: Course): number =>
+const countTimeSlotsPerTrial = ({ cells }: HistoryGrid, { steps, sampleMs }: BacktestPlan): number =>
   Math.min(cells, Math.max(1, Math.ceil(steps.reduce((sum, { ms }) => sum + ms, 0) / sampleMs)));
 
 /**
  * Lists one simulated release for each pod in each time window. With very many pods, only a sample of them is used. The
  * windows are consecutive, and end where the history ends.
  */
-const listBacktestTrials = (grid: HistoryGrid, plan: Course): readonly Trial[] => {
+const listBacktestTrials = (grid: HistoryGrid, plan: BacktestPlan): readonly Trial[] => {
   const length = countTimeSlotsPerTrial(grid, plan);
   const windows = Math.floor(grid.cells / length);
   const streams = grid.metrics.reduce((sum, streamGrids) => sum + streamGrids.length, 0);

@@ -2,17 +2,23 @@
 // compared with that baseline afterwards.
 import type { Evidence } from '../rollout/model/metric.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { MetricState, Rollout, Stream } from '../rollout/model/rollout.ts';
-import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
+import type { EvidenceStream, MetricState, Rollout } from '../rollout/model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount } from '../util/format.ts';
-import type { Arm } from '../util/units.ts';
-import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, type Tick } from './evidence.ts';
-import { subjectOf } from './metric-state.ts';
-import { requestSeries } from './new-series.ts';
+import type { VersionRole } from '../util/units.ts';
+import {
+  addRequestCounts,
+  type EvidenceObservation,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+} from './evidence.ts';
+import { getVersionUnderTest } from './metric-state.ts';
+import { listRequestSeries } from './new-series.ts';
 
 /** True if the metric compares the canary with stable's baseline from before the selector switch. */
-export const usesBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: MetricSpec): boolean =>
+export const usesStableBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: MetricSpec): boolean =>
   plan.target.selectors !== undefined && spec.kind !== 'measured';
 
 /** True if the current step records stable's baseline, which happens before the selector switch. */
@@ -24,9 +30,9 @@ export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
  * smoke tests. After it, stable's series disappear if Prometheus scrapes through the Service, or hold the canary's data
  * if they are selected by Service name.
  */
-export const isIdle = (rollout: Rollout, spec: MetricSpec, version: Arm): boolean =>
-  usesBaseline(rollout, spec) &&
-  subjectOf(rollout) === 'canary' &&
+export const isVersionWithoutUsers = (rollout: Rollout, spec: MetricSpec, version: VersionRole): boolean =>
+  usesStableBaseline(rollout, spec) &&
+  getVersionUnderTest(rollout) === 'canary' &&
   version === (isBaselineStep(rollout) ? 'canary' : 'stable');
 
 /**
@@ -34,9 +40,13 @@ export const isIdle = (rollout: Rollout, spec: MetricSpec, version: Arm): boolea
  * `computeFailureRatioUpperLimit` is too loose for one short step: with an allowance for bursts, 0 failures in 77
  * requests would tolerate an error rate of 47%.
  */
-export const againstBaseline = ({ evidence, total }: Stream, tick: Tick, settings: EvidenceSettings): Evidence => {
-  const subject = addTallies(evidence.subject, tick.subject);
-  return addTick(NO_EVIDENCE, { step: tick.step, subject, reference: total.stable, frozen: null }, settings);
+export const compareWithStableBaseline = (
+  { evidence, total }: EvidenceStream,
+  tick: EvidenceObservation,
+  settings: EvidenceSettings,
+): Evidence => {
+  const subject = addRequestCounts(evidence.subject, tick.subject);
+  return updateEvidence(NO_EVIDENCE, { step: tick.step, subject, reference: total.stable, frozen: null }, settings);
 };
 
 /** Marks a metric as not analysed before the selector switch, because the canary has no users yet. */
@@ -53,14 +63,17 @@ export const withBaselineVerdict = (metric: MetricState): MetricState => {
 const SERVICE_LABELS = ['service', 'kubernetes_name'];
 
 const isScrapedViaService = ({ id }: Series, service: string | null): boolean =>
-  SERVICE_LABELS.some((label) => labelsOf(id).get(label) === service);
+  SERVICE_LABELS.some((label) => parseSeriesLabels(id).get(label) === service);
 
 /**
  * After a selector switch, both Services select the canary's pods, so a ServiceMonitor scrapes each pod twice. Only the
  * series scraped through the canary Service are kept.
  */
-export const scrapedOnce = ({ selectors, service, canaryService }: Target, sample: Sample): Sample => {
-  if (selectors === undefined || !requestSeries(sample).some((series) => isScrapedViaService(series, canaryService)))
+export const withoutDuplicateScrapes = ({ selectors, service, canaryService }: Target, sample: Sample): Sample => {
+  if (
+    selectors === undefined ||
+    !listRequestSeries(sample).some((series) => isScrapedViaService(series, canaryService))
+  )
     return sample;
   const dropDuplicates = <AnySeries extends Series>(seriesList: readonly AnySeries[]): readonly AnySeries[] =>
     seriesList.filter((series) => !isScrapedViaService(series, service));

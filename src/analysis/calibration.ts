@@ -1,13 +1,18 @@
 // Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
-import type { Tally } from '../rollout/model/metric.ts';
+import type { RequestCounts } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
-import { type PodTick, podTicks } from './history.ts';
-import { LARGEST_GUESS } from './overdispersion.ts';
-import { burstiness, TOLERANCE, total, unevenness } from './overdispersion-estimate.ts';
+import { listPodIntervals, type PodInterval } from './history.ts';
+import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
+import {
+  DEFAULT_TOLERANCE,
+  estimateDispersionAndTolerance,
+  estimateDispersionOverTime,
+  sumRequestCounts,
+} from './overdispersion-estimate.ts';
 
 /**
  * A histogram bound is informative if the share of requests above it lies between `least` and `most`. At most `count`
@@ -26,7 +31,7 @@ const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
  * With a short history, the burst size is learned during the rollout. A latency metric without any bound is not
  * analysed.
  */
-export const calibrate = (
+export const calibrateMetric = (
   metric: CountedSpec | LatencySpec,
   history: Sample | null,
   canaryPods: number,
@@ -35,17 +40,17 @@ export const calibrate = (
 ): Omit<Calibration, 'part'> => {
   const bounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
   const streams = (metric.kind === 'counted' ? [null] : bounds).map((bound) =>
-    history === null ? [] : podTicks(history, bound),
+    history === null ? [] : listPodIntervals(history, bound),
   );
   const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
-  const [firstStream = history === null ? [] : podTicks(history, null)] = nonEmptyStreams;
-  const estimates = nonEmptyStreams.map((ticks) => unevenness(ticks, canaryPods));
+  const [firstStream = history === null ? [] : listPodIntervals(history, null)] = nonEmptyStreams;
+  const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
   const historySummary = summariseHistory(firstStream);
   const shouldLearn = (historySummary?.ms ?? 0) < MIN_FULL_HISTORY_MS;
   const phi = Math.max(1, ...estimates.map((estimate) => estimate.phi));
   return {
     phi: isSticky ? estimateStickyDispersion(phi, nonEmptyStreams, shouldLearn) : phi,
-    tolerance: Math.max(TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
+    tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
     bounds,
     history: historySummary,
     ...(shouldLearn && { learns: shouldLearn }),
@@ -65,19 +70,22 @@ const STICKY_SESSION_MARGIN = 2;
  */
 const estimateStickyDispersion = (
   phi: number,
-  streams: readonly (readonly PodTick[])[],
+  streams: readonly (readonly PodInterval[])[],
   shouldLearn: boolean,
 ): number =>
-  Math.max(shouldLearn ? LARGEST_GUESS : 1, STICKY_SESSION_MARGIN * Math.max(phi, ...streams.map(burstiness)));
+  Math.max(
+    shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1,
+    STICKY_SESSION_MARGIN * Math.max(phi, ...streams.map(estimateDispersionOverTime)),
+  );
 
-const summariseHistory = (ticks: readonly PodTick[]): Calibration['history'] => {
-  const { requests, failures } = total(ticks);
+const summariseHistory = (ticks: readonly PodInterval[]): Calibration['history'] => {
+  const { requests, failures } = sumRequestCounts(ticks);
   const [from, to] = getTimeSpan(ticks);
   if (requests === 0 || to <= from) return null;
   return { ms: to - from, requestsPerSecond: (requests * 1_000) / (to - from), failureRatio: failures / requests };
 };
 
-const getTimeSpan = (ticks: readonly PodTick[]): readonly [Ms, Ms] => {
+const getTimeSpan = (ticks: readonly PodInterval[]): readonly [Ms, Ms] => {
   let [from, to] = [Number.POSITIVE_INFINITY, 0];
   for (const tick of ticks) {
     from = Math.min(from, tick.from);
@@ -129,13 +137,13 @@ const MIN_RECENT_REQUESTS = 30;
  * Sums the newest scrapes until they have enough requests to be meaningful. Returns zero counts if the whole history
  * has too few.
  */
-const sumNewestScrapes = (ticks: readonly PodTick[]): Tally => {
+const sumNewestScrapes = (ticks: readonly PodInterval[]): RequestCounts => {
   let [requests, failures] = [0, 0];
   for (const tick of ticks.toSorted((a, b) => b.to - a.to)) {
     [requests, failures] = [requests + tick.requests, failures + tick.failures];
     if (requests >= MIN_RECENT_REQUESTS) return { requests, failures };
   }
-  return total([]);
+  return sumRequestCounts([]);
 };
 
 /**
@@ -147,9 +155,9 @@ const findBoundAfterLatencyIncident = (
   historyCounts: readonly BoundCounts[],
 ): readonly number[] => {
   const hasRecovered = ({ bound }: BoundCounts): boolean => {
-    const ticks = history === null ? [] : podTicks(history, bound);
+    const ticks = history === null ? [] : listPodIntervals(history, bound);
     const [, end] = getTimeSpan(ticks);
-    const recentCounts = total(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
+    const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
     return [recentCounts, sumNewestScrapes(ticks)].some(
       (counts) => counts.requests > 0 && computeSlowRequestShare(counts) <= INFORMATIVE_BOUNDS.most / 2,
     );
@@ -163,33 +171,35 @@ const findBoundAfterLatencyIncident = (
 type HistogramSample = Extract<Sample, { kind: 'buckets' }>;
 
 /** The request count at one histogram bound. `failures` holds the requests that were slower than the bound. */
-interface BoundCounts extends Tally {
+interface BoundCounts extends RequestCounts {
   readonly bound: number;
 }
 
 /** Counts the slow requests at each finite histogram bound, in ascending order. */
 const countSlowRequestsByBound = (
   sample: Sample | null,
-  count: (buckets: HistogramSample, bound: number) => Tally,
+  count: (buckets: HistogramSample, bound: number) => RequestCounts,
 ): readonly BoundCounts[] => {
   if (sample?.kind !== 'buckets') return [];
   const bounds = [...new Set(sample.buckets.map(({ bound }) => bound))].filter(Number.isFinite).sort((a, b) => a - b);
   return bounds.map((bound) => ({ bound, ...count(sample, bound) }));
 };
 
-const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): Tally => total(podTicks(sample, bound));
+const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
+  sumRequestCounts(listPodIntervals(sample, bound));
 
 /**
  * Reads the cumulative counters since stable's pods started, which is all that a source without history can provide.
  */
-const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: number): Tally => {
+const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: number): RequestCounts => {
   const countRequestsUpTo = (limit: number): number =>
     buckets.filter((bucket) => bucket.bound === limit).reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
   const requests = countRequestsUpTo(Number.POSITIVE_INFINITY);
   return { requests, failures: requests - countRequestsUpTo(bound) };
 };
 
-const computeSlowRequestShare = ({ requests, failures }: Tally): number => (requests === 0 ? 0 : failures / requests);
+const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number =>
+  requests === 0 ? 0 : failures / requests;
 
 /**
  * Selects a latency bound if none is informative. If stable is faster than every bound, the lowest is used. If it is
@@ -231,7 +241,7 @@ const ERROR_METRICS_WEIGHT = 2 / 3;
  * as much as the latency metrics, and metrics of one kind weigh the same. A dry-run metric is scored on its own, with
  * weight 1.
  */
-export const partsOf = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
+export const computeMetricWeights = (metrics: readonly MetricSpec[]): Readonly<Record<string, number>> => {
   const analysed = metrics.filter((metric) => metric.kind !== 'measured');
   const countMetricsOfKind = (kind: MetricSpec['kind']): number =>
     analysed.filter((metric) => metric.kind === kind && !metric.dryRun).length;

@@ -1,22 +1,22 @@
 // Detects a version that returns 3xx or 4xx where stable succeeds. A bot with a sticky session on the canary looks the
 // same at first, so more client errors alone are not enough. A bad version also loses successes, and its errors grow
 // with the weight. A bot only adds requests, at its own rate.
-import { isClientError, statusClass } from '../promql/statuses.ts';
+import { getHttpStatusClass, isClientError } from '../promql/statuses.ts';
 import type { StepResponses } from '../rollout/model/metric.ts';
 import {
-  addCounts,
-  type Counts,
-  FAILED,
-  partsOfKey,
-  REQUESTS,
-  routesIn,
-  totalIn,
-  totalOf,
+  addRouteCounts,
+  FAILED_KEY,
+  listCountedRoutes,
+  parseRouteCountKey,
+  REQUESTS_KEY,
+  type RouteCounts,
+  sumMatchingRouteCounts,
+  sumOverRoutes,
 } from '../rollout/model/readings.ts';
-import { misfit, shortfall } from './poisson.ts';
-import { type Comparison, compareResponses } from './responses.ts';
+import { computePoissonLogLikelihoodRatio, scorePoissonShortfall } from './poisson.ts';
+import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 
-export interface ClientErrors extends Comparison {
+export interface ClientErrorRegression extends ResponseComparison {
   /** The route with the client errors. Null if they are counted over all routes. */
   readonly route: string | null;
   /** The most frequent status among the client errors. */
@@ -45,10 +45,10 @@ const MIN_CLIENT_ERRORS = 5;
 const CLIENT_ERROR_TOLERANCE = 1.25;
 
 /** All redirect statuses count as one group, because frameworks swap one redirect for another. */
-const toStatusGroup = (status: string): string => (statusClass(status) === 3 ? '3xx' : status);
+const toStatusGroup = (status: string): string => (getHttpStatusClass(status) === 3 ? '3xx' : status);
 
-const countClientErrors = (counts: Counts, { route, status }: ErrorSelection): number =>
-  totalIn(
+const countClientErrors = (counts: RouteCounts, { route, status }: ErrorSelection): number =>
+  sumMatchingRouteCounts(
     counts,
     (countName, countRoute) =>
       isClientError(countName) &&
@@ -56,14 +56,17 @@ const countClientErrors = (counts: Counts, { route, status }: ErrorSelection): n
       (status ?? toStatusGroup(countName)) === toStatusGroup(countName),
   );
 
-const countSuccesses = (counts: Counts, route: string | null): number =>
+const countSuccesses = (counts: RouteCounts, route: string | null): number =>
   Math.max(
     0,
-    totalIn(counts, (countName, countRoute) => countName === REQUESTS && (route ?? countRoute) === countRoute) -
-      totalIn(
+    sumMatchingRouteCounts(
+      counts,
+      (countName, countRoute) => countName === REQUESTS_KEY && (route ?? countRoute) === countRoute,
+    ) -
+      sumMatchingRouteCounts(
         counts,
         (countName, countRoute) =>
-          (countName === FAILED || isClientError(countName)) && (route ?? countRoute) === countRoute,
+          (countName === FAILED_KEY || isClientError(countName)) && (route ?? countRoute) === countRoute,
       ),
   );
 
@@ -85,7 +88,7 @@ const isCanaryLosingSuccesses = (
   const actual = sumBy(steps, ({ canary }) => countSuccesses(canary, route));
   const expectedSuccesses = sumBy(steps, ({ canary, stable, due: expectedRequests }) => {
     const stableSuccesses = countSuccesses(stable, route);
-    if (route === null) return expectedRequests * divideOrZero(stableSuccesses, totalOf(stable, REQUESTS));
+    if (route === null) return expectedRequests * divideOrZero(stableSuccesses, sumOverRoutes(stable, REQUESTS_KEY));
     return (
       (countSuccesses(canary, null) - countSuccesses(canary, route)) *
       divideOrZero(stableSuccesses, countSuccesses(stable, null) - stableSuccesses)
@@ -94,7 +97,7 @@ const isCanaryLosingSuccesses = (
   const { part, routed } = route === null ? LOST_SUCCESS_LIMITS.all : LOST_SUCCESS_LIMITS.route;
   return (
     actual <= part * expectedSuccesses &&
-    shortfall(actual, routed * expectedSuccesses) >= extraLogOdds + MIN_LOG_ODDS.lost
+    scorePoissonShortfall(actual, routed * expectedSuccesses) >= extraLogOdds + MIN_LOG_ODDS.lost
   );
 };
 
@@ -109,14 +112,15 @@ interface StepErrors {
 
 const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: ErrorSelection): StepErrors => {
   const [errors, stableErrors] = [countClientErrors(canary, selection), countClientErrors(stable, selection)];
-  const users = totalOf(canary, REQUESTS) - errors;
+  const users = sumOverRoutes(canary, REQUESTS_KEY) - errors;
   // A sticky client stays on one pod, so the longest time of any single pod is used.
   const ms = Math.max(0, ...Object.values(msByPod));
   return {
     errors,
     users,
     ms,
-    expected: STRAY_ERRORS_PER_STEP + users * divideOrZero(stableErrors, totalOf(stable, REQUESTS) - stableErrors),
+    expected:
+      STRAY_ERRORS_PER_STEP + users * divideOrZero(stableErrors, sumOverRoutes(stable, REQUESTS_KEY) - stableErrors),
   };
 };
 
@@ -140,7 +144,7 @@ const computeBotHypothesisMisfit = (stepErrors: readonly StepErrors[], start: nu
       const maxErrors = expected + (index < start ? 0 : rate * ms);
       return (
         total +
-        misfit(
+        computePoissonLogLikelihoodRatio(
           errors,
           index === start || index === stepErrors.length - 1
             ? Math.min(maxErrors, Math.max(expected, errors))
@@ -170,7 +174,7 @@ const doErrorsGrowWithWeight = (
     ),
   );
   const versionMisfit = sumBy(stepErrors, ({ errors, expected, users }) =>
-    misfit(errors, expected + excessRatio * users),
+    computePoissonLogLikelihoodRatio(errors, expected + excessRatio * users),
   );
   const botMisfit = Math.min(...stepErrors.map((_, start) => computeBotHypothesisMisfit(stepErrors, start)));
   return (
@@ -185,7 +189,7 @@ const doErrorsGrowWithWeight = (
  */
 const hasRequestsBeyondWeight = (steps: readonly StepResponses[], errors: number): boolean => {
   const expectedRequests = sumBy(steps, (step) => step.due);
-  const extra = sumBy(steps, ({ canary }) => totalOf(canary, REQUESTS)) - expectedRequests;
+  const extra = sumBy(steps, ({ canary }) => sumOverRoutes(canary, REQUESTS_KEY)) - expectedRequests;
   return extra >= Math.max(3 * Math.sqrt(expectedRequests), errors / 2);
 };
 
@@ -223,16 +227,19 @@ const replacesAnotherErrorStatus = (
   });
 
 const listClientErrorStatuses = (
-  counts: Counts,
+  counts: RouteCounts,
   route: string | null,
 ): readonly (readonly [status: string, count: number])[] => {
-  const countNames = Object.keys(counts).map((key) => partsOfKey(key)[0]);
+  const countNames = Object.keys(counts).map((key) => parseRouteCountKey(key)[0]);
   return [...new Set(countNames.filter(isClientError))]
     .map(
       (status) =>
         [
           status,
-          totalIn(counts, (countName, countRoute) => countName === status && (route ?? countRoute) === countRoute),
+          sumMatchingRouteCounts(
+            counts,
+            (countName, countRoute) => countName === status && (route ?? countRoute) === countRoute,
+          ),
         ] as const,
     )
     .sort(([, a], [, b]) => b - a);
@@ -242,15 +249,20 @@ const listClientErrorStatuses = (
  * Finds client errors that the new version causes, or returns null. `odds` is the evidence threshold for all tests
  * together.
  */
-export const clientErrors = (
+export const findClientErrorRegression = (
   steps: readonly StepResponses[],
   { odds, phi, byRoute }: { readonly odds: number; readonly phi: number; readonly byRoute: boolean },
-): ClientErrors | null => {
-  const [canary, stable] = [addCounts(steps.map((step) => step.canary)), addCounts(steps.map((step) => step.stable))];
-  const statuses = [
-    ...new Set(listClientErrorStatuses(addCounts([canary, stable]), null).map(([status]) => toStatusGroup(status))),
+): ClientErrorRegression | null => {
+  const [canary, stable] = [
+    addRouteCounts(steps.map((step) => step.canary)),
+    addRouteCounts(steps.map((step) => step.stable)),
   ];
-  const routes = byRoute ? routesIn(stable).filter((route) => route !== '') : [];
+  const statuses = [
+    ...new Set(
+      listClientErrorStatuses(addRouteCounts([canary, stable]), null).map(([status]) => toStatusGroup(status)),
+    ),
+  ];
+  const routes = byRoute ? listCountedRoutes(stable).filter((route) => route !== '') : [];
   const selections: readonly ErrorSelection[] = [
     ...routes.map((route) => ({ route, status: null })),
     ...statuses.map((status) => ({ route: null, status })),
@@ -259,11 +271,11 @@ export const clientErrors = (
   const regressions = selections.flatMap((selection) => {
     const { route, status } = selection;
     if (countClientErrors(canary, selection) < MIN_CLIENT_ERRORS) return [];
-    const getErrorCounts = (counts: Counts) => ({
-      requests: totalOf(counts, REQUESTS),
+    const getErrorCounts = (counts: RouteCounts) => ({
+      requests: sumOverRoutes(counts, REQUESTS_KEY),
       failures: countClientErrors(counts, selection),
     });
-    const comparison = compareResponses(steps, getErrorCounts, { phi, tolerance: CLIENT_ERROR_TOLERANCE });
+    const comparison = compareResponseCounts(steps, getErrorCounts, { phi, tolerance: CLIENT_ERROR_TOLERANCE });
     if (comparison.odds < odds * selections.length) return [];
     if (status !== null && replacesAnotherErrorStatus(steps, statuses, comparison.canary.failures)) return [];
     const extraLogOdds = hasRequestsBeyondWeight(steps, comparison.canary.failures) ? EXTRA_TRAFFIC_LOG_ODDS : 0;
@@ -283,5 +295,5 @@ export const clientErrors = (
   return regressions.find((regression) => countExcessErrors(regression) >= 0.75 * maxExcess) ?? null;
 };
 
-const countExcessErrors = ({ canary, stable }: Comparison): number =>
+const countExcessErrors = ({ canary, stable }: ResponseComparison): number =>
   canary.failures - canary.requests * divideOrZero(stable.failures, stable.requests);

@@ -1,7 +1,7 @@
-import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
+import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import { failureRatio } from './evidence.ts';
-import { rates } from './verdict-text.ts';
+import { computeFailureRatio } from './evidence.ts';
+import { formatFailureRates } from './verdict-text.ts';
 
 /**
  * A cohort's requests are evaluated in blocks of this size, so that a failure in the last minute of an hour is not
@@ -9,10 +9,10 @@ import { rates } from './verdict-text.ts';
  */
 const REQUESTS_PER_BLOCK = 50;
 
-const isMostOfCohortFailing = (cohort: Tally, others: Tally): boolean =>
+const isMostOfCohortFailing = (cohort: RequestCounts, others: RequestCounts): boolean =>
   cohort.failures >= REQUESTS_PER_BLOCK / 2 &&
-  failureRatio(cohort) >= 0.5 &&
-  failureRatio(others) < failureRatio(cohort) / 2;
+  computeFailureRatio(cohort) >= 0.5 &&
+  computeFailureRatio(others) < computeFailureRatio(cohort) / 2;
 
 const NOT_ANALYSED_VERDICT: MetricVerdict = {
   kind: 'ignored',
@@ -20,7 +20,10 @@ const NOT_ANALYSED_VERDICT: MetricVerdict = {
   explanation: 'not analysed, because a cohort is not a random sample of users',
 };
 
-const startNextRequestBlock = (stream: Stream): Stream => ({ ...stream, pending: { stable: null, canary: null } });
+const startNextRequestBlock = (stream: EvidenceStream): EvidenceStream => ({
+  ...stream,
+  pending: { stable: null, canary: null },
+});
 
 /**
  * A cohort differs from other users regardless of the version, so the metric fails only if most of the cohort's
@@ -36,6 +39,6 @@ export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState)
       verdict: NOT_ANALYSED_VERDICT,
       streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(startNextRequestBlock),
     };
-  const explanation = `${rates({ canary, stable })}. The canary fails for most of the cohort`;
+  const explanation = `${formatFailureRates({ canary, stable })}. The canary fails for most of the cohort`;
   return { ...metric, verdict: { kind: 'failed', odds: null, explanation } };
 };

@@ -1,28 +1,46 @@
-import { type Buckets, nextBorder } from '../rollout/model/buckets.ts';
-import { addCounts, type Reading } from '../rollout/model/readings.ts';
+import { getNextBucketBoundary, type TimeBuckets } from '../rollout/model/buckets.ts';
+import { addRouteCounts, type ScrapeReading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Sample } from '../rollout/model/sample.ts';
-import { kindOf } from '../rollout/model/workload-kind.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
-import { isIdle, scrapedOnce } from './baseline.ts';
-import { compare, type Scraped, settledOf } from './comparing.ts';
-import { type Counted, type CountingScope, countArm, tallyOf, updateOf } from './counting.ts';
-import { scrapesIn } from './direct-scrape.ts';
-import { addTallies } from './evidence.ts';
-import type { Gap } from './increments.ts';
-import { type Answers, NONE_UNSHARED, noData, subjectOf, unusable, withoutEvidence } from './metric-state.ts';
-import { byAppPods, newSeriesScope } from './new-series.ts';
-import { notCounted } from './no-counter.ts';
-import { type Counts, noOverdispersion, withReference, withSubject } from './overdispersion.ts';
-import { withDegraded } from './overload.ts';
-import { withTraffic } from './step-traffic.ts';
-import { calibrationOf, type EvidenceSpec } from './verdict.ts';
+import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
+import { isVersionWithoutUsers, withoutDuplicateScrapes } from './baseline.ts';
+import { compareVersionReadings, type ScrapedReadings, withoutProvisionalEvidence } from './comparing.ts';
+import {
+  type CountingOptions,
+  countVersionRequests,
+  findStableUpdateWindow,
+  type PollCounts,
+  sumReadings,
+} from './counting.ts';
+import { countScrapesPerPod } from './direct-scrape.ts';
+import { addRequestCounts } from './evidence.ts';
+import type { CountingGap } from './increments.ts';
+import {
+  describeUnusableSample,
+  getVersionUnderTest,
+  markMetricWithoutData,
+  NO_PENDING_SHARE,
+  type SampleLookup,
+  withoutEvidence,
+} from './metric-state.ts';
+import { buildNewSeriesOptions, withAppPodNames } from './new-series.ts';
+import { findNonCounterSelectorKey } from './no-counter.ts';
+import {
+  createDispersionState,
+  type PodScrapeCounts,
+  recordReferenceDispersion,
+  recordSubjectBursts,
+} from './overdispersion.ts';
+import { trackSharedDegradation } from './overload.ts';
+import { countStepTraffic } from './step-traffic.ts';
+import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 
 const MAX_TRACKED_PODS = 50;
 /** Pod names are truncated to this length, because they come from an untrusted metric label. */
 const MAX_POD_NAME_LENGTH = 253;
 
-export interface Folded {
+export interface MetricUpdate {
   readonly metric: MetricState;
   /** The pods whose counters decreased although they did not restart. */
   readonly dropped: readonly string[];
@@ -32,17 +50,17 @@ export interface Folded {
  * Applies one poll to a metric that uses the sequential test. The raw counters of both versions are turned into counts
  * and evidence.
  */
-export const foldCounted = (
+export const updateCounterMetric = (
   rollout: Rollout,
   before: MetricState,
   spec: EvidenceSpec,
-  getSample: Answers,
+  getSample: SampleLookup,
   now: Ms,
-): Folded => {
-  const subject = subjectOf(rollout);
+): MetricUpdate => {
+  const subject = getVersionUnderTest(rollout);
   // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
   // caused it.
-  const baseState = rollout.phase === 'rolling-back' ? before : settledOf(before);
+  const baseState = rollout.phase === 'rolling-back' ? before : withoutProvisionalEvidence(before);
   // Evidence about the canary does not apply to the updated stable.
   const metric = before.subject === subject ? baseState : { ...withoutEvidence(before), subject };
   const poll = {
@@ -54,17 +72,18 @@ export const foldCounted = (
   const canary = updateVersionCounts(rollout, metric, 'canary', poll);
   const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
   const withObservedShare = updateObservedTrafficShare(stable.metric, [canary.gap, stable.gap]);
-  const withEvidence = compare(rollout, spec, withObservedShare, { canary, stable }, now);
-  const updatedMetric = withDegraded(rollout, spec, withTraffic(rollout, spec, withEvidence));
+  const withEvidence = compareVersionReadings(rollout, spec, withObservedShare, { canary, stable }, now);
+  const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   const noDataReason = subject === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
   const dropped = [...canary.dropped, ...stable.dropped];
-  if (noDataReason !== null) return { metric: noData(rollout, updatedMetric, noDataReason, now), dropped };
+  if (noDataReason !== null)
+    return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), dropped };
   return { metric: { ...updatedMetric, noDataSince: null, noDataWhy: null, sampledAt: now }, dropped };
 };
 
 interface Poll {
   readonly spec: EvidenceSpec;
-  readonly of: Answers;
+  readonly of: SampleLookup;
   readonly since: Ms;
   readonly now: Ms;
 }
@@ -74,10 +93,10 @@ const filterVersionSamples = (
   rollout: Rollout,
   metric: MetricState,
   spec: EvidenceSpec,
-  getSample: Answers,
-): Answers => {
+  getSample: SampleLookup,
+): SampleLookup => {
   const [canary, stable] = [getSample('canary'), getSample('stable')].map(
-    (sample) => sample && byAppPods(scrapedOnce(rollout.plan.target, sample), spec.signals),
+    (sample) => sample && withAppPodNames(withoutDuplicateScrapes(rollout.plan.target, sample), spec.signals),
   );
   // Until this canary has had a request, stale series belong to an earlier canary.
   const isEmpty = canary?.kind === 'no-data' && ['empty', 'stale'].includes(canary.why) && spec.onNoData !== 'fail';
@@ -94,16 +113,16 @@ const NOT_SCRAPED = { readings: [], targets: 0, dropped: [] } as const;
  * cohort's requests are not.
  */
 const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
-  const first = subjectOf(rollout) === 'canary' ? rollout.steps.find(({ weight }) => weight > 0) : undefined;
+  const first = getVersionUnderTest(rollout) === 'canary' ? rollout.steps.find(({ weight }) => weight > 0) : undefined;
   return Math.min(since, first?.startedAt ?? since);
 };
 
 const buildCountingOptions = (
   rollout: Rollout,
   metric: MetricState,
-  version: Arm,
+  version: VersionRole,
   { spec, of, since, now }: Poll,
-): CountingScope => {
+): CountingOptions => {
   const { plan, observation, smoked } = rollout;
   const { signals } = spec;
   const isScrapedCanary = version === 'canary' && spec.store === undefined;
@@ -115,12 +134,12 @@ const buildCountingOptions = (
     ignoreFirstMs: plan.judgement.ignoreFirstMs,
     // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
     // requests.
-    bornAfter: kindOf(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
-    ...(isScrapedCanary && newSeriesScope(rollout, metric, { stable: of('stable'), since, signals })),
+    bornAfter: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
+    ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: of('stable'), since, signals })),
     ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, since) }),
     signals,
     checks: isScrapedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
-    update: updateOf(rollout, version),
+    update: findStableUpdateWindow(rollout, version),
     seen: observation?.[version] ?? null,
     seenAt: observation?.at ?? 0,
     ...buildDelayedProviderOptions(rollout, metric, version),
@@ -131,22 +150,25 @@ const buildCountingOptions = (
 const updateVersionCounts = (
   rollout: Rollout,
   metric: MetricState,
-  version: Arm,
+  version: VersionRole,
   poll: Poll,
-): Folded & Scraped & { readonly why: string | null; readonly gap: Gap } => {
+): MetricUpdate & ScrapedReadings & { readonly why: string | null; readonly gap: CountingGap } => {
   const sample = poll.of(version);
-  if (isIdle(rollout, poll.spec, version) || (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests))
+  if (
+    isVersionWithoutUsers(rollout, poll.spec, version) ||
+    (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
+  )
     return { ...NOT_SCRAPED, metric, why: null, gap: 'none' };
   const noDataReason =
-    unusable(sample, version) ??
+    describeUnusableSample(sample, version) ??
     describeMissingCounters(poll.spec, version, sample) ??
     describeFallingCounters(rollout, metric, version, sample);
   if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
     return { ...NOT_SCRAPED, metric, why: noDataReason ?? '', gap: 'open' };
-  const pollCounts = countArm(metric, sample, buildCountingOptions(rollout, metric, version, poll));
+  const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(rollout, metric, version, poll));
   const { verifiedAt } = rollout.stage;
   const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
-  const scrapes = scrapesIn(verifiedReadings, sample.isAhead === true ? rollout.plan.timings.counterMs : null);
+  const scrapes = countScrapesPerPod(verifiedReadings, sample.isAhead === true ? rollout.plan.timings.counterMs : null);
   const next = addPollCounts(learnBurstSize(rollout, metric, version, pollCounts), version, pollCounts);
   return {
     why: null,
@@ -158,11 +180,16 @@ const updateVersionCounts = (
   };
 };
 
-const learnBurstSize = ({ plan }: Rollout, metric: MetricState, version: Arm, { analysed }: Counted): MetricState => {
-  const calibration = calibrationOf(plan.judgement, metric.name);
+const learnBurstSize = (
+  { plan }: Rollout,
+  metric: MetricState,
+  version: VersionRole,
+  { analysed }: PollCounts,
+): MetricState => {
+  const calibration = getMetricCalibration(plan.judgement, metric.name);
   if (calibration.learns !== true) return metric;
-  const recordCounts = version === metric.subject ? withSubject : withReference;
-  const listPodCounts = (index: number): readonly Counts[] =>
+  const recordCounts = version === metric.subject ? recordSubjectBursts : recordReferenceDispersion;
+  const listPodCounts = (index: number): readonly PodScrapeCounts[] =>
     analysed.map(({ pod, to, requests, failures }) => ({
       pod: pod ?? '',
       at: to,
@@ -171,7 +198,11 @@ const learnBurstSize = ({ plan }: Rollout, metric: MetricState, version: Arm, { 
     }));
   const streams = metric.streams.map((stream, index) => ({
     ...stream,
-    clumps: recordCounts(stream.clumps ?? noOverdispersion(calibration), listPodCounts(index), plan.timings.counterMs),
+    clumps: recordCounts(
+      stream.clumps ?? createDispersionState(calibration),
+      listPodCounts(index),
+      plan.timings.counterMs,
+    ),
   }));
   return { ...metric, streams };
 };
@@ -184,11 +215,11 @@ const learnBurstSize = ({ plan }: Rollout, metric: MetricState, version: Arm, { 
 const describeFallingCounters = (
   { phase, plan }: Rollout,
   { name }: MetricState,
-  version: Arm,
+  version: VersionRole,
   sample: Sample | undefined,
 ): string | null => {
-  const shouldCheck = phase === 'progressing' && calibrationOf(plan.judgement, name).history === null;
-  const key = shouldCheck ? notCounted(sample) : null;
+  const shouldCheck = phase === 'progressing' && getMetricCalibration(plan.judgement, name).history === null;
+  const key = shouldCheck ? findNonCounterSelectorKey(sample) : null;
   return key === null
     ? null
     : `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
@@ -198,7 +229,11 @@ const describeFallingCounters = (
  * Explains which counters or buckets a sample lacks, or returns null. A histogram must have the user's `bound`, but its
  * other bounds may differ between the versions.
  */
-const describeMissingCounters = (spec: EvidenceSpec, version: Arm, sample: Sample | undefined): string | null => {
+const describeMissingCounters = (
+  spec: EvidenceSpec,
+  version: VersionRole,
+  sample: Sample | undefined,
+): string | null => {
   const isCounted = spec.kind === 'counted';
   if (isCounted && sample?.kind === 'counters')
     return sample.requests.length === 0 ? `no data from the ${version}` : null;
@@ -213,7 +248,7 @@ const describeMissingCounters = (spec: EvidenceSpec, version: Arm, sample: Sampl
   return sample.buckets.some(({ bound }) => Number.isFinite(bound)) ? null : `only the +Inf bucket from the ${version}`;
 };
 
-const addPollCounts = (metric: MetricState, version: Arm, pollCounts: Counted): MetricState => ({
+const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: PollCounts): MetricState => ({
   ...metric,
   cursors: pollCounts.cursors,
   doubts: pollCounts.doubts,
@@ -221,10 +256,13 @@ const addPollCounts = (metric: MetricState, version: Arm, pollCounts: Counted): 
   routes: pollCounts.routes,
   streams: metric.streams.map((stream, index) => ({
     ...stream,
-    total: { ...stream.total, [version]: addTallies(stream.total[version], tallyOf(pollCounts.analysed, index)) },
+    total: {
+      ...stream.total,
+      [version]: addRequestCounts(stream.total[version], sumReadings(pollCounts.analysed, index)),
+    },
   })),
-  step: { ...metric.step, [version]: addTallies(metric.step[version], pollCounts.step) },
-  total: { ...metric.total, [version]: addTallies(metric.total[version], pollCounts.all) },
+  step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.step) },
+  total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.all) },
   ...(metric.subject === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
   ...(pollCounts.dropped.length > 0 && { isPartial: true }),
   ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),
@@ -233,12 +271,12 @@ const addPollCounts = (metric: MetricState, version: Arm, pollCounts: Counted): 
 
 const accumulateRouteCounts = (
   { counts }: MetricState,
-  version: Arm,
-  readings: readonly Reading[],
+  version: VersionRole,
+  readings: readonly ScrapeReading[],
 ): Pick<MetricState, 'counts'> => {
   const before = counts ?? { stable: {}, canary: {} };
   return {
-    counts: { ...before, [version]: addCounts([before[version], ...readings.map((reading) => reading.counts)]) },
+    counts: { ...before, [version]: addRouteCounts([before[version], ...readings.map((reading) => reading.counts)]) },
   };
 };
 
@@ -272,10 +310,10 @@ const getStepStartTime = (rollout: Rollout): Ms => rollout.steps.at(-1)?.started
 
 // The following functions count the requests from which a step's observed traffic share is computed.
 
-const NO_TIME: Readonly<Record<Arm, Ms>> = { stable: 0, canary: 0 };
+const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };
 
 /** Returns how long a version's pods were counted, averaged over the pods. */
-const computeMeanCoveredMs = (verifiedReadings: readonly Reading[], pods: number): Ms => {
+const computeMeanCoveredMs = (verifiedReadings: readonly ScrapeReading[], pods: number): Ms => {
   const spans = new Map<string | null, readonly [from: Ms, to: Ms]>();
   for (const { pod, from, to } of verifiedReadings) {
     const [first, last] = spans.get(pod) ?? [from, to];
@@ -288,29 +326,29 @@ const computeMeanCoveredMs = (verifiedReadings: readonly Reading[], pods: number
  * The observed traffic share needs both versions counted over the same time. If one version's counts have a gap, the
  * pending requests wait until it closes, or are discarded if it never will.
  */
-const updateObservedTrafficShare = (metric: MetricState, gaps: readonly Gap[]): MetricState => {
+const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
   const { share, shareScrapes, shareMs, unshared } = metric;
   const { ms = NO_TIME } = unshared;
-  if (gaps.includes('lost')) return { ...metric, unshared: NONE_UNSHARED };
+  if (gaps.includes('lost')) return { ...metric, unshared: NO_PENDING_SHARE };
   if (gaps.includes('open')) return metric;
   return {
     ...metric,
     share: { stable: share.stable + unshared.stable, canary: share.canary + unshared.canary },
     shareScrapes: shareScrapes + unshared.scrapes,
     shareMs: shareMs && { stable: shareMs.stable + ms.stable, canary: shareMs.canary + ms.canary },
-    unshared: NONE_UNSHARED,
+    unshared: NO_PENDING_SHARE,
   };
 };
 
 /** Pods are scraped at different moments, so scrapes are counted per pod and not by distinct timestamps. */
 const recordRequestsForTrafficShare = (
   { unshared, quietScrapes }: MetricState,
-  version: Arm,
-  verifiedReadings: readonly Reading[],
+  version: VersionRole,
+  verifiedReadings: readonly ScrapeReading[],
   pods: number,
   scrapesByPod: readonly number[],
 ): Pick<MetricState, 'unshared' | 'quietScrapes'> => {
-  const { requests } = tallyOf(verifiedReadings);
+  const { requests } = sumReadings(verifiedReadings);
   const { ms = NO_TIME } = unshared;
   const pendingShare = {
     ...unshared,
@@ -329,12 +367,12 @@ const recordRequestsForTrafficShare = (
  * several steps late, so this is not the start of the current step. A bucket is skipped entirely if it may contain
  * mirrored requests, a cohort or stable's old version.
  */
-export const evidenceSince = (rollout: Rollout, provider: Buckets): Ms => {
+export const getDelayedProviderEvidenceStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
   const { steps, stage } = rollout;
-  if (subjectOf(rollout) === 'stable') return nextBorder(provider, stage.since);
+  if (getVersionUnderTest(rollout) === 'stable') return getNextBucketBoundary(provider, stage.since);
   const first = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
   const since = first?.startedAt ?? stage.since;
-  return first === steps[0] ? since : nextBorder(provider, since);
+  return first === steps[0] ? since : getNextBucketBoundary(provider, since);
 };
 
 /**
@@ -344,16 +382,16 @@ export const evidenceSince = (rollout: Rollout, provider: Buckets): Ms => {
 const buildDelayedProviderOptions = (
   rollout: Rollout,
   { name, toldUntil }: MetricState,
-  version: Arm,
-): Partial<CountingScope> => {
+  version: VersionRole,
+): Partial<CountingOptions> => {
   const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.store;
   if (provider === undefined) return {};
-  const since = Math.max(evidenceSince(rollout, provider), toldUntil?.[version] ?? 0);
+  const since = Math.max(getDelayedProviderEvidenceStart(rollout, provider), toldUntil?.[version] ?? 0);
   return {
     since,
     stepSince: Math.max(since, rollout.steps.at(-1)?.startedAt ?? 0),
     scrapeMs: provider.bucketMs,
-    ignoreFirstMs: nextBorder(provider, rollout.plan.judgement.ignoreFirstMs),
+    ignoreFirstMs: getNextBucketBoundary(provider, rollout.plan.judgement.ignoreFirstMs),
     bornAfter: undefined,
   };
 };
@@ -369,7 +407,7 @@ const MIN_REQUESTS_MARGIN = 1.25;
  */
 const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, shareMs }: MetricState): number | null => {
   if (shareMs === undefined || shareMs.stable === 0) {
-    const { history } = calibrationOf(plan.judgement, name);
+    const { history } = getMetricCalibration(plan.judgement, name);
     return history === null ? null : history.requestsPerSecond / 1000;
   }
   const [stable, canary] = [share.stable / shareMs.stable, share.canary / Math.max(1, shareMs.canary)];
@@ -379,7 +417,7 @@ const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, sha
 };
 
 /** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
-export const isQuietStep = (rollout: Rollout, metric: MetricState): boolean => {
+export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
   const { judgement, steps } = rollout.plan;
   const step = steps[Math.min(rollout.step, rollout.steps.length - 1)];
   const rate =
@@ -393,7 +431,7 @@ const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean
   if (metric.total.canary.requests > 0) return false;
   // After a selector switch, a separate check limits how long the canary may go without requests.
   if (rollout.plan.target.selectors !== undefined) return true;
-  if (!isQuietStep(rollout, metric)) return false;
+  if (!isLowTrafficStep(rollout, metric)) return false;
   const weightedMs = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
   return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.judgement.minRequests;
 };

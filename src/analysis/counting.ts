@@ -1,59 +1,72 @@
-import { isHttpStatus } from '../promql/statuses.ts';
-import { FAILED, keyOf, REQUESTS, type Reading, SUM, slowerThan } from '../rollout/model/readings.ts';
-import type { ArmStatus, Doubt, MetricState, Rollout, Tally } from '../rollout/model/rollout.ts';
-import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
-import { isOn, type Signals } from '../rollout/model/signals.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { addTallies } from './evidence.ts';
-import { withoutGenerated } from './generated.ts';
+import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import {
+  FAILED_KEY,
+  LATENCY_SUM_KEY,
+  REQUESTS_KEY,
+  type ScrapeReading,
+  toLatencyBoundCountKey,
+  toRouteCountKey,
+} from '../rollout/model/readings.ts';
+import type {
+  MetricState,
+  RequestCounts,
+  Rollout,
+  SuspectedCounterReset,
+  VersionStatus,
+} from '../rollout/model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
+import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { addRequestCounts } from './evidence.ts';
+import { withoutGeneratedLoad } from './generated.ts';
+import {
+  type CounterDecrease,
+  type CounterDecreasesByPod,
+  type CounterDrop,
+  type CountingGap,
   type Cursors,
-  type Depth,
-  type Fall,
-  type Falls,
-  fallen,
-  type Gap,
-  gapOf,
+  detectCountingGap,
+  type ExtractedIncrements,
+  extractCounterIncrements,
+  findCounterDrops,
+  getPodFirstSeenTime,
   type Increment,
-  restarted,
-  type Scope,
-  seenSince,
-  type Taken,
-  takeIncrements,
+  type IncrementOptions,
+  resumeRestartedCounters,
 } from './increments.ts';
-import { subjectOf } from './metric-state.ts';
-import { type OwnChecks, withoutProbes } from './probes.ts';
-import { isProbeRoute, MOST_ROUTES, OTHER_ROUTES, routeOf } from './routes.ts';
+import { getVersionUnderTest } from './metric-state.ts';
+import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
+import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from './routes.ts';
 
 /** One version's counts from a single poll. */
-export interface Counted {
+export interface PollCounts {
   readonly cursors: Cursors;
-  readonly doubts: readonly Doubt[];
+  readonly doubts: readonly SuspectedCounterReset[];
   readonly lives: MetricState['lives'];
   /** The new readings, oldest first. `analysed` is the subset that qualifies for analysis. */
-  readonly readings: readonly Reading[];
-  readonly analysed: readonly Reading[];
+  readonly readings: readonly ScrapeReading[];
+  readonly analysed: readonly ScrapeReading[];
   /** The routes that are counted under their own name. */
   readonly routes: readonly string[];
   /**
    * This poll's requests and failures, which for a latency are those at its first bound. `step` has only the readings
    * since the step began, and `all` has every reading.
    */
-  readonly step: Tally;
-  readonly all: Tally;
+  readonly step: RequestCounts;
+  readonly all: RequestCounts;
   /** The number of pods that are currently being scraped. */
   readonly pods: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
   readonly scrapedUntil: Ms | null;
   /** Whether requests are missing because a request counter decreased. */
-  readonly gap: Gap;
+  readonly gap: CountingGap;
   readonly failuresByPod: Readonly<Record<string, number>>;
   /** The pods whose counters decreased although they did not restart. */
   readonly dropped: readonly string[];
 }
 
-export interface CountingScope {
-  readonly arm: Arm;
+export interface CountingOptions {
+  readonly arm: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly bounds: readonly (number | null)[];
   /** The time at which the step's totals start. A series that was not read before is also counted from here. */
@@ -74,9 +87,9 @@ export interface CountingScope {
   /** The preset's signal settings. Unset if the metric does not come from a preset. */
   readonly signals?: Signals | undefined;
   /** The requests that the action's own smoke tests sent. */
-  readonly checks?: OwnChecks | undefined;
+  readonly checks?: SmokeTestRequests | undefined;
   readonly update?: StableUpdateWindow | null;
-  readonly seen: ArmStatus | null;
+  readonly seen: VersionStatus | null;
   /** The time at which the poll that produced `podStatus` started. */
   readonly seenAt: Ms;
   readonly now: Ms;
@@ -86,7 +99,11 @@ export interface CountingScope {
  * Turns one version's raw counter samples into readings. Each request is counted once, and only if it belongs to this
  * rollout. See docs/concepts/canary-analysis.md.
  */
-export const countArm = (metric: MetricState, sample: CounterSample, options: CountingScope): Counted => {
+export const countVersionRequests = (
+  metric: MetricState,
+  sample: CounterSample,
+  options: CountingOptions,
+): PollCounts => {
   const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
   const groups = groupSeriesByRole(sample);
   const decreases = classifyCounterDecreases(metric, groups, options);
@@ -100,12 +117,12 @@ export const countArm = (metric: MetricState, sample: CounterSample, options: Co
   const converted = toReadings(sample, extracted.sides, { bounds, signals, routes });
   const { generated, kind } = sample;
   const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
-  const userTraffic = withoutGenerated(converted.readings, extracted.cursors, {
+  const userTraffic = withoutGeneratedLoad(converted.readings, extracted.cursors, {
     ...load,
     isHistogram: kind === 'buckets',
   });
-  const { readings, cursors } = withoutProbes(userTraffic.readings, userTraffic.cursors, options);
-  const totalCounts = tallyOf(readings);
+  const { readings, cursors } = withoutProbeRequests(userTraffic.readings, userTraffic.cursors, options);
+  const totalCounts = sumReadings(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
   // The canary's pods were created by this rollout, so failures before their first scrape also count as harm, unless
   // they may come from `load`.
@@ -120,11 +137,15 @@ export const countArm = (metric: MetricState, sample: CounterSample, options: Co
       (reading) => reading.to > analysedSince && shouldAnalyseReading(reading, cursors, options),
     ),
     routes: converted.routes,
-    step: tallyOf(readings.filter(({ to }) => to > stepSince)),
-    all: signals === undefined && generated === undefined ? addTallies(totalCounts, firstScrapeCounts) : totalCounts,
+    step: sumReadings(readings.filter(({ to }) => to > stepSince)),
+    all:
+      signals === undefined && generated === undefined ? addRequestCounts(totalCounts, firstScrapeCounts) : totalCounts,
     pods: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
-    gap: gapOf(metric.cursors, cursors, groups[0]?.series ?? [], { scope: `requests|${arm}`, falls: decreases }),
+    gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
+      scope: `requests|${arm}`,
+      falls: decreases,
+    }),
     failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
     dropped: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
   };
@@ -134,7 +155,7 @@ export const countArm = (metric: MetricState, sample: CounterSample, options: Co
  * Forgets the last processed point of each deleted series, unless it is newer than the deletion. `ends` maps series ids
  * to end times.
  */
-export const forgetCursors = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
+export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
   const remaining = { ...cursors };
   for (const { word, series } of groupSeriesByRole(sample)) {
@@ -148,7 +169,10 @@ export const forgetCursors = (cursors: Cursors, sample: Sample, ends: ReadonlyMa
 };
 
 /** Sums the requests and failures of several readings. For a latency metric, `stream` is the index of the bound. */
-export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'>[], stream = 0): Tally => ({
+export const sumReadings = (
+  readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
+  stream = 0,
+): RequestCounts => ({
   requests: readings.reduce((total, { requests, failures }) => total + (stream < failures.length ? requests : 0), 0),
   failures: readings.reduce((total, { failures }) => total + (failures[stream] ?? 0), 0),
 });
@@ -156,12 +180,12 @@ export const tallyOf = (readings: readonly Pick<Reading, 'requests' | 'failures'
 const classifyCounterDecreases = (
   metric: MetricState,
   groups: readonly SeriesGroup[],
-  options: CountingScope,
-): Falls => {
+  options: CountingOptions,
+): CounterDecreasesByPod => {
   const { arm, since } = options;
   const drops = groups
     .filter(({ word }) => word !== 'sums')
-    .flatMap(({ word, series }) => fallen(metric.cursors, series, { scope: `${word}|${arm}`, since }));
+    .flatMap(({ word, series }) => findCounterDrops(metric.cursors, series, { scope: `${word}|${arm}`, since }));
   return new Map(
     [...new Set(drops.map(({ pod }) => pod))].map((pod) => {
       const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.isTold);
@@ -187,7 +211,7 @@ const MAX_SCRAPE_INTERVALS_APART = 1.25;
  */
 const listLatestScrapeTimes = (
   series: readonly Series[],
-  { scrapeMs }: Pick<CountingScope, 'scrapeMs'>,
+  { scrapeMs }: Pick<CountingOptions, 'scrapeMs'>,
 ): readonly Ms[] => {
   const lastScrapeByPod = new Map<string | null, Ms>();
   for (const { pod, points } of series)
@@ -199,46 +223,52 @@ const listLatestScrapeTimes = (
 const extractAllIncrements = (
   cursors: Cursors,
   groups: readonly SeriesGroup[],
-  scope: Omit<Scope, 'scope'>,
-  arm: Arm,
-): { readonly cursors: Cursors; readonly sides: readonly Taken[] } =>
-  groups.reduce<{ cursors: Cursors; sides: readonly Taken[] }>(
+  scope: Omit<IncrementOptions, 'scope'>,
+  arm: VersionRole,
+): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } =>
+  groups.reduce<{ cursors: Cursors; sides: readonly ExtractedIncrements[] }>(
     (result, { word, series }) => {
       const groupOptions = { ...scope, scope: `${word}|${arm}` };
-      const groupResult = takeIncrements(restarted(result.cursors, series, groupOptions), series, groupOptions);
+      const groupResult = extractCounterIncrements(
+        resumeRestartedCounters(result.cursors, series, groupOptions),
+        series,
+        groupOptions,
+      );
       return { cursors: groupResult.cursors, sides: [...result.sides, groupResult] };
     },
     { cursors, sides: [] },
   );
 
 const isInIgnoreFirstPeriod = (
-  { pod, to }: Reading,
+  { pod, to }: ScrapeReading,
   cursors: Cursors,
-  { arm, ignoreFirstMs }: CountingScope,
-): boolean => ignoreFirstMs > 0 && to <= (seenSince(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+  { arm, ignoreFirstMs }: CountingOptions,
+): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
 
 const mayReadingIncludeOldVersion = (
-  { pod, from }: Reading,
+  { pod, from }: ScrapeReading,
   cursors: Cursors,
-  { arm, update }: CountingScope,
+  { arm, update }: CountingOptions,
 ): boolean =>
-  update != null && from < update.to && (pod === null || (seenSince(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
+  update != null &&
+  from < update.to &&
+  (pod === null || (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
 
-const shouldAnalyseReading = (reading: Reading, cursors: Cursors, options: CountingScope): boolean =>
+const shouldAnalyseReading = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
   !isInIgnoreFirstPeriod(reading, cursors, options) && !mayReadingIncludeOldVersion(reading, cursors, options);
 
 /**
  * Counts the canary pods that were scraped more than once. Pods that start for the next step are ready before they can
  * show a failure.
  */
-export const countedPods = ({ cursors }: MetricState): number => {
+export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
   const listCursorTimes = (scope: string): readonly Ms[] =>
     Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(`${scope}|canary|`) ? [at] : []));
   const newest = listCursorTimes('requests').reduce((latest, at) => Math.max(latest, at), 0);
   return listCursorTimes('pod').filter((since) => since < newest).length;
 };
 
-const sumFailuresByPod = (readings: readonly Reading[]): Readonly<Record<string, number>> => {
+const sumFailuresByPod = (readings: readonly ScrapeReading[]): Readonly<Record<string, number>> => {
   const failuresByPod = new Map<string, number>();
   for (const {
     pod,
@@ -254,9 +284,9 @@ const sumFailuresByPod = (readings: readonly Reading[]): Readonly<Record<string,
  * A restarted counter is assumed to drop below half of its previous value. A smaller drop indicates a lagging metrics
  * provider.
  */
-const hasCounterDroppedByHalf = (drops: readonly Depth[], pod: string): boolean => {
+const hasCounterDroppedByHalf = (drops: readonly CounterDrop[], pod: string): boolean => {
   const podDrops = drops.filter((drop) => drop.pod === pod);
-  const sumDrops = (getValue: (drop: Depth) => number): number =>
+  const sumDrops = (getValue: (drop: CounterDrop) => number): number =>
     podDrops.reduce((sum, drop) => sum + getValue(drop), 0);
   return sumDrops(({ after }) => after) * 2 < sumDrops(({ before }) => before);
 };
@@ -269,8 +299,8 @@ const classifyPodCounterDecrease = (
   metric: MetricState,
   pod: string,
   { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
-  { arm, seen, seenAt }: CountingScope,
-): Fall => {
+  { arm, seen, seenAt }: CountingOptions,
+): CounterDecrease => {
   const doubt = metric.doubts.find((candidate) => candidate.pod === pod && candidate.arm === arm);
   const lives = seen?.lives ?? null;
   if (doubt === undefined || lives === null || seenAt <= doubt.since) return 'wait';
@@ -280,13 +310,13 @@ const classifyPodCounterDecrease = (
   return isTold ? 'restart' : 'drop';
 };
 
-const buildVersionPodKey = (arm: Arm, pod: string): string => `${arm}|${pod}`;
+const buildVersionPodKey = (arm: VersionRole, pod: string): string => `${arm}|${pod}`;
 
 const trackUnexplainedCounterDrops = (
   metric: MetricState,
-  decreases: Falls,
-  { arm, now }: CountingScope,
-): readonly Doubt[] => {
+  decreases: CounterDecreasesByPod,
+  { arm, now }: CountingOptions,
+): readonly SuspectedCounterReset[] => {
   const otherVersionDoubts = metric.doubts.filter((candidate) => candidate.arm !== arm);
   const undecidedPods = [...decreases].flatMap(([pod, decrease]) => (decrease === 'wait' ? [pod] : []));
   return [
@@ -304,8 +334,8 @@ const trackUnexplainedCounterDrops = (
  */
 const recordContainerInstanceAfterReset = (
   metric: MetricState,
-  decreases: Falls,
-  { arm, seen }: CountingScope,
+  decreases: CounterDecreasesByPod,
+  { arm, seen }: CountingOptions,
 ): MetricState['lives'] => {
   const lives = seen?.lives ?? {};
   const newLives = [...decreases].flatMap(([pod, decrease]) => {
@@ -321,11 +351,16 @@ const recordContainerInstanceAfterReset = (
  * Records which container instance each pod's counters belong to, so that a later restart can be detected. The record
  * follows the newest instance until the pod is first counted, and then stays fixed.
  */
-export const withLives = (metric: MetricState, arm: Arm, lives: ArmStatus['lives']): MetricState => {
+export const recordObservedContainerInstances = (
+  metric: MetricState,
+  arm: VersionRole,
+  lives: VersionStatus['lives'],
+): MetricState => {
   if (lives === null || metric.streams.length === 0) return metric;
   const newLives = Object.entries(lives).flatMap(([pod, life]) => {
     const key = buildVersionPodKey(arm, pod);
-    const isAlreadyCounted = metric.lives[key] !== undefined && seenSince(metric.cursors, `pod|${arm}`, pod) !== null;
+    const isAlreadyCounted =
+      metric.lives[key] !== undefined && getPodFirstSeenTime(metric.cursors, `pod|${arm}`, pod) !== null;
     return isAlreadyCounted ? [] : [[key, life] as const];
   });
   return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(newLives) } };
@@ -390,16 +425,16 @@ interface RouteAndStatus {
  */
 const readRouteAndStatus = (id: string, signals: Signals | undefined, namedRoutes: Set<string>): RouteAndStatus => {
   if (signals === undefined) return { route: '', status: null };
-  const labels = labelsOf(id);
-  const route = routeOf(labels, signals.routeLabels);
-  if (isOn(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
-  if (namedRoutes.size < MOST_ROUTES) namedRoutes.add(route);
+  const labels = parseSeriesLabels(id);
+  const route = readRouteFromLabels(labels, signals.routeLabels);
+  if (isSignalEnabled(signals, 'exclude-probes') && isProbeRoute(route)) return { route: null, status: null };
+  if (namedRoutes.size < MAX_NAMED_ROUTES) namedRoutes.add(route);
   const status = labels.get(signals.statusLabel ?? '')?.toLowerCase() ?? '';
-  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: isHttpStatus(status) ? status : null };
+  return { route: namedRoutes.has(route) ? route : OTHER_ROUTES, status: isHttpStatusOrZero(status) ? status : null };
 };
 
 const addRouteCount = ({ counts }: DraftReading, countName: string, route: string, amount: number): void => {
-  counts[keyOf(countName, route)] = (counts[keyOf(countName, route)] ?? 0) + amount;
+  counts[toRouteCountKey(countName, route)] = (counts[toRouteCountKey(countName, route)] ?? 0) + amount;
 };
 
 /**
@@ -416,7 +451,7 @@ const addSlowRequestCounts = (
   const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
   const countSlowerThan = (bound: number | undefined): number =>
     bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
-  for (const bound of seriesBounds) addRouteCount(draft, slowerThan(bound), route, countSlowerThan(bound));
+  for (const bound of seriesBounds) addRouteCount(draft, toLatencyBoundCountKey(bound), route, countSlowerThan(bound));
   for (const [index, bound] of bounds.entries())
     draft.failures[index] =
       (draft.failures[index] ?? 0) + countSlowerThan(seriesBounds.find((seriesBound) => seriesBound >= (bound ?? 0)));
@@ -444,9 +479,9 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
  */
 const toReadings = (
   sample: CounterSample,
-  extracted: readonly Taken[],
+  extracted: readonly ExtractedIncrements[],
   options: ReadingOptions,
-): { readonly readings: readonly Reading[]; readonly routes: readonly string[] } => {
+): { readonly readings: readonly ScrapeReading[]; readonly routes: readonly string[] } => {
   const [requests = [], failuresOrBuckets = [], sums = []] = extracted.map(({ increments }) => increments);
   const [drafts, labelsById, namedRoutes] = [
     new Map<string, DraftReading>(),
@@ -479,16 +514,16 @@ const toReadings = (
   addIncrements(requests, (draft, { id, to, amount }, route) => {
     const status = sample.kind === 'counters' ? labelsById.get(id)?.status : null;
     draft.requests += amount;
-    addRouteCount(draft, REQUESTS, route, amount);
+    addRouteCount(draft, REQUESTS_KEY, route, amount);
     if (status != null) addRouteCount(draft, status, route, amount);
     if (sample.kind === 'buckets')
       addSlowRequestCounts(draft, route, amount, buckets.get(`${to}|${id}`) ?? new Map(), options);
   });
   addIncrements(sample.kind === 'counters' ? failuresOrBuckets : [], (draft, { amount }, route) => {
     draft.failures[0] = (draft.failures[0] ?? 0) + amount;
-    addRouteCount(draft, FAILED, route, amount);
+    addRouteCount(draft, FAILED_KEY, route, amount);
   });
-  addIncrements(sums, (draft, { amount }, route) => addRouteCount(draft, SUM, route, amount));
+  addIncrements(sums, (draft, { amount }, route) => addRouteCount(draft, LATENCY_SUM_KEY, route, amount));
   return { readings: [...drafts.values()].sort((a, b) => a.to - b.to), routes: [...namedRoutes] };
 };
 
@@ -505,9 +540,9 @@ interface StableUpdateWindow {
  * The first scrape after stable's update also contains the old version's last requests, which are failures if the
  * release is a fix. Returns null if the series can only count one version.
  */
-export const updateOf = (rollout: Rollout, arm: Arm): StableUpdateWindow | null => {
+export const findStableUpdateWindow = (rollout: Rollout, arm: VersionRole): StableUpdateWindow | null => {
   const { committedAt, stage, plan } = rollout;
-  if (arm !== 'stable' || committedAt === null || subjectOf(rollout) !== 'stable') return null;
+  if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   if (stage.name === 'read-stable' || stage.name === 'await-stable')
     return { from: committedAt, to: Number.POSITIVE_INFINITY };
   // The `return-some` stage lasts two scrapes. Without a router, that stage does not exist.

@@ -1,9 +1,9 @@
-import type { Reading } from '../rollout/model/readings.ts';
+import type { ScrapeReading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 
 /** The interval at which pods are scraped directly, in addition to the metrics provider's scrapes. */
-export const AHEAD_MS: Ms = 1_000;
+export const DIRECT_SCRAPE_INTERVAL_MS: Ms = 1_000;
 /**
  * The direct scrape interval while the canary appears to fail at a new weight. On average, the verdict comes half an
  * interval after the deciding failure.
@@ -14,15 +14,17 @@ const isCanaryLikelyFailing = ({ step: { canary, stable } }: MetricState): boole
   canary.failures > canary.requests * Math.max(0.05, (5 * stable.failures) / Math.max(1, stable.requests));
 
 /** Returns one direct scrape interval for all metrics, so that they can share each scrape. */
-export const aheadPace = ({ phase, metrics }: Rollout, isWeightNew: boolean): Ms =>
-  phase === 'progressing' && isWeightNew && metrics.some(isCanaryLikelyFailing) ? FAST_SCRAPE_INTERVAL_MS : AHEAD_MS;
+export const getDirectScrapeInterval = ({ phase, metrics }: Rollout, isWeightNew: boolean): Ms =>
+  phase === 'progressing' && isWeightNew && metrics.some(isCanaryLikelyFailing)
+    ? FAST_SCRAPE_INTERVAL_MS
+    : DIRECT_SCRAPE_INTERVAL_MS;
 
 /**
  * Counts how many scrapes of each pod the readings amount to. If pods are scraped directly, `scrapeMs` is the
  * provider's interval and a reading counts as a fraction of it. Otherwise one quiet second would make a version look
  * drained.
  */
-export const scrapesIn = (readings: readonly Reading[], scrapeMs: Ms | null): readonly number[] =>
+export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs: Ms | null): readonly number[] =>
   [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((podReadings) => {
     const scrapes = [...Map.groupBy(podReadings, ({ to }) => to)];
     if (scrapeMs === null) return scrapes.length;

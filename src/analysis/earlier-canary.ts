@@ -4,16 +4,16 @@
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { forgetCursors } from './counting.ts';
-import type { Answers } from './metric-state.ts';
-import { byAppPods, isScraped, mapSeries, requestSeries } from './new-series.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { forgetDeletedSeries } from './counting.ts';
+import type { SampleLookup } from './metric-state.ts';
+import { listRequestSeries, mapSampleSeries, wasPodScrapedBetween, withAppPodNames } from './new-series.ts';
 
 /** A series without a point for this many scrape intervals has missed a scrape. */
 const MAX_SCRAPE_GAP_INTERVALS = 1.5;
 
 interface ScrapeContext {
-  readonly arm: Arm;
+  readonly arm: VersionRole;
   /** The time at which the rollout's first step began. */
   readonly start: Ms;
   readonly scrapeMs: Ms;
@@ -26,25 +26,25 @@ interface ScrapeContext {
  * sees the same series as a first release does. A series that kept counting is unchanged, and is counted from its last
  * old point.
  */
-export const excludeEarlierCanary = (
+export const excludeEarlierCanarySamples = (
   { plan, steps, traffic }: Rollout,
   metric: MetricState,
   spec: MetricSpec,
-  answers: Answers,
-): { readonly metric: MetricState; readonly answers: Answers } => {
+  answers: SampleLookup,
+): { readonly metric: MetricState; readonly answers: SampleLookup } => {
   const start = steps[0]?.startedAt ?? traffic.firstAt;
   if (spec.kind === 'measured' || spec.store !== undefined || start === null) return { metric, answers };
 
   const samples = [answers('canary'), answers('stable')].flatMap((sample) =>
-    sample === undefined ? [] : [byAppPods(sample, spec.signals)],
+    sample === undefined ? [] : [withAppPodNames(sample, spec.signals)],
   );
-  const scraped = samples.flatMap(requestSeries);
-  const samplesByVersion = new Map<Arm, Sample>();
+  const scraped = samples.flatMap(listRequestSeries);
+  const samplesByVersion = new Map<VersionRole, Sample>();
   let { cursors } = metric;
   for (const sample of samples) {
     const { arm } = sample;
     const ends = findDeletedSeriesEnds(sample, { arm, start, scrapeMs: plan.timings.counterMs, scraped });
-    cursors = forgetCursors(cursors, sample, ends);
+    cursors = forgetDeletedSeries(cursors, sample, ends);
     samplesByVersion.set(arm, ends.size === 0 ? sample : removeDeletedSeriesPoints(sample, ends));
   }
   return { metric: { ...metric, cursors }, answers: (arm) => samplesByVersion.get(arm) };
@@ -84,7 +84,7 @@ const findDeletedSeriesEnd = (
   const hasFallen = next[1] < lastValue;
   const wasAbsent =
     next[0] - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs &&
-    isScraped(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
+    wasPodScrapedBetween(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
   // An IngressRoute renames stable's series while a canary exists, so they are deleted too. Stable needs stronger proof
   // of a deletion: its counters can be days old, and counting one from 0 by mistake would distort the comparison.
   const wasDeleted = arm === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
@@ -92,12 +92,12 @@ const findDeletedSeriesEnd = (
 };
 
 const removeDeletedSeriesPoints = (sample: Sample, ends: ReadonlyMap<string, Ms>): Sample => {
-  const trimmed = mapSeries(sample, (series) => {
+  const trimmed = mapSampleSeries(sample, (series) => {
     const end = ends.get(series.id);
     return end === undefined ? series : { ...series, points: series.points.filter(([at]) => at > end) };
   });
   const hasPoints = ({ points }: Series): boolean => points.length > 0;
-  if (!requestSeries(trimmed).some(hasPoints))
+  if (!listRequestSeries(trimmed).some(hasPoints))
     return { metric: sample.metric, arm: sample.arm, kind: 'no-data', why: 'empty' };
   if (trimmed.kind === 'counters')
     return { ...trimmed, requests: trimmed.requests.filter(hasPoints), failures: trimmed.failures.filter(hasPoints) };

@@ -1,13 +1,13 @@
 // The sequential test that compares the version under test (the subject) with the other version (the reference).
-import type { Evidence, Start, Tally } from '../rollout/model/metric.ts';
-import { addDifference, compareRates, compareWithLimit } from './backstop.ts';
+import type { Evidence, EvidenceStart, RequestCounts } from '../rollout/model/metric.ts';
+import { addRiskDifference, compareErrorRates, compareErrorRateWithLimit } from './backstop.ts';
 
 /** The new requests and failures of both versions over the same time range, from one poll. */
-export interface Tick {
+export interface EvidenceObservation {
   /** The zero-based index of the rollout step. */
   readonly step: number;
-  readonly subject: Tally;
-  readonly reference: Tally;
+  readonly subject: RequestCounts;
+  readonly reference: RequestCounts;
   /**
    * The upper limit of the reference version's failure ratio, derived from its earlier counts. Null unless the plan
    * sends it no traffic.
@@ -40,34 +40,34 @@ const PRIOR_WEIGHTS = [0.2, 0.22, 0.2, 0.14, 0.1, 0.06, 0.05, 0.03] as const;
  */
 const FIRST_STEP_WEIGHT = 0.7;
 const CEILING_TEST_WEIGHT = 0.1;
-export const MULTIPLES = [1.1, 1.25, 1.5, 1.75, 2, 2.5, 3, 4, 5, 7, 10, 15, 20, 30, 50, 100] as const;
+export const UPPER_BOUND_MULTIPLES = [1.1, 1.25, 1.5, 1.75, 2, 2.5, 3, 4, 5, 7, 10, 15, 20, 30, 50, 100] as const;
 /** An upper bound is reported at this likelihood ratio, which corresponds to 95% confidence. */
 const CONFIDENCE_95_ODDS = 20;
 /** Caps the evidence score, so that it stays finite in JSON and readable in reports. */
 const MAX_EVIDENCE_SCORE = 1e12;
 
-export const NONE: Tally = { requests: 0, failures: 0 };
+export const ZERO_COUNTS: RequestCounts = { requests: 0, failures: 0 };
 const createZeroArray = (template: readonly unknown[]): readonly number[] => template.map(() => 0);
 
 export const NO_EVIDENCE: Evidence = {
   starts: [],
   ceiling: { subject: [], reference: [] },
   floor: [],
-  safe: createZeroArray(MULTIPLES),
-  subject: NONE,
-  reference: NONE,
+  safe: createZeroArray(UPPER_BOUND_MULTIPLES),
+  subject: ZERO_COUNTS,
+  reference: ZERO_COUNTS,
 };
 
-export const addTallies = (a: Tally, b: Tally): Tally => ({
+export const addRequestCounts = (a: RequestCounts, b: RequestCounts): RequestCounts => ({
   requests: a.requests + b.requests,
   failures: a.failures + b.failures,
 });
 
-export const failureRatio = ({ requests, failures }: Tally): number =>
+export const computeFailureRatio = ({ requests, failures }: RequestCounts): number =>
   requests > 0 ? Math.min(1, failures / requests) : 0;
 
 /** Replaces impossible counts with 0, and caps the failures at the number of requests. */
-const sanitiseCounts = ({ requests, failures }: Tally): Tally => {
+const sanitiseCounts = ({ requests, failures }: RequestCounts): RequestCounts => {
   const validRequests = clampToValidCount(requests);
   return { requests: validRequests, failures: Math.min(clampToValidCount(failures), validRequests) };
 };
@@ -79,7 +79,11 @@ const clampToValidCount = (count: number): number =>
  * Adds one observation to the evidence. Observations at the same traffic share can be split or merged freely, because
  * only their sums matter.
  */
-export const addTick = (evidence: Evidence, observation: Tick, settings: EvidenceSettings): Evidence => {
+export const updateEvidence = (
+  evidence: Evidence,
+  observation: EvidenceObservation,
+  settings: EvidenceSettings,
+): Evidence => {
   const subject = sanitiseCounts(observation.subject);
   const reference = sanitiseCounts(observation.reference);
   const { phi, ceiling, floor } = settings;
@@ -90,10 +94,10 @@ export const addTick = (evidence: Evidence, observation: Tick, settings: Evidenc
   // The limit is recomputed with phi = 1, because `observation.frozen` allows for bursts and the backstop must not.
   const difference =
     observation.frozen === null
-      ? compareRates(subject, reference)
-      : compareWithLimit(subject, frozenLimit(evidence.reference, 1));
+      ? compareErrorRates(subject, reference)
+      : compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(evidence.reference, 1));
   const starts = startTestForNewStep(evidence, observation.step, settings);
-  const updateLimitTest = (logs: readonly number[], tally: Tally, limit: number | null): readonly number[] =>
+  const updateLimitTest = (logs: readonly number[], tally: RequestCounts, limit: number | null): readonly number[] =>
     limit === null
       ? []
       : addLogRatios(logs, repeatLogRatios(computeOneSampleLogRatios(tally, limit, phi), starts.length));
@@ -101,9 +105,9 @@ export const addTick = (evidence: Evidence, observation: Tick, settings: Evidenc
     starts: starts.map((start) => ({
       step: start.step,
       logs: addLogRatios(start.logs, logRatios),
-      subject: addTallies(start.subject, subject),
-      reference: addTallies(start.reference, reference),
-      difference: addDifference(start.difference, difference),
+      subject: addRequestCounts(start.subject, subject),
+      reference: addRequestCounts(start.reference, reference),
+      difference: addRiskDifference(start.difference, difference),
     })),
     ceiling: {
       subject: updateLimitTest(evidence.ceiling.subject, subject, ceiling),
@@ -114,8 +118,8 @@ export const addTick = (evidence: Evidence, observation: Tick, settings: Evidenc
       observation.frozen === null
         ? addLogRatios(evidence.safe, computeUpperBoundLogRatios(subject, reference, phi))
         : evidence.safe,
-    subject: addTallies(evidence.subject, subject),
-    reference: addTallies(evidence.reference, reference),
+    subject: addRequestCounts(evidence.subject, subject),
+    reference: addRequestCounts(evidence.reference, reference),
   };
 };
 
@@ -126,7 +130,7 @@ export const addTick = (evidence: Evidence, observation: Tick, settings: Evidenc
 const startTestForNewStep = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
   starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
     ? starts
-    : [...starts, { step, logs: createZeroArray(ALTERNATIVE_RATIOS), subject: NONE, reference: NONE }];
+    : [...starts, { step, logs: createZeroArray(ALTERNATIVE_RATIOS), subject: ZERO_COUNTS, reference: ZERO_COUNTS }];
 
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
   logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
@@ -135,7 +139,7 @@ const repeatLogRatios = (logRatios: readonly number[], times: number): readonly 
   Array.from({ length: times }, () => logRatios).flat();
 
 /** Returns the share of all requests that went to the version under test. */
-const computeSubjectTrafficShare = (subject: Tally, reference: Tally): number =>
+const computeSubjectTrafficShare = (subject: RequestCounts, reference: RequestCounts): number =>
   subject.requests / (subject.requests + reference.requests);
 
 /**
@@ -149,8 +153,8 @@ const computeSubjectTrafficShare = (subject: Tally, reference: Tally): number =>
  * fails independently, because (1 + p (a - 1))^n <= exp(n p (a - 1)), and after taking the phi-th root.
  */
 const computeTwoSampleLogRatios = (
-  subject: Tally,
-  reference: Tally,
+  subject: RequestCounts,
+  reference: RequestCounts,
   { tolerance, phi }: EvidenceSettings,
 ): readonly number[] => {
   if (subject.requests === 0 || reference.requests === 0) return createZeroArray(ALTERNATIVE_RATIOS);
@@ -165,7 +169,7 @@ const computeTwoSampleLogRatios = (
 };
 
 const computeLogRatiosAgainstPastRate = (
-  subject: Tally,
+  subject: RequestCounts,
   referenceLimit: number,
   { tolerance, phi }: EvidenceSettings,
 ): readonly number[] => computeOneSampleLogRatios(subject, tolerance * referenceLimit, phi);
@@ -178,7 +182,7 @@ const MIN_FAILURE_RATIO_LIMIT = 1e-9;
  * never be exceeded.
  */
 const computeOneSampleLogRatios = (
-  { requests, failures }: Tally,
+  { requests, failures }: RequestCounts,
   requestedLimit: number,
   phi: number,
 ): readonly number[] => {
@@ -194,11 +198,15 @@ const computeOneSampleLogRatios = (
   });
 };
 
-const computeUpperBoundLogRatios = (subject: Tally, reference: Tally, phi: number): readonly number[] => {
-  if (subject.requests === 0 || reference.requests === 0) return createZeroArray(MULTIPLES);
+const computeUpperBoundLogRatios = (
+  subject: RequestCounts,
+  reference: RequestCounts,
+  phi: number,
+): readonly number[] => {
+  if (subject.requests === 0 || reference.requests === 0) return createZeroArray(UPPER_BOUND_MULTIPLES);
   const w = computeSubjectTrafficShare(subject, reference);
   const totalFailures = subject.failures + reference.failures;
-  return MULTIPLES.map(
+  return UPPER_BOUND_MULTIPLES.map(
     (multiple) => (totalFailures * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / phi,
   );
 };
@@ -234,7 +242,7 @@ const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly numbe
  * Computes the evidence score: how many times more likely the counts are if the version under test is worse than
  * tolerated. A score of 1 is neutral.
  */
-export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSettings): number => {
+export const computeEvidenceScore = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSettings): number => {
   const relativeScore = combinePerStepScores(
     evidence.starts.map(({ logs }) => logs),
     steps,
@@ -247,7 +255,8 @@ export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSe
   const odds =
     ceiling === null
       ? flooredScore
-      : (1 - CEILING_TEST_WEIGHT) * flooredScore + CEILING_TEST_WEIGHT * ceilingOdds(evidence, 'subject', steps);
+      : (1 - CEILING_TEST_WEIGHT) * flooredScore +
+        CEILING_TEST_WEIGHT * computeCeilingScore(evidence, 'subject', steps);
   return Math.min(odds, MAX_EVIDENCE_SCORE);
 };
 
@@ -255,14 +264,18 @@ export const oddsOf = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSe
  * Computes the evidence score for a version exceeding the `ceiling`, or 1 without a ceiling. `steps` is the plan's step
  * count, because the version may only exceed it in a later step.
  */
-export const ceilingOdds = ({ ceiling }: Evidence, version: 'subject' | 'reference', steps = 1): number =>
+export const computeCeilingScore = ({ ceiling }: Evidence, version: 'subject' | 'reference', steps = 1): number =>
   Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
 
 /**
  * Finds the step whose test contributes the most evidence, against the reference version or the ceiling. A later step
  * is also chosen if nothing failed before it. Returns null before the first observation.
  */
-export const loudestStart = (evidence: Evidence, steps: number, against: 'reference' | 'ceiling'): Start | null => {
+export const findStepWithStrongestEvidence = (
+  evidence: Evidence,
+  steps: number,
+  against: 'reference' | 'ceiling',
+): EvidenceStart | null => {
   const { starts, ceiling } = evidence;
   const { failures } = evidence.subject;
   const startWithAllFailures = starts.findLast(({ subject }) => failures > 0 && subject.failures === failures);
@@ -278,16 +291,18 @@ export const loudestStart = (evidence: Evidence, steps: number, against: 'refere
  * Returns the smallest multiple of the reference's failure ratio that the version under test stays below, with 95%
  * confidence. Returns null if no multiple can be ruled out.
  */
-export const upperBound = ({ safe }: Evidence): number | null => {
-  const lastPlausibleIndex = MULTIPLES.findLastIndex((_, index) => (safe[index] ?? 0) < Math.log(CONFIDENCE_95_ODDS));
-  return MULTIPLES[lastPlausibleIndex + 1] ?? null;
+export const findRiskRatioUpperBound = ({ safe }: Evidence): number | null => {
+  const lastPlausibleIndex = UPPER_BOUND_MULTIPLES.findLastIndex(
+    (_, index) => (safe[index] ?? 0) < Math.log(CONFIDENCE_95_ODDS),
+  );
+  return UPPER_BOUND_MULTIPLES[lastPlausibleIndex + 1] ?? null;
 };
 
 /**
  * Returns the 95% upper confidence bound of the failure ratio for a version without any failures. A larger burst size
  * (phi) widens the bound.
  */
-export const failuresBelow = ({ subject }: Evidence, phi = 1): number =>
+export const computeZeroFailureUpperBound = ({ subject }: Evidence, phi = 1): number =>
   Math.min(1, (phi * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
 
 /** The upper limit of a reference version without traffic holds with a confidence of 1 - 0.003. */
@@ -298,19 +313,19 @@ const BISECTION_STEPS = 60;
  * Returns the largest failure ratio that is consistent with the counts, by the Chernoff bound: the largest p with N
  * KL(m/N, p) <= phi ln(1 / 0.003).
  */
-export const frozenLimit = (tally: Tally, phi: number): number => {
+export const computeFailureRatioUpperLimit = (tally: RequestCounts, phi: number): number => {
   const { requests, failures } = sanitiseCounts(tally);
   if (requests === 0) return 1;
   const observedRatio = failures / requests;
   let [low, high] = [observedRatio, 1];
   for (let iteration = 0; iteration < BISECTION_STEPS; iteration += 1) {
     const middle = (low + high) / 2;
-    if ((requests * divergence(observedRatio, middle)) / phi <= UPPER_LIMIT_LOG_ODDS) low = middle;
+    if ((requests * computeKlDivergence(observedRatio, middle)) / phi <= UPPER_LIMIT_LOG_ODDS) low = middle;
     else high = middle;
   }
   return low;
 };
 
 /** Computes the Kullback-Leibler divergence between two Bernoulli distributions. */
-export const divergence = (p: number, q: number): number =>
+export const computeKlDivergence = (p: number, q: number): number =>
   (p === 0 ? 0 : p * Math.log(p / q)) + (p === 1 ? 0 : (1 - p) * Math.log((1 - p) / (1 - q)));

@@ -1,31 +1,39 @@
-import type { Advice, Cost, Detection, Forecast, Known, MetricForecast, Worse } from '../rollout/model/forecast.ts';
+import type {
+  Detection,
+  Forecast,
+  ForecastAdvice,
+  MetricForecast,
+  MetricPowerAnalysis,
+  RegressionFactor,
+  TotalFailureCost,
+} from '../rollout/model/forecast.ts';
 import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, Plan, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
-import { type PastMetric, runBacktest } from './backtest.ts';
-import { AHEAD_MS } from './direct-scrape.ts';
-import { addTick, frozenLimit, NO_EVIDENCE, NONE } from './evidence.ts';
-import { podTicks } from './history.ts';
-import { awaitedProvider } from './providers/planned-buckets.ts';
-import { heldAtLeast } from './query-windows.ts';
-import { ofUsers } from './user-history.ts';
-import { calibrationOf, type EvidenceSpec, judge, settingsOf } from './verdict.ts';
+import { type MetricHistory, runBacktest } from './backtest.ts';
+import { DIRECT_SCRAPE_INTERVAL_MS } from './direct-scrape.ts';
+import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from './evidence.ts';
+import { listPodIntervals } from './history.ts';
+import { findAwaitedMetricsProvider } from './providers/planned-buckets.ts';
+import { computeMinStepDuration } from './query-windows.ts';
+import { withoutProbesInHistory } from './user-history.ts';
+import { analyseMetrics, buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 
 // Computes the power analysis and the A/A backtest of a plan from stable's history.
 
 /** A metric of the plan that uses the sequential test and has a history. */
 interface ForecastInput {
-  readonly past: PastMetric;
-  readonly profile: Profile;
-  readonly known: Known;
+  readonly past: MetricHistory;
+  readonly profile: TrafficProfile;
+  readonly known: MetricPowerAnalysis;
 }
 
 /**
  * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `askedMs`, from
  * `MetricsProvider.history`. Returns null if no metric uses the sequential test.
  */
-export const forecastOf = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
+export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
   // The forecast models versions that share the traffic, which they never do with `route: selector`.
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
@@ -57,15 +65,15 @@ export const forecastOf = (plan: Plan, samples: readonly Sample[], askedMs: Ms):
   };
 };
 
-const buildForecastSchedule = (plan: Plan): Schedule => ({
-  steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: heldAtLeast(plan, index) })),
+const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
+  steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: computeMinStepDuration(plan, index) })),
   judgement: plan.judgement,
   sampleMs: plan.timings.sampleMs,
   scrapeMs: plan.timings.minWindowMs / 4,
   ...getProviderTimingOverrides(plan),
   ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
-    sampleMs: AHEAD_MS,
-    scrapeMs: AHEAD_MS,
+    sampleMs: DIRECT_SCRAPE_INTERVAL_MS,
+    scrapeMs: DIRECT_SCRAPE_INTERVAL_MS,
   }),
 });
 
@@ -73,8 +81,11 @@ const buildForecastSchedule = (plan: Plan): Schedule => ({
  * If one provider reports late, in time buckets, its timing is assumed for all metrics, so that the forecast never
  * promises too much.
  */
-const getProviderTimingOverrides = (plan: Plan): Partial<Schedule> => {
-  const provider = awaitedProvider({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
+const getProviderTimingOverrides = (plan: Plan): Partial<ForecastSchedule> => {
+  const provider = findAwaitedMetricsProvider({
+    ...plan,
+    metrics: plan.metrics.filter(({ kind }) => kind === 'counted'),
+  });
   return provider === null
     ? {}
     : { sampleMs: provider.bucketMs, scrapeMs: provider.bucketMs, delayMs: provider.delayMs };
@@ -89,15 +100,15 @@ const buildUnknownForecast = (why: UnknownForecast['why']): Pick<UnknownForecast
 
 const forecastMetric = (
   plan: Plan,
-  schedule: Schedule,
+  schedule: ForecastSchedule,
   spec: EvidenceSpec,
   samples: readonly Sample[],
 ): ForecastInput | Pick<UnknownForecast, 'kind' | 'why'> => {
   const sample = samples.find(({ metric, arm }) => metric === spec.name && arm === 'stable');
   if (sample?.kind === 'error') return buildUnknownForecast({ kind: 'error', message: sample.message });
   if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return buildUnknownForecast({ kind: 'empty' });
-  const calibration = calibrationOf(plan.judgement, spec.name);
-  const history = buildMetricHistory(spec, calibration, ofUsers(sample, spec.signals));
+  const calibration = getMetricCalibration(plan.judgement, spec.name);
+  const history = buildMetricHistory(spec, calibration, withoutProbesInHistory(sample, spec.signals));
   const [mainStream] = history.streams;
   if (mainStream === undefined) return buildUnknownForecast({ kind: 'bounds' });
   if (mainStream.ticks.length === 0) return buildUnknownForecast({ kind: 'empty' });
@@ -110,7 +121,7 @@ const forecastMetric = (
     return { bound, failures, failureRatio: Math.min(1, failures / requests) };
   });
   const requestsPerSecond = (1000 * requests) / (to - from);
-  const profile: Profile = { spec, calibration, requestsPerSecond, rates };
+  const profile: TrafficProfile = { spec, calibration, requestsPerSecond, rates };
   const { phi, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const historyStats = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
@@ -121,22 +132,25 @@ const forecastMetric = (
   };
 };
 
-const forecastDetectionsAndCost = (profile: Profile, schedule: Schedule): Pick<Known, 'steps' | 'whole' | 'cost'> => ({
+const forecastDetectionsAndCost = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+): Pick<MetricPowerAnalysis, 'steps' | 'whole' | 'cost'> => ({
   steps: schedule.steps.map(({ share, ms }, index) => ({
     weight: Math.round(share * 10_000),
     ms,
-    sights: detectionsIn(profile, schedule, index, index),
+    sights: estimateDetectionTimes(profile, schedule, index, index),
   })),
-  whole: detectionsIn(profile, schedule, 0, schedule.steps.length - 1),
-  cost: costOfTotalFailure(profile, schedule),
+  whole: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
+  cost: estimateTotalFailureCost(profile, schedule),
 });
 
-const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): PastMetric => ({
+const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): MetricHistory => ({
   spec,
   calibration,
   streams: (spec.kind === 'counted' ? [null] : calibration.bounds).map((bound) => ({
     bound,
-    ticks: podTicks(sample, bound),
+    ticks: listPodIntervals(sample, bound),
   })),
 });
 
@@ -162,14 +176,22 @@ const INTERVAL_MULTIPLIERS = [1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 60];
 const MAX_SUGGESTED_ROLLOUT_MS: Ms = 2 * 3_600_000;
 const SECOND: Ms = 1_000;
 
-const suggestPlanChanges = (profile: Profile, schedule: Schedule, limits: AdviceLimits): readonly Advice[] =>
+const suggestPlanChanges = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  limits: AdviceLimits,
+): readonly ForecastAdvice[] =>
   [
     suggestFirstWeight(profile, schedule, limits),
     suggestLongerInterval(profile, schedule, limits),
     suggestDirectScraping(profile, schedule),
   ].filter((advice) => advice !== null);
 
-const suggestFirstWeight = (profile: Profile, schedule: Schedule, { granularity }: AdviceLimits): Advice | null => {
+const suggestFirstWeight = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  { granularity }: AdviceLimits,
+): ForecastAdvice | null => {
   const [first, second] = schedule.steps;
   if (granularity === null || first === undefined) return null;
   const perPoll = (profile.requestsPerSecond * schedule.sampleMs) / 1000;
@@ -178,8 +200,8 @@ const suggestFirstWeight = (profile: Profile, schedule: Schedule, { granularity 
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;
   const [now, better] = [
-    costOfTotalFailure(profile, schedule),
-    costOfTotalFailure(profile, {
+    estimateTotalFailureCost(profile, schedule),
+    estimateTotalFailureCost(profile, {
       ...schedule,
       steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
     }),
@@ -189,7 +211,7 @@ const suggestFirstWeight = (profile: Profile, schedule: Schedule, { granularity 
     : null;
 };
 
-const isCostMuchLower = (currentCost: Cost, improvedCost: Cost): boolean =>
+const isCostMuchLower = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): boolean =>
   improvedCost.requests <= currentCost.requests / 2 &&
   currentCost.requests - improvedCost.requests >= MIN_SAVED_REQUESTS;
 
@@ -197,10 +219,14 @@ const isCostMuchLower = (currentCost: Cost, improvedCost: Cost): boolean =>
  * Suggests an interval that detects a doubled failure rate. If that would take too long, it aims at five times the rate
  * instead.
  */
-const suggestLongerInterval = (profile: Profile, schedule: Schedule, { timeoutMs }: AdviceLimits): Advice | null => {
+const suggestLongerInterval = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  { timeoutMs }: AdviceLimits,
+): ForecastAdvice | null => {
   const [first] = schedule.steps;
   if (first === undefined || profile.rates.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const now = findSmallestDetectableRegression(detectionsIn(profile, schedule, 0, schedule.steps.length - 1));
+  const now = findSmallestDetectableRegression(estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1));
   const totalMs = schedule.steps.reduce((sum, { ms }) => sum + ms, 0);
   const multipliers = INTERVAL_MULTIPLIERS.filter(
     (times) => totalMs * times <= Math.min(timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS),
@@ -210,7 +236,7 @@ const suggestLongerInterval = (profile: Profile, schedule: Schedule, { timeoutMs
     for (const times of multipliers) {
       const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * times }));
       const better = findSmallestDetectableRegression(
-        detectionsIn(profile, { ...schedule, steps }, 0, steps.length - 1),
+        estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1),
       );
       if (better !== null && better <= goal) return { kind: 'interval', times, firstMs: first.ms * times, now, better };
     }
@@ -223,11 +249,11 @@ const findSmallestDetectableRegression = (detections: readonly Detection[]): num
   return regression === 'all' ? null : regression;
 };
 
-const suggestDirectScraping = (profile: Profile, schedule: Schedule): Advice | null => {
+const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
   if (schedule.scrapeMs < 5 * SECOND) return null;
   const [now, better] = [
-    costOfTotalFailure(profile, schedule),
-    costOfTotalFailure(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
+    estimateTotalFailureCost(profile, schedule),
+    estimateTotalFailureCost(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
   ];
   return now !== null && better !== null && isCostMuchLower(now, better) ? { kind: 'sooner', now, better } : null;
 };
@@ -235,7 +261,7 @@ const suggestDirectScraping = (profile: Profile, schedule: Schedule): Advice | n
 // The power analysis below estimates which regressions a plan detects, and when.
 
 /** A metric with stable's request rate and failure ratios. */
-export interface Profile {
+export interface TrafficProfile {
   readonly spec: EvidenceSpec;
   readonly calibration: Calibration;
   /** The request rate of both versions together. */
@@ -244,7 +270,7 @@ export interface Profile {
   readonly rates: readonly { readonly bound: number | null; readonly failureRatio: number }[];
 }
 
-export interface Schedule {
+export interface ForecastSchedule {
   /** The steps of the plan. `share` is the canary's share of all requests, from 0 to 1. */
   readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
   readonly judgement: PlannedAnalysis;
@@ -255,7 +281,7 @@ export interface Schedule {
   readonly delayMs?: Ms;
 }
 
-const REGRESSION_SIZES: readonly Worse[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
+const REGRESSION_SIZES: readonly RegressionFactor[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
 
 /** Nine of ten releases have a failure count that is less than this many standard deviations below the mean. */
 const Z_SCORE_90_PERCENT = 1.28;
@@ -273,7 +299,12 @@ const RESOLUTION_MS: Ms = 100;
  * exponentials is convex in time, so it crosses the threshold once, and bisection finds that time. For 90% power, the
  * canary's failures are lowered by 1.28 standard deviations, each sqrt(phi k (1-p)).
  */
-export const detectionsIn = (profile: Profile, schedule: Schedule, first: number, last: number): readonly Detection[] =>
+export const estimateDetectionTimes = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+  first: number,
+  last: number,
+): readonly Detection[] =>
   listPossibleRegressions(profile).map((worse) => ({
     worse,
     ms: estimateTimeToRollback(profile, schedule, { worse, first, last, unlucky: 0 }, schedule.scrapeMs / 2),
@@ -287,7 +318,7 @@ export const detectionsIn = (profile: Profile, schedule: Schedule, first: number
   }));
 
 /** If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast. */
-const listPossibleRegressions = ({ rates }: Profile): readonly Worse[] => {
+const listPossibleRegressions = ({ rates }: TrafficProfile): readonly RegressionFactor[] => {
   const maxFailureRatio = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
   return REGRESSION_SIZES.filter((worse) => worse === 'all' || (maxFailureRatio > 0 && maxFailureRatio * worse < 1));
 };
@@ -296,7 +327,10 @@ const listPossibleRegressions = ({ rates }: Profile): readonly Worse[] => {
  * Estimates the time and requests until a canary that fails every request is rolled back. Returns null if the plan ends
  * first.
  */
-export const costOfTotalFailure = (profile: Profile, schedule: Schedule): Cost | null => {
+export const estimateTotalFailureCost = (
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
+): TotalFailureCost | null => {
   const totalFailure: SimulatedRegression = { worse: 'all', first: 0, last: schedule.steps.length - 1, unlucky: 0 };
   const ms = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs / 2);
   if (ms === null) return null;
@@ -308,7 +342,7 @@ export const costOfTotalFailure = (profile: Profile, schedule: Schedule): Cost |
   };
 };
 
-const estimateCanaryRequests = ({ requestsPerSecond }: Profile, { steps }: Schedule, ms: Ms): number => {
+const estimateCanaryRequests = ({ requestsPerSecond }: TrafficProfile, { steps }: ForecastSchedule, ms: Ms): number => {
   let remainingMs = ms;
   return steps.reduce((sum, step) => {
     const stepMs = Math.min(remainingMs, step.ms);
@@ -318,7 +352,7 @@ const estimateCanaryRequests = ({ requestsPerSecond }: Profile, { steps }: Sched
 };
 
 interface SimulatedRegression {
-  readonly worse: Worse;
+  readonly worse: RegressionFactor;
   readonly first: number;
   readonly last: number;
   readonly unlucky: number;
@@ -329,8 +363,8 @@ interface SimulatedRegression {
  * polled, and polls are `sampleMs` apart.
  */
 const estimateTimeToRollback = (
-  profile: Profile,
-  schedule: Schedule,
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
   regression: SimulatedRegression,
   lag: Ms,
 ): Ms | null => {
@@ -348,8 +382,8 @@ const estimateTimeToRollback = (
 };
 
 const wouldRollBackRegression = (
-  profile: Profile,
-  schedule: Schedule,
+  profile: TrafficProfile,
+  schedule: ForecastSchedule,
   regression: SimulatedRegression,
   ms: Ms,
 ): boolean => {
@@ -361,7 +395,7 @@ const wouldRollBackRegression = (
     total: ZERO_COUNTS_BY_VERSION,
     evidence: simulateExpectedEvidence(profile, schedule, regression, { bound, failureRatio }, healthyMs + ms),
   }));
-  const [verdict] = judge([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
+  const [verdict] = analyseMetrics([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
     judgement: { ...schedule.judgement, metrics: { [spec.name]: calibration } },
     subject: 'canary',
     steps: schedule.steps.length,
@@ -372,20 +406,20 @@ const wouldRollBackRegression = (
   return verdict?.kind === 'failed';
 };
 
-const ZERO_COUNTS_BY_VERSION = { stable: NONE, canary: NONE };
+const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
 
 /**
  * Builds the evidence that the expected counts give by the time `until`. One observation per step is enough, because
  * the rates are constant within a step.
  */
 const simulateExpectedEvidence = (
-  { spec, calibration, requestsPerSecond }: Profile,
-  schedule: Schedule,
+  { spec, calibration, requestsPerSecond }: TrafficProfile,
+  schedule: ForecastSchedule,
   { worse, first, unlucky }: SimulatedRegression,
-  { bound, failureRatio }: Profile['rates'][number],
+  { bound, failureRatio }: TrafficProfile['rates'][number],
   until: Ms,
 ): Evidence => {
-  const settings = settingsOf(spec, calibration, schedule.steps.length, bound);
+  const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, bound);
   const regressedRatio = worse === 'all' ? 1 : Math.min(1, failureRatio * worse);
   const stepRequests = estimateRequestsPerStep(schedule, requestsPerSecond, until);
   const expectedFailures = stepRequests.slice(first).reduce((sum, { canary }) => sum + canary * regressedRatio, 0);
@@ -393,7 +427,7 @@ const simulateExpectedEvidence = (
     expectedFailures === 0
       ? 1
       : Math.max(0, 1 - unlucky * Math.sqrt((calibration.phi * (1 - regressedRatio)) / expectedFailures));
-  let reference = NONE;
+  let reference = ZERO_COUNTS;
   return stepRequests.reduce((evidence, { canary, stable }, step) => {
     const subject = {
       requests: canary,
@@ -401,13 +435,13 @@ const simulateExpectedEvidence = (
     };
     const stableCounts = { requests: stable, failures: stable * failureRatio };
     reference = { requests: reference.requests + stable, failures: reference.failures + stableCounts.failures };
-    const frozen = stable === 0 && canary > 0 ? frozenLimit(reference, calibration.phi) : null;
-    return addTick(evidence, { step, subject, reference: stableCounts, frozen }, settings);
+    const frozen = stable === 0 && canary > 0 ? computeFailureRatioUpperLimit(reference, calibration.phi) : null;
+    return updateEvidence(evidence, { step, subject, reference: stableCounts, frozen }, settings);
   }, NO_EVIDENCE);
 };
 
 const estimateRequestsPerStep = (
-  { steps }: Schedule,
+  { steps }: ForecastSchedule,
   requestsPerSecond: number,
   until: Ms,
 ): readonly { readonly canary: number; readonly stable: number }[] => {

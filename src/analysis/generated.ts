@@ -1,16 +1,23 @@
 // Requests from `load` are not user traffic, so they are subtracted from the counters of the pods that served them.
-import { isHttpStatus } from '../promql/statuses.ts';
-import type { Generated } from '../rollout/model/load.ts';
-import { FAILED, keyOf, partsOfKey, REQUESTS, type Reading, routesIn } from '../rollout/model/readings.ts';
+import { isHttpStatusOrZero } from '../promql/statuses.ts';
+import type { GeneratedRequest } from '../rollout/model/load.ts';
+import {
+  FAILED_KEY,
+  listCountedRoutes,
+  parseRouteCountKey,
+  REQUESTS_KEY,
+  type ScrapeReading,
+  toRouteCountKey,
+} from '../rollout/model/readings.ts';
 import type { Series } from '../rollout/model/sample.ts';
-import { isOn, type Signals } from '../rollout/model/signals.ts';
-import type { Arm, Ms } from '../util/units.ts';
+import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';
 
 interface GeneratedLoadOptions {
-  readonly arm: Arm;
-  readonly generated: readonly Generated[];
+  readonly arm: VersionRole;
+  readonly generated: readonly GeneratedRequest[];
   /** The raw series of the request counter. */
   readonly series: readonly Series[];
   readonly isHistogram: boolean;
@@ -60,25 +67,30 @@ const matchesRouteTemplate = (route: string, path: string): boolean => {
   );
 };
 
-const listRoutesForPath = ({ counts }: Reading, path: string): readonly string[] => {
-  const routes = routesIn(counts).toSorted(
-    (a, b) => (counts[keyOf(REQUESTS, b)] ?? 0) - (counts[keyOf(REQUESTS, a)] ?? 0),
+const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly string[] => {
+  const routes = listCountedRoutes(counts).toSorted(
+    (a, b) => (counts[toRouteCountKey(REQUESTS_KEY, b)] ?? 0) - (counts[toRouteCountKey(REQUESTS_KEY, a)] ?? 0),
   );
   const matchingRoutes = routes.includes(path) ? [path] : routes.filter((route) => matchesRouteTemplate(route, path));
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
 };
 
-const subtractLoadFromCounters = (reading: Reading, maxRequests: number, route: string, status: number): Reading => {
+const subtractLoadFromCounters = (
+  reading: ScrapeReading,
+  maxRequests: number,
+  route: string,
+  status: number,
+): ScrapeReading => {
   const counts = { ...reading.counts };
-  const getCount = (countName: string): number => counts[keyOf(countName, route)] ?? 0;
-  const hasStatuses = Object.keys(counts).some((key) => isHttpStatus(partsOfKey(key)[0]));
+  const getCount = (countName: string): number => counts[toRouteCountKey(countName, route)] ?? 0;
+  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseRouteCountKey(key)[0]));
   const label = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
-  const unlabelled = status >= 500 ? getCount(FAILED) : getCount(REQUESTS) - getCount(FAILED);
+  const unlabelled = status >= 500 ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
   const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? getCount(label ?? '') : unlabelled));
-  const failures = status >= 500 ? Math.min(amount, getCount(FAILED)) : 0;
-  for (const countName of [REQUESTS, ...(label === undefined ? [] : [label])])
-    counts[keyOf(countName, route)] = getCount(countName) - amount;
-  if (failures > 0) counts[keyOf(FAILED, route)] = getCount(FAILED) - failures;
+  const failures = status >= 500 ? Math.min(amount, getCount(FAILED_KEY)) : 0;
+  for (const countName of [REQUESTS_KEY, ...(label === undefined ? [] : [label])])
+    counts[toRouteCountKey(countName, route)] = getCount(countName) - amount;
+  if (failures > 0) counts[toRouteCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
   return {
     ...reading,
     requests: reading.requests - amount,
@@ -90,13 +102,13 @@ const subtractLoadFromCounters = (reading: Reading, maxRequests: number, route: 
 /**
  * The latency that the pod measured for generated requests is unknown, so every histogram bucket loses the same share.
  */
-const subtractLoadFromHistogram = (reading: Reading, maxRequests: number, route: string): Reading => {
-  const routeRequests = reading.counts[keyOf(REQUESTS, route)] ?? 0;
+const subtractLoadFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
+  const routeRequests = reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0;
   const amount = Math.min(maxRequests, routeRequests);
   if (amount <= 0) return reading;
   const counts = Object.entries(reading.counts).map(([key, count]) => [
     key,
-    partsOfKey(key)[1] === route ? (count * (routeRequests - amount)) / routeRequests : count,
+    parseRouteCountKey(key)[1] === route ? (count * (routeRequests - amount)) / routeRequests : count,
   ]);
   const requests = reading.requests - amount;
   const failures = reading.failures.map((count) => (count * requests) / reading.requests);
@@ -104,11 +116,11 @@ const subtractLoadFromHistogram = (reading: Reading, maxRequests: number, route:
 };
 
 const subtractLoadFromReading = (
-  reading: Reading,
+  reading: ScrapeReading,
   memory: PollMemory,
   { arm, generated, isHistogram, signals }: GeneratedLoadOptions,
-): Reading => {
-  const dropsProbes = isOn(signals, 'exclude-probes') && signals.routeLabels.length > 0;
+): ScrapeReading => {
+  const dropsProbes = isSignalEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generated.filter(({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)));
   let rest = reading;
   for (const [kind, sentRequests] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
@@ -132,11 +144,11 @@ const subtractLoadFromReading = (
   return rest;
 };
 
-export const withoutGenerated = (
-  readings: readonly Reading[],
+export const withoutGeneratedLoad = (
+  readings: readonly ScrapeReading[],
   cursors: Cursors,
   options: GeneratedLoadOptions,
-): { readonly readings: readonly Reading[]; readonly cursors: Cursors } => {
+): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
   if (options.generated.length === 0) return { readings, cursors };
   const memory: PollMemory = { ...cursors };
   detectWhetherLoadIsCounted(memory, options);

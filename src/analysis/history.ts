@@ -2,7 +2,7 @@ import type { Sample, Series } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
 
 /** One pod's requests and failures between two scrapes of stable's history. */
-export interface PodTick {
+export interface PodInterval {
   /** The pod name, or an empty string for series without a pod label. */
   readonly pod: string;
   readonly from: Ms;
@@ -26,7 +26,7 @@ interface SignedSeries {
  * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
  * decreases, because the cause may be a reset or a second Prometheus replica.
  */
-export const podTicks = (sample: Sample, bound: number | null): readonly PodTick[] => {
+export const listPodIntervals = (sample: Sample, bound: number | null): readonly PodInterval[] => {
   const pods = new Map<string, SignedSeries[]>();
   for (const signedSeries of listSignedSeries(sample, bound)) {
     const pod = signedSeries.series.pod ?? '';
@@ -57,7 +57,7 @@ const listSignedSeries = (sample: Sample, bound: number | null): readonly Signed
 };
 
 /** The series of one pod share almost the same scrape times, so the series with the most points defines them. */
-const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodTick[] => {
+const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
   const scrapes = podSeries.reduce<Series['points']>(
     (longest, { of, series }) => (of === 'requests' && series.points.length > longest.length ? series.points : longest),
     [],

@@ -1,10 +1,10 @@
 // Finds incidents in stable's history. An incident does not show how failures usually arrive, and it would dominate any
 // variance estimate that includes it.
 
-import type { Tally } from '../rollout/model/metric.ts';
+import type { RequestCounts } from '../rollout/model/metric.ts';
 import type { Ms } from '../util/units.ts';
-import { addTallies, failureRatio, NONE } from './evidence.ts';
-import type { PodTick } from './history.ts';
+import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from './evidence.ts';
+import type { PodInterval } from './history.ts';
 
 const MIN_BLOCK_MS: Ms = 30_000;
 /**
@@ -38,13 +38,16 @@ interface Episode {
  * Removes the severe and the largest incidents from stable's history. An incident is a period in which the error rate
  * of all pods together was far from its median.
  */
-export const withoutIncidents = (intervals: readonly PodTick[], scrapeMs: Ms): readonly PodTick[] => {
+export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms): readonly PodInterval[] => {
   const blockMs = Math.max(MIN_BLOCK_MS, scrapeMs);
-  const getBlockIndex = ({ from, to }: PodTick): number => Math.floor((from + to) / 2 / blockMs);
-  const blocks = new Map<number, Tally>();
+  const getBlockIndex = ({ from, to }: PodInterval): number => Math.floor((from + to) / 2 / blockMs);
+  const blocks = new Map<number, RequestCounts>();
   for (const interval of intervals.toSorted((a, b) => getBlockIndex(a) - getBlockIndex(b)))
     if (interval.requests > 0)
-      blocks.set(getBlockIndex(interval), addTallies(blocks.get(getBlockIndex(interval)) ?? NONE, interval));
+      blocks.set(
+        getBlockIndex(interval),
+        addRequestCounts(blocks.get(getBlockIndex(interval)) ?? ZERO_COUNTS, interval),
+      );
 
   const incidents = findOutlierEpisodes(blocks)
     .sort((a, b) => b.deviation - a.deviation)
@@ -59,8 +62,8 @@ export const withoutIncidents = (intervals: readonly PodTick[], scrapeMs: Ms): r
  * If an incident fills most of the history, the healthy period is the outlier. Removing that period also leaves a
  * steady error rate.
  */
-const findOutlierEpisodes = (blocks: ReadonlyMap<number, Tally>): Episode[] => {
-  const rates = [...blocks.values()].map(failureRatio).sort((a, b) => a - b);
+const findOutlierEpisodes = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
+  const rates = [...blocks.values()].map(computeFailureRatio).sort((a, b) => a - b);
   const medianRate = rates[(rates.length - 1) >> 1] ?? 0;
   const episodes: Episode[] = [];
   for (const [index, { requests, failures }] of blocks) {

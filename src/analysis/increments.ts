@@ -21,13 +21,13 @@ export type Cursors = Readonly<Record<string, readonly [at: Ms, value: number]>>
  * The options for extracting counter increments. `scope` is a key prefix that separates the versions and their request
  * and failure counters. `podScope` is the prefix of one version's pod records.
  */
-export interface Scope {
+export interface IncrementOptions {
   readonly scope: string;
   readonly podScope: string;
   /** A series that was not read before is counted from its last point before this time. */
   readonly since: Ms;
   readonly scrapeMs: Ms;
-  readonly falls: Falls;
+  readonly falls: CounterDecreasesByPod;
   /**
    * For pods that scale with requests: a pod that first appears after this time is assumed to have started counting at
    * zero.
@@ -48,10 +48,10 @@ export interface Scope {
  * Why a pod's counter decreased. `reset` is a container restart, and `restart` is a restart of something inside the
  * container. `drop` means that two Prometheus replicas disagree, and `wait` that the cause is not known yet.
  */
-export type Fall = 'reset' | 'restart' | 'drop' | 'wait';
-export type Falls = ReadonlyMap<string, Fall>;
+export type CounterDecrease = 'reset' | 'restart' | 'drop' | 'wait';
+export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
 
-export interface Taken {
+export interface ExtractedIncrements {
   readonly increments: readonly Increment[];
   /** The sum of the first values of new series, where those do not count as increments. */
   readonly started: number;
@@ -66,7 +66,11 @@ export interface Taken {
  * as its first 500, started at zero. If a pod's counters decreased, `falls` decides whether they count from zero, only
  * above their previous maximum, or not until the cause is known.
  */
-export const takeIncrements = (cursors: Cursors, series: readonly Series[], options: Scope): Taken => {
+export const extractCounterIncrements = (
+  cursors: Cursors,
+  series: readonly Series[],
+  options: IncrementOptions,
+): ExtractedIncrements => {
   const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, series, options) };
   const increments: Increment[] = [];
   let started = 0;
@@ -164,19 +168,19 @@ const countIncreasesAcrossReset = (from: Point, points: Series['points']): Count
  * Whether requests are missing because a series is below its earlier value. With `open` they may still be reported, and
  * with `lost` they never will be.
  */
-export type Gap = 'none' | 'open' | 'lost';
+export type CountingGap = 'none' | 'open' | 'lost';
 
 /**
  * Determines whether a counter decrease left requests uncounted, by comparing each series' position before and after a
  * poll.
  */
-export const gapOf = (
+export const detectCountingGap = (
   before: Cursors,
   after: Cursors,
   series: readonly Series[],
-  { scope, falls }: Pick<Scope, 'scope' | 'falls'>,
-): Gap => {
-  const gaps = series.map(({ id, pod }): Gap => {
+  { scope, falls }: Pick<IncrementOptions, 'scope' | 'falls'>,
+): CountingGap => {
+  const gaps = series.map(({ id, pod }): CountingGap => {
     const key = `${scope}|${id}`;
     const decrease = falls.get(pod ?? '');
     if (decrease === 'wait' || after[`low|${key}`] !== undefined) return 'open';
@@ -186,7 +190,7 @@ export const gapOf = (
 };
 
 /** The values of a pod's counter before and after a decrease. */
-export interface Depth {
+export interface CounterDrop {
   readonly pod: string;
   readonly before: number;
   readonly after: number;
@@ -195,11 +199,11 @@ export interface Depth {
 }
 
 /** Finds the first decrease of each counter series since the last poll. */
-export const fallen = (
+export const findCounterDrops = (
   cursors: Cursors,
   series: readonly Series[],
-  { scope, since }: Pick<Scope, 'scope' | 'since'>,
-): readonly Depth[] =>
+  { scope, since }: Pick<IncrementOptions, 'scope' | 'since'>,
+): readonly CounterDrop[] =>
   series.flatMap(({ id, pod, points }) => {
     const cursor = cursors[`${scope}|${id}`];
     const values = [...(cursor === undefined ? [] : [cursor]), ...listUnprocessedPoints(points, cursor, since)].map(
@@ -232,10 +236,10 @@ const findCounterRestartPoint = (points: Series['points'], cursor: Point | undef
 };
 
 /** For pods in which a process restarted, continues counting from each counter's first value after the restart. */
-export const restarted = (
+export const resumeRestartedCounters = (
   cursors: Cursors,
   series: readonly Series[],
-  { scope, falls }: Pick<Scope, 'scope' | 'falls'>,
+  { scope, falls }: Pick<IncrementOptions, 'scope' | 'falls'>,
 ): Cursors => {
   if (falls.size === 0) return cursors;
   const next: Record<string, Point> = { ...cursors };
@@ -250,14 +254,14 @@ export const restarted = (
 };
 
 /** Returns when any series of a pod was first seen, or null if none has been. */
-export const seenSince = (cursors: Cursors, podScope: string, pod: string | null): Ms | null =>
+export const getPodFirstSeenTime = (cursors: Cursors, podScope: string, pod: string | null): Ms | null =>
   cursors[`${podScope}|${pod ?? ''}`]?.[0] ?? null;
 
 /**
  * Records when each new pod was first seen. All of its series are checked, because their order in a query result is
  * arbitrary.
  */
-const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: Scope): Cursors => {
+const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: IncrementOptions): Cursors => {
   const firstSeenByPod: Record<string, readonly [Ms, number]> = {};
   for (const currentSeries of series) {
     const podKey = `${options.podScope}|${currentSeries.pod ?? ''}`;
@@ -304,19 +308,19 @@ const inferZeroPointOnKnownPod = (
 ): readonly [Ms, number] | null =>
   podFirstSeen !== undefined && first[0] - podFirstSeen[0] > 1.5 * scrapeMs ? [podFirstSeen[0], 0] : null;
 
-const isSeriesNewInRollout = (series: Series, [at]: Point, options: Scope): boolean =>
+const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOptions): boolean =>
   at > options.since && options.isNew?.(series) === true;
 
-const inferZeroPointOfNewSeries = (series: Series, first: Point, options: Scope): Point | null =>
+const inferZeroPointOfNewSeries = (series: Series, first: Point, options: IncrementOptions): Point | null =>
   options.firstSince !== undefined && isSeriesNewInRollout(series, first, options)
     ? [Math.min(first[0], Math.max(options.firstSince, first[0] - options.scrapeMs)), 0]
     : null;
 
-const inferZeroPointOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: Scope): Point | null =>
+const inferZeroPointOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: IncrementOptions): Point | null =>
   bornAfter === undefined || at <= bornAfter ? null : [Math.max(bornAfter, at - scrapeMs), 0];
 
 /** Impossible counter values are skipped, because they would produce sums that JSON cannot represent. */
 const isValidCounterValue = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 
-export const sum = (increments: readonly Pick<Increment, 'amount'>[]): number =>
+export const sumIncrements = (increments: readonly Pick<Increment, 'amount'>[]): number =>
   increments.reduce((total, { amount }) => total + amount, 0);

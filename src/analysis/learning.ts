@@ -1,16 +1,16 @@
-import type { Evidence, Stream } from '../rollout/model/metric.ts';
+import type { Evidence, EvidenceStream } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
-import { LARGEST_GUESS, phiOf } from './overdispersion.ts';
+import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 
 /** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
-export const inForce = (calibration: Calibration, { clumps }: Stream): Calibration =>
+export const withLearnedDispersion = (calibration: Calibration, { clumps }: EvidenceStream): Calibration =>
   clumps === undefined ? calibration : { ...calibration, phi: clumps.phi };
 
 /** Rescales all evidence so far, as if the current estimate of the burst size had been known from the start. */
-export const relearnt = (stream: Stream, calibration: Calibration): Stream => {
+export const applyLatestDispersionEstimate = (stream: EvidenceStream, calibration: Calibration): EvidenceStream => {
   const { clumps, evidence } = stream;
   if (clumps === undefined) return stream;
-  const phi = phiOf(clumps, calibration);
+  const phi = estimateDispersion(clumps, calibration);
   if (phi === clumps.phi) return stream;
   return { ...stream, clumps: { ...clumps, phi }, evidence: rescaleEvidence(evidence, clumps.phi / phi) };
 };
@@ -31,14 +31,17 @@ const MIN_SEVERE_RATE_MULTIPLE = 3;
  * least three times the reference's. Returns null otherwise. Only further requests can confirm the assumption, so a
  * step must not pass on it.
  */
-export const unexcused = ({ clumps, evidence }: Stream, calibration: Calibration): Evidence | null => {
+export const findEvidenceWithoutBurstAllowance = (
+  { clumps, evidence }: EvidenceStream,
+  calibration: Calibration,
+): Evidence | null => {
   const { subject, reference } = evidence;
   const ratio = subject.failures / Math.max(1, subject.requests);
   const isSevere =
     ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
   // Failures that a single burst explains do not hold the weight. At 10 requests/s, that would hold 4 of 100 good
   // releases (bench/judgement, G5).
-  return clumps !== undefined && isSevere && subject.failures > LARGEST_GUESS
+  return clumps !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
     ? rescaleEvidence(evidence, clumps.phi / calibration.phi)
     : null;
 };

@@ -1,5 +1,7 @@
 // Compares both versions' responses to the generated requests of `load`, with the same sequential test as for metrics.
 import {
+  formatLoadRequest,
+  LOAD_ROUND_MS,
   LOAD_SIGNALS,
   type LoadResult,
   type LoadRound,
@@ -8,15 +10,20 @@ import {
   type PlannedLoad,
   type PlannedRequest,
   type RequestState,
-  ROUND_MS,
-  requestText,
 } from '../rollout/model/load.ts';
-import type { Evidence, Tally } from '../rollout/model/metric.ts';
+import type { Evidence, RequestCounts } from '../rollout/model/metric.ts';
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import { formatCount, formatDuration, formatNumber } from '../util/format.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { addTallies, addTick, type EvidenceSettings, NO_EVIDENCE, NONE, oddsOf } from './evidence.ts';
-import { formatOdds, rates } from './verdict-text.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import {
+  addRequestCounts,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  NO_EVIDENCE,
+  updateEvidence,
+  ZERO_COUNTS,
+} from './evidence.ts';
+import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
 /**
  * A response is slow if it takes twice stable's median and also 100 ms more. A body has shrunk if it is under a quarter
@@ -65,7 +72,7 @@ const INITIAL_REQUEST_STATE: RequestState = {
   lastError: null,
 };
 
-export const NO_LOAD: LoadState = {
+export const INITIAL_LOAD_STATE: LoadState = {
   requests: [],
   rounds: 0,
   answeredAt: null,
@@ -75,7 +82,10 @@ export const NO_LOAD: LoadState = {
 };
 
 /** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
-export const errorOf = ({ status, withinMs }: PlannedRequest, response: LoadResult['response']): string | null => {
+export const describeLoadResponseError = (
+  { status, withinMs }: PlannedRequest,
+  response: LoadResult['response'],
+): string | null => {
   if (response.kind !== 'response')
     return response.kind === 'timeout' ? `no response within ${formatDuration(withinMs)}` : 'connection error';
   const isExpected = status === null ? response.status >= 200 && response.status < 400 : response.status === status;
@@ -104,7 +114,7 @@ const computeMinBodySize = ({ minSize }: PlannedRequest, { sizes }: RequestState
 
 const getResponseBytes = ({ response }: LoadResult): number => (response.kind === 'response' ? response.bytes : 0);
 
-export interface LoadScope {
+export interface LoadAnalysisOptions {
   readonly load: PlannedLoad;
   readonly judgement: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures' | 'ignoreFirstMs'>;
   /** The index of the current step, or -1 before the first step. */
@@ -114,17 +124,21 @@ export interface LoadScope {
 const addLoadResultsToEvidence = (
   evidence: Evidence,
   signal: LoadSignal,
-  { step }: LoadScope,
+  { step }: LoadAnalysisOptions,
   results: readonly LoadResult[],
   isFailure: (result: LoadResult) => boolean,
 ): Evidence => {
-  const countResults = (version: Arm): Tally => {
+  const countResults = (version: VersionRole): RequestCounts => {
     const versionResults = results.filter((result) => result.arm === version);
     return { requests: versionResults.length, failures: versionResults.filter(isFailure).length };
   };
   const [subject, reference] = [countResults('canary'), countResults('stable')];
   const phi = Math.max(1, (subject.failures + reference.failures) / SIGNAL_TESTS[signal].perRound);
-  return addTick(evidence, { step: step + 1, subject, reference, frozen: null }, buildLoadTestSettings(signal, phi));
+  return updateEvidence(
+    evidence,
+    { step: step + 1, subject, reference, frozen: null },
+    buildLoadTestSettings(signal, phi),
+  );
 };
 
 /**
@@ -135,9 +149,9 @@ const updateLoadRequestState = (
   before: RequestState,
   request: PlannedRequest,
   results: readonly LoadResult[],
-  options: LoadScope,
+  options: LoadAnalysisOptions,
 ): RequestState => {
-  const describeFailure = ({ response }: LoadResult): string | null => errorOf(request, response);
+  const describeFailure = ({ response }: LoadResult): string | null => describeLoadResponseError(request, response);
   const successes = results.filter((result) => describeFailure(result) === null);
   const stableSuccesses = successes.filter(({ arm }) => arm === 'stable');
   const state = {
@@ -147,7 +161,7 @@ const updateLoadRequestState = (
   };
   const [maxLatencyMs, minBytes] = [computeSlowResponseLimit(request, state), computeMinBodySize(request, state)];
   // A new pod is slow until its caches and its JIT compiler are warm.
-  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * ROUND_MS) / 2);
+  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * LOAD_ROUND_MS) / 2);
   const errors = results.flatMap((result) => (result.arm === 'canary' ? (describeFailure(result) ?? []) : []));
   return {
     ...state,
@@ -189,7 +203,7 @@ const scoreLoadSignals = (requests: readonly RequestState[]): readonly SignalSco
       index,
       signal,
       evidence: state[signal],
-      odds: oddsOf(state[signal], buildLoadTestSettings(signal)),
+      odds: computeEvidenceScore(state[signal], buildLoadTestSettings(signal)),
     })),
   );
 
@@ -208,7 +222,7 @@ const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: R
  */
 const findLoadTestFailure = (
   requests: readonly RequestState[],
-  { load, judgement }: LoadScope,
+  { load, judgement }: LoadAnalysisOptions,
 ): LoadState['failure'] => {
   const scores = scoreLoadSignals(requests).map((score) =>
     score.evidence.subject.failures < judgement.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
@@ -217,18 +231,18 @@ const findLoadTestFailure = (
   const [worst] = scores.toSorted((a, b) => b.odds - a.odds);
   const [request, state] = [load.requests[worst?.index ?? 0], requests[worst?.index ?? 0]];
   if (odds < judgement.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
-  const counts = rates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
+  const counts = formatFailureRates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
   return {
     signal: worst.signal,
-    explanation: `${requestText(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatOdds(odds)}; rollback threshold ${judgement.rollbackOdds}`,
+    explanation: `${formatLoadRequest(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${judgement.rollbackOdds}`,
   };
 };
 
-export const foldRound = (state: LoadState, round: LoadRound, options: LoadScope): LoadState => {
+export const applyLoadRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
   const { load, judgement } = options;
   const describeFailure = ({ request, response }: LoadResult): string | null => {
     const plannedRequest = load.requests[request];
-    return plannedRequest === undefined ? 'an unknown request' : errorOf(plannedRequest, response);
+    return plannedRequest === undefined ? 'an unknown request' : describeLoadResponseError(plannedRequest, response);
   };
   const [first] = round.results;
   if (first === undefined) return { ...state, trouble: round.trouble ?? state.trouble };
@@ -258,7 +272,10 @@ export const foldRound = (state: LoadState, round: LoadRound, options: LoadScope
 };
 
 /** Sums one signal's counts over all generated requests of the plan, for each version. */
-export const loadTotals = ({ requests }: LoadState, signal: LoadSignal): Readonly<Record<Arm, Tally>> => ({
-  canary: requests.reduce((sum, request) => addTallies(sum, request[signal].subject), NONE),
-  stable: requests.reduce((sum, request) => addTallies(sum, request[signal].reference), NONE),
+export const sumLoadCounts = (
+  { requests }: LoadState,
+  signal: LoadSignal,
+): Readonly<Record<VersionRole, RequestCounts>> => ({
+  canary: requests.reduce((sum, request) => addRequestCounts(sum, request[signal].subject), ZERO_COUNTS),
+  stable: requests.reduce((sum, request) => addRequestCounts(sum, request[signal].reference), ZERO_COUNTS),
 });

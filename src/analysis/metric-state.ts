@@ -1,23 +1,26 @@
-import type { Unshared } from '../rollout/model/metric.ts';
-import type { MetricState, Rollout, Stream, Tally } from '../rollout/model/rollout.ts';
+import type { PendingShareCounts } from '../rollout/model/metric.ts';
+import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import type { Arm, Ms } from '../util/units.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
 import { NO_EVIDENCE } from './evidence.ts';
-import { calibrationOf } from './verdict.ts';
+import { getMetricCalibration } from './verdict.ts';
 
-export const NOTHING: Tally = { requests: 0, failures: 0 };
-export const NONE_UNSHARED: Unshared = { stable: 0, canary: 0, scrapes: 0 };
-const ZERO_COUNTS_BY_VERSION: Readonly<Record<Arm, Tally>> = { stable: NOTHING, canary: NOTHING };
+export const NO_REQUEST_COUNTS: RequestCounts = { requests: 0, failures: 0 };
+export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
+const ZERO_COUNTS_BY_VERSION: Readonly<Record<VersionRole, RequestCounts>> = {
+  stable: NO_REQUEST_COUNTS,
+  canary: NO_REQUEST_COUNTS,
+};
 
 /**
  * Creates a metric's initial state, with one sequential test for each entry of `bounds`. A null bound counts failed
  * requests, and a threshold metric has no bounds.
  */
-export const newMetric = (name: string, bounds: readonly (number | null)[]): MetricState => ({
+export const createMetricState = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
   nextAt: 0,
-  streams: bounds.map((bound) => newStream(bound)),
+  streams: bounds.map((bound) => createEvidenceStream(bound)),
   failuresByPod: {},
   doubts: [],
   subject: 'canary',
@@ -27,7 +30,7 @@ export const newMetric = (name: string, bounds: readonly (number | null)[]): Met
   share: { stable: 0, canary: 0 },
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
-  unshared: NONE_UNSHARED,
+  unshared: NO_PENDING_SHARE,
   quietScrapes: 0,
   sampledAt: null,
   value: { stable: null, canary: null },
@@ -41,7 +44,7 @@ export const newMetric = (name: string, bounds: readonly (number | null)[]): Met
   lives: {},
 });
 
-export const newStream = (bound: number | null): Stream => ({
+export const createEvidenceStream = (bound: number | null): EvidenceStream => ({
   bound,
   pending: { stable: null, canary: null },
   total: ZERO_COUNTS_BY_VERSION,
@@ -52,8 +55,8 @@ export const newStream = (bound: number | null): Stream => ({
  * Clears one test's evidence for or against a version. The totals and the burst size learned from the reference version
  * are kept.
  */
-const resetStreamEvidence = ({ bound, total, clumps }: Stream): Stream => ({
-  ...newStream(bound),
+const resetStreamEvidence = ({ bound, total, clumps }: EvidenceStream): EvidenceStream => ({
+  ...createEvidenceStream(bound),
   total,
   ...(clumps !== undefined && { clumps: { ...clumps, failures: 0, bursts: 0 } }),
 });
@@ -62,23 +65,26 @@ const resetStreamEvidence = ({ bound, total, clumps }: Stream): Stream => ({
  * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and a threshold
  * metric has none.
  */
-export const boundsOf = (spec: MetricSpec, judgement: Rollout['plan']['judgement']): readonly (number | null)[] => {
+export const listAnalysedBounds = (
+  spec: MetricSpec,
+  judgement: Rollout['plan']['judgement'],
+): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
-  return spec.kind === 'counted' ? [null] : calibrationOf(judgement, spec.name).bounds;
+  return spec.kind === 'counted' ? [null] : getMetricCalibration(judgement, spec.name).bounds;
 };
 
 /**
  * Clears the previous step's counts and measurements when the weight changes. The evidence is kept, because it is about
  * the version and not the step.
  */
-export const newStep = (metric: MetricState, now: Ms): MetricState => ({
+export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState => ({
   ...metric,
   nextAt: now,
   step: ZERO_COUNTS_BY_VERSION,
   share: { stable: 0, canary: 0 },
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
-  unshared: NONE_UNSHARED,
+  unshared: NO_PENDING_SHARE,
   quietScrapes: 0,
   value: { stable: null, canary: null },
   measurements: 0,
@@ -92,7 +98,7 @@ export const newStep = (metric: MetricState, now: Ms): MetricState => ({
  * Empty values for the metric state that is derived from comparing the versions, such as responses by route and latency
  * profiles.
  */
-export const NOT_COMPARED = {
+export const NO_COMPARISON_STATE = {
   recent: undefined,
   responses: undefined,
   traffic: undefined,
@@ -106,17 +112,17 @@ export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
   failedInAll: 0,
   streams: metric.streams.map(resetStreamEvidence),
-  ...NOT_COMPARED,
+  ...NO_COMPARISON_STATE,
 });
 
 /**
  * Returns the version that the analysis tests. This is the canary until stable is updated. From then on it is stable,
  * and the canary is the known good reference.
  */
-export const subjectOf = (rollout: Rollout): Arm =>
+export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
   rollout.phase === 'promoting' && rollout.committedAt !== null ? 'stable' : 'canary';
 
-export const other = (version: Arm): Arm => (version === 'stable' ? 'canary' : 'stable');
+export const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');
 
 /**
  * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
@@ -124,10 +130,10 @@ export const other = (version: Arm): Arm => (version === 'stable' ? 'canary' : '
  */
 const getNoDataRetryMs = ({ plan }: Rollout): Ms => Math.min(2_000, Math.max(500, plan.timings.minWindowMs / 8));
 
-export type Answers = (version: Arm) => Sample | undefined;
+export type SampleLookup = (version: VersionRole) => Sample | undefined;
 
 /** Records that a metric has no data, and schedules an early retry because the rollout is waiting for it. */
-export const noData = (rollout: Rollout, metric: MetricState, reason: string, now: Ms): MetricState => ({
+export const markMetricWithoutData = (rollout: Rollout, metric: MetricState, reason: string, now: Ms): MetricState => ({
   ...metric,
   nextAt: Math.min(metric.nextAt, now + getNoDataRetryMs(rollout)),
   noDataSince: metric.noDataSince ?? now,
@@ -135,7 +141,7 @@ export const noData = (rollout: Rollout, metric: MetricState, reason: string, no
 });
 
 /** Describes why a sample cannot be used, or returns null if it can. */
-export const unusable = (sample: Sample | undefined, version: Arm): string | null => {
+export const describeUnusableSample = (sample: Sample | undefined, version: VersionRole): string | null => {
   if (sample === undefined) return `no query result for the ${version}`;
   if (sample.kind === 'error') return sample.message;
   if (sample.kind !== 'no-data') return null;

@@ -3,19 +3,19 @@
 // the same name prefix.
 
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
-import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
 import type { Signals } from '../rollout/model/signals.ts';
-import { kindOf } from '../rollout/model/workload-kind.ts';
+import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
 import type { Ms } from '../util/units.ts';
-import type { CountingScope } from './counting.ts';
+import type { CountingOptions } from './counting.ts';
 
 /** Lists the series of a sample that count all requests. For a histogram, these are the `+Inf` buckets. */
-export const requestSeries = (sample: Sample | null | undefined): readonly Series[] => {
+export const listRequestSeries = (sample: Sample | null | undefined): readonly Series[] => {
   if (sample?.kind === 'counters') return sample.requests;
   return sample?.kind === 'buckets' ? sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) : [];
 };
 
-export const mapSeries = (
+export const mapSampleSeries = (
   sample: Sample,
   change: <AnySeries extends Series>(series: AnySeries) => AnySeries,
 ): Sample => {
@@ -29,15 +29,15 @@ export const mapSeries = (
  * Assigns each series to the app's pod, for collectors and old scrape configs that put its name in a label other than
  * `pod`.
  */
-export const byAppPods = (sample: Sample, signals: Pick<Signals, 'podLabel'> | undefined): Sample => {
+export const withAppPodNames = (sample: Sample, signals: Pick<Signals, 'podLabel'> | undefined): Sample => {
   const label = signals?.podLabel ?? 'pod';
   return label === 'pod'
     ? sample
-    : mapSeries(sample, (series) => ({ ...series, pod: labelsOf(series.id).get(label) ?? series.pod }));
+    : mapSampleSeries(sample, (series) => ({ ...series, pod: parseSeriesLabels(series.id).get(label) ?? series.pod }));
 };
 
 /** True if any of the series has a point for this pod between the two times. */
-export const isScraped = (series: readonly Series[], pod: string | null, from: Ms, to: Ms): boolean =>
+export const wasPodScrapedBetween = (series: readonly Series[], pod: string | null, from: Ms, to: Ms): boolean =>
   series.some((candidate) => candidate.pod === pod && candidate.points.some(([at]) => at > from && at < to));
 
 /**
@@ -51,22 +51,23 @@ const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, ste
  * Only presets analyse a new series' first scrape, because they exclude probes. A custom `failures` selector may
  * include the failing probes of a starting pod.
  */
-export const newSeriesScope = (
+export const buildNewSeriesOptions = (
   rollout: Rollout,
   { sampledAt, cursors }: MetricState,
   { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
-): Pick<CountingScope, 'isNew' | 'firstSince'> => {
+): Pick<CountingOptions, 'isNew' | 'firstSince'> => {
   const { target, timings, engine } = rollout.plan;
-  const hasHistory = requestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
+  const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
-  const arePodsNew = hasHistory || (!isResumed && kindOf(target).canary !== 'borrowed' && engine === undefined);
+  const arePodsNew =
+    hasHistory || (!isResumed && getWorkloadKind(target).canary !== 'borrowed' && engine === undefined);
   const isCanaryPod = (pod: string | null): boolean =>
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
   return {
     isNew: ({ pod, points }) =>
       isCanaryPod(pod)
         ? arePodsNew
-        : isScraped(requestSeries(stable), pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
+        : wasPodScrapedBetween(listRequestSeries(stable), pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
     firstSince:
       signals === undefined || hasCanaryHadTestTraffic(rollout) ? undefined : (rollout.traffic.firstAt ?? since),
   };

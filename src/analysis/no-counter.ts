@@ -1,5 +1,5 @@
 // Detects series that are not counters, or that mix the counters of several workers.
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 
 /** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
@@ -15,7 +15,7 @@ const MIN_VALUE_CHANGES = 8;
  * - Several processes in a pod that each have their own counter, and respond to scrapes in turn.
  * - A sum over pods that are being replaced, which only drops for a while.
  */
-export const isNoCounter = ({ points }: Pick<Series, 'points'>): boolean => {
+export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean => {
   if (points.length <= MIN_VALUE_CHANGES) return false;
   const values = points.map(([, value]) => value);
   const fallsAtEveryStride = Array.from({ length: MAX_PROMETHEUS_REPLICAS }, (_, index) => index + 1).every((stride) =>
@@ -55,11 +55,13 @@ const hasRepeatedPartialDrops = (values: readonly number[], stride: number): boo
 };
 
 /** Returns the config key whose selector yields series that are not counters, or null if there is no sign of that. */
-export const notCounted = (sample: Sample | null | undefined): 'requests' | 'failures' | 'histogram' | null => {
-  if (sample?.kind === 'buckets') return sample.buckets.some(isNoCounter) ? 'histogram' : null;
+export const findNonCounterSelectorKey = (
+  sample: Sample | null | undefined,
+): 'requests' | 'failures' | 'histogram' | null => {
+  if (sample?.kind === 'buckets') return sample.buckets.some(isNonCounterSeries) ? 'histogram' : null;
   if (sample?.kind !== 'counters') return null;
-  if (sample.requests.some(isNoCounter)) return 'requests';
-  return sample.failures.some(isNoCounter) ? 'failures' : null;
+  if (sample.requests.some(isNonCounterSeries)) return 'requests';
+  return sample.failures.some(isNonCounterSeries) ? 'failures' : null;
 };
 
 /**
@@ -73,9 +75,11 @@ const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
   });
 
 /** Detects worker processes that share one metrics port, where each scrape returns the counters of only one worker. */
-export const severalWorkers = (where: string, history: Sample | null): Finding | null =>
-  history?.kind === 'counters' && notCounted(history) === null && history.requests.some(hasUnexplainedCounterDrops)
-    ? finding(
+export const checkMultiWorkerCounters = (where: string, history: Sample | null): Finding | null =>
+  history?.kind === 'counters' &&
+  findNonCounterSelectorKey(history) === null &&
+  history.requests.some(hasUnexplainedCounterDrops)
+    ? createFinding(
         'counter-several-workers',
         where,
         "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",

@@ -1,10 +1,10 @@
-import type { Split, Tally } from '../rollout/model/metric.ts';
+import type { DispersionSums, RequestCounts } from '../rollout/model/metric.ts';
 import type { Ms } from '../util/units.ts';
-import type { PodTick } from './history.ts';
+import type { PodInterval } from './history.ts';
 import { withoutIncidents } from './incidents.ts';
 
 /** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
-export const TOLERANCE = 1.1;
+export const DEFAULT_TOLERANCE = 1.1;
 /**
  * The tolerance is capped here. A larger spread means that stable has a broken pod, which must not set the standard for
  * the canary.
@@ -31,7 +31,7 @@ export interface OverdispersionEstimate {
 }
 
 /** One pod's requests and failures in one time block. */
-interface PodBlockCounts extends Tally {
+interface PodBlockCounts extends RequestCounts {
   readonly pod: string;
 }
 
@@ -51,7 +51,10 @@ type CellGroup = readonly PodBlockCounts[];
  * Neighbouring time blocks are compared too. This is the only possible comparison for a single pod or a router, and it
  * reveals bursts that a proxy's retries spread over several pods.
  */
-export const unevenness = (history: readonly PodTick[], canaryPods: number): OverdispersionEstimate => {
+export const estimateDispersionAndTolerance = (
+  history: readonly PodInterval[],
+  canaryPods: number,
+): OverdispersionEstimate => {
   const intervals = withoutIncidents(history, computeMedianScrapeInterval(history));
   const blocks = buildTimeBlocksPerLength(intervals);
   const [shortestBlocks = []] = blocks;
@@ -59,10 +62,10 @@ export const unevenness = (history: readonly PodTick[], canaryPods: number): Ove
     [groupNeighbouringBlocks(shortestBlocks)],
     MIN_NEIGHBOUR_STANDARD_ERRORS,
   );
-  if (!canCompareFailuresByPod(shortestBlocks)) return { phi: phiOverTime, tolerance: TOLERANCE };
+  if (!canCompareFailuresByPod(shortestBlocks)) return { phi: phiOverTime, tolerance: DEFAULT_TOLERANCE };
   const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
   if (podEffects === null)
-    return { phi: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: TOLERANCE };
+    return { phi: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
   // Lasting differences between pods go into the tolerance. Only the remaining variation goes into phi.
   const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
     ...cell,
@@ -75,7 +78,7 @@ export const unevenness = (history: readonly PodTick[], canaryPods: number): Ove
       phiOverTime,
       selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjustForPodEffect)))),
     ),
-    tolerance: Math.min(MAX_TOLERANCE, Math.max(TOLERANCE, widenedTolerance)),
+    tolerance: Math.min(MAX_TOLERANCE, Math.max(DEFAULT_TOLERANCE, widenedTolerance)),
   };
 };
 
@@ -83,10 +86,10 @@ export const unevenness = (history: readonly PodTick[], canaryPods: number): Ove
  * Estimates the dispersion factor (phi) between time blocks, for all pods together. Incidents are included, because a
  * sticky client's session looks like one.
  */
-export const burstiness = (intervals: readonly PodTick[]): number =>
+export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
   selectSignificantDispersion(buildTimeBlocksPerLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
 
-export const total = (cells: readonly Tally[]): Tally => {
+export const sumRequestCounts = (cells: readonly RequestCounts[]): RequestCounts => {
   let [requests, failures] = [0, 0];
   for (const cell of cells) {
     requests += cell.requests;
@@ -95,25 +98,25 @@ export const total = (cells: readonly Tally[]): Tally => {
   return { requests, failures };
 };
 
-const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...total(group) });
+const mergePodCounts = (group: CellGroup): PodBlockCounts => ({ pod: '', ...sumRequestCounts(group) });
 
 // --- Time blocks ------------------------------------------------------------------
 
-const buildTimeBlocksPerLength = (intervals: readonly PodTick[]): readonly (readonly CellGroup[])[] => {
+const buildTimeBlocksPerLength = (intervals: readonly PodInterval[]): readonly (readonly CellGroup[])[] => {
   const scrapeMs = computeMedianScrapeInterval(intervals);
   return [...new Set(BLOCK_LENGTHS_MS.map((ms) => Math.max(ms, scrapeMs)))].map((ms) =>
     groupIntoTimeBlocks(intervals, ms),
   );
 };
 
-const computeMedianScrapeInterval = (intervals: readonly PodTick[]): Ms =>
+const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
   intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
 
 /**
  * A scrape interval belongs to the time block that contains its midpoint. An interval longer than two blocks is
  * skipped.
  */
-const groupIntoTimeBlocks = (intervals: readonly PodTick[], ms: Ms): readonly CellGroup[] => {
+const groupIntoTimeBlocks = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
   const blocks = new Map<number, Map<string, { requests: number; failures: number }>>();
   for (const { pod, from, to, requests, failures } of intervals) {
     if (requests === 0 || to - from > 2 * ms) continue;
@@ -140,7 +143,7 @@ const groupNeighbouringBlocks = (groups: readonly CellGroup[]): readonly CellGro
 
 /** True if most failures occurred while more than one pod had requests. */
 const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
-  const countFailures = (subset: readonly CellGroup[]): number => total(subset.map(mergePodCounts)).failures;
+  const countFailures = (subset: readonly CellGroup[]): number => sumRequestCounts(subset.map(mergePodCounts)).failures;
   return 2 * countFailures(groups.filter(({ length }) => length > 1)) > countFailures(groups);
 };
 
@@ -173,12 +176,12 @@ const selectSignificantDispersion = (
  * distribution.
  */
 const estimateDispersionOfGroups = (groups: readonly CellGroup[]): DispersionEstimate =>
-  estimateOf(groups.reduce(withGroup, NO_SPLIT));
+  toDispersionEstimate(groups.reduce(addGroupToDispersionSums, EMPTY_DISPERSION_SUMS));
 
-export const NO_SPLIT: Split = { failures: 0, deviation: 0, expected: 0, variance: 0 };
+export const EMPTY_DISPERSION_SUMS: DispersionSums = { failures: 0, deviation: 0, expected: 0, variance: 0 };
 
-export const withGroup = (split: Split, group: readonly Tally[]): Split => {
-  const { requests, failures } = total(group);
+export const addGroupToDispersionSums = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
+  const { requests, failures } = sumRequestCounts(group);
   if (failures === 0) return split;
   let [deviation, squares, cubes] = [split.deviation, 0, 0];
   for (const cell of group) {
@@ -197,7 +200,7 @@ export const withGroup = (split: Split, group: readonly Tally[]): Split => {
   };
 };
 
-export const estimateOf = ({ deviation, expected, variance }: Split): DispersionEstimate =>
+export const toDispersionEstimate = ({ deviation, expected, variance }: DispersionSums): DispersionEstimate =>
   expected <= 0
     ? { value: 1, error: 0 }
     : { value: deviation / expected, error: Math.sqrt(Math.max(0, variance)) / expected };
@@ -216,7 +219,7 @@ interface PodEffects {
 const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number): PodEffects | null => {
   const sums = new Map<string, { failures: number; expected: number }>();
   for (const group of groups) {
-    const { requests, failures } = total(group);
+    const { requests, failures } = sumRequestCounts(group);
     for (const cell of group) {
       const sum = sums.get(cell.pod) ?? { failures: 0, expected: 0 };
       sum.failures += cell.failures;
@@ -227,7 +230,7 @@ const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number
   const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
   const { value, error } = estimateDispersionOfGroups([cells]);
   if (value <= phi * (1 + MIN_STANDARD_ERRORS * error)) return null;
-  const totalFailures = total(cells).failures;
+  const totalFailures = sumRequestCounts(cells).failures;
   const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);
   const excessDeviation = (value - phi) * (totalFailures - squares / totalFailures);
   return {

@@ -1,12 +1,12 @@
 // Estimates how bursty failures are while the rollout's steps run.
-import type { Overdispersion, Split, Tally, View } from '../rollout/model/metric.ts';
+import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../rollout/model/metric.ts';
 import type { Calibration } from '../rollout/model/plan.ts';
 import type { Ms } from '../util/units.ts';
-import { addTallies } from './evidence.ts';
-import { estimateOf, NO_SPLIT, withGroup } from './overdispersion-estimate.ts';
+import { addRequestCounts } from './evidence.ts';
+import { addGroupToDispersionSums, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
 
 /** One pod's counts between two scrapes. `at` is the time of the second scrape. */
-export interface Counts extends Tally {
+export interface PodScrapeCounts extends RequestCounts {
   readonly pod: string;
   readonly at: Ms;
 }
@@ -23,12 +23,12 @@ const DISPERSION_VIEWS = [
 const BLOCK_MS: Ms = 5_000;
 
 /** The assumed burst size is capped here, so that a total failure is still detected at the first poll. */
-export const LARGEST_GUESS = 5;
+export const MAX_ASSUMED_BURST_SIZE = 5;
 /**
  * If the reference version has no failures, more failures than this in one scrape count as an outage instead of a few
  * coinciding bursts.
  */
-const OUTAGE_BURST_SIZE = 4 * LARGEST_GUESS;
+const OUTAGE_BURST_SIZE = 4 * MAX_ASSUMED_BURST_SIZE;
 /** The reference version needs this many bursts before its estimated burst size is fully trusted. */
 const MIN_BURSTS_FOR_ESTIMATE = 4;
 /**
@@ -42,11 +42,19 @@ const MAX_TRUSTED_STANDARD_ERROR = 0.25;
  */
 const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
-const EMPTY_VIEW: View = { split: NO_SPLIT, block: 0, open: [] };
+const EMPTY_VIEW: DispersionView = { split: EMPTY_DISPERSION_SUMS, block: 0, open: [] };
 
-export const noOverdispersion = ({ phi }: Calibration): Overdispersion => ({ phi, views: [], failures: 0, bursts: 0 });
+export const createDispersionState = ({ phi }: Calibration): Overdispersion => ({
+  phi,
+  views: [],
+  failures: 0,
+  bursts: 0,
+});
 
-export const withSubject = (overdispersion: Overdispersion, counts: readonly Counts[]): Overdispersion => {
+export const recordSubjectBursts = (
+  overdispersion: Overdispersion,
+  counts: readonly PodScrapeCounts[],
+): Overdispersion => {
   const failingScrapes = counts.filter(({ failures }) => failures > 0);
   const failures = failingScrapes.reduce((sum, podCounts) => sum + podCounts.failures, overdispersion.failures);
   return { ...overdispersion, failures, bursts: overdispersion.bursts + failingScrapes.length };
@@ -56,9 +64,9 @@ export const withSubject = (overdispersion: Overdispersion, counts: readonly Cou
  * Adds the reference version's counts, oldest first, to the dispersion estimate. A time block is never shorter than
  * `scrapeMs`, so that it can contain several pods.
  */
-export const withReference = (
+export const recordReferenceDispersion = (
   overdispersion: Overdispersion,
-  counts: readonly Counts[],
+  counts: readonly PodScrapeCounts[],
   scrapeMs: Ms,
 ): Overdispersion => ({
   ...overdispersion,
@@ -73,11 +81,11 @@ export const withReference = (
 });
 
 const addCountsToDispersionView = (
-  view: View,
+  view: DispersionView,
   { blocks, by }: (typeof DISPERSION_VIEWS)[number],
-  counts: readonly Counts[],
+  counts: readonly PodScrapeCounts[],
   blockMs: Ms,
-): View => {
+): DispersionView => {
   let { split, block } = view;
   const cells = new Map(view.open);
   for (const podCounts of counts) {
@@ -89,22 +97,22 @@ const addCountsToDispersionView = (
     }
     const key = by === 'pod' ? podCounts.pod : String(shortBlock);
     const existing = cells.get(key);
-    cells.set(key, existing === undefined ? podCounts : addTallies(existing, podCounts));
+    cells.set(key, existing === undefined ? podCounts : addRequestCounts(existing, podCounts));
   }
   return { split, block, open: [...cells] };
 };
 
 /** A time block with only one pod or scrape is skipped, because there is no split of failures to measure. */
-const addBlockToDispersionSums = (split: Split, cells: View['open']): Split =>
+const addBlockToDispersionSums = (split: DispersionSums, cells: DispersionView['open']): DispersionSums =>
   cells.length < 2
     ? split
-    : withGroup(
+    : addGroupToDispersionSums(
         split,
         cells.map(([, tally]) => tally),
       );
 
 /** Closes the open time blocks before the state is saved, because their size grows with the number of pods. */
-export const closed = (overdispersion: Overdispersion): Overdispersion => ({
+export const closeOpenDispersionBlocks = (overdispersion: Overdispersion): Overdispersion => ({
   ...overdispersion,
   views: overdispersion.views.map(({ split, block, open }) => ({
     split: addBlockToDispersionSums(split, open),
@@ -117,15 +125,14 @@ export const closed = (overdispersion: Overdispersion): Overdispersion => ({
  * Estimates the dispersion factor (phi) from the reference version, using both its history and this rollout.
  * `confidence` ranges from 0 to 1.
  */
-export const shownBy = (
+export const estimateReferenceDispersion = (
   { views }: Overdispersion,
   calibration: Calibration,
 ): { readonly phi: number; readonly trust: number } => {
-  const [shortByPod = NO_SPLIT, longByPod = NO_SPLIT, byTime = NO_SPLIT] = views.map(({ split, open }) =>
-    addBlockToDispersionSums(split, open),
-  );
+  const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
+    views.map(({ split, open }) => addBlockToDispersionSums(split, open));
   const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
-  const [shortEstimate, longEstimate] = [estimateOf(primarySums), estimateOf(longByPod)];
+  const [shortEstimate, longEstimate] = [toDispersionEstimate(primarySums), toDispersionEstimate(longByPod)];
   const shortPhi =
     shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.error
       ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.error)
@@ -153,12 +160,12 @@ export const shownBy = (
  * At 5% of the traffic, the very first burst hits the canary in one of 20 releases, and would otherwise roll back a
  * good release.
  */
-export const phiOf = (overdispersion: Overdispersion, calibration: Calibration): number => {
-  const { phi, trust } = shownBy(overdispersion, calibration);
+export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
+  const { phi, trust } = estimateReferenceDispersion(overdispersion, calibration);
   const meanCanaryBurst = overdispersion.failures / Math.max(1, overdispersion.bursts);
   const hasStableNeverFailed =
     trust === 0 && overdispersion.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
   const assumedPhi =
-    hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(LARGEST_GUESS, meanCanaryBurst);
+    hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
   return phi + (1 - trust) * Math.max(0, assumedPhi - phi);
 };

@@ -2,17 +2,17 @@
 // are therefore also compared with stable's baseline from before the rollout. An unrelated incident looks the same, but
 // is temporary.
 
-import { countsCohort } from '../rollout/model/cohort.ts';
-import type { MetricState, Rollout, Tally } from '../rollout/model/rollout.ts';
-import { isOn } from '../rollout/model/signals.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { tallyOf } from './counting.ts';
-import { addTallies, divergence, failureRatio } from './evidence.ts';
-import { msPerUnit } from './slowdown.ts';
-import { calibrationOf, type EvidenceSpec } from './verdict.ts';
+import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
+import type { MetricState, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
+import { isSignalEnabled } from '../rollout/model/signals.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { sumReadings } from './counting.ts';
+import { addRequestCounts, computeFailureRatio, computeKlDivergence } from './evidence.ts';
+import { getMsPerHistogramUnit } from './slowdown.ts';
+import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 
 /** The weight is held for at most this long while both versions are degraded. */
-export const DEGRADED_MS: Ms = 4 * 60_000;
+export const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
 /**
  * A ratio counts as degraded at `times` the baseline. It must also exceed the baseline by `failed` for failed requests,
  * or by `slow` for slow requests.
@@ -28,7 +28,7 @@ const MIN_DEGRADED_FAILURES = 5;
  * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
  * the first step is used.
  */
-export const baselineOf = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
+export const findBaselineFailureRatio = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
   const firstStepMetric =
     steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
   return spec.signals?.baseline[index] ?? firstStepMetric?.stable ?? null;
@@ -38,42 +38,45 @@ const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, b
   if (spec.kind === 'counted')
     return Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.failed, spec.floor ?? 0);
   const isRelevantBound =
-    spec.bound === null ? (bound ?? 0) * (msPerUnit(spec) ?? 0) >= MIN_HARMFUL_LATENCY_MS : bound === spec.bound;
+    spec.bound === null
+      ? (bound ?? 0) * (getMsPerHistogramUnit(spec) ?? 0) >= MIN_HARMFUL_LATENCY_MS
+      : bound === spec.bound;
   return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
 };
 
 /** Records since when both versions have been degraded, for a preset's metric. */
-export const withDegraded = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
+export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
-  const isApplicable = metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !countsCohort(rollout);
-  if (!isApplicable || recent === undefined || !isOn(spec.signals, 'overload')) return metric;
+  const isApplicable =
+    metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !isCountingCohortTraffic(rollout);
+  if (!isApplicable || recent === undefined || !isSignalEnabled(spec.signals, 'overload')) return metric;
   const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;
   const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterMs);
-  const { phi } = calibrationOf(rollout.plan.judgement, spec.name);
+  const { phi } = getMetricCalibration(rollout.plan.judgement, spec.name);
   const degradedStreams = metric.streams.flatMap(({ bound }, index) => {
-    const baseline = baselineOf(rollout, spec, index);
+    const baseline = findBaselineFailureRatio(rollout, spec, index);
     const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
     if (baseline === null || threshold === null) return [];
-    const sumRecentCounts = (version: Arm): Tally =>
-      tallyOf(
+    const sumRecentCounts = (version: VersionRole): RequestCounts =>
+      sumReadings(
         recent.readings[version].filter(({ to }) => to > at - windowMs),
         index,
       );
     const [canary, stable] = [sumRecentCounts('canary'), sumRecentCounts('stable')];
-    const combined = addTallies(canary, stable);
-    const ratio = failureRatio(combined);
+    const combined = addRequestCounts(canary, stable);
+    const ratio = computeFailureRatio(combined);
     if (ratio <= threshold) return [];
     // If only one version is degraded, the normal comparison handles it. A canary that fixes a failing stable must not
     // be held.
     const areBothDegraded = [canary, stable].every(
-      (counts) => failureRatio(counts) >= Math.max((baseline + threshold) / 2, ratio / 4),
+      (counts) => computeFailureRatio(counts) >= Math.max((baseline + threshold) / 2, ratio / 4),
     );
     const isSignificant =
       combined.failures >= MIN_DEGRADED_FAILURES &&
-      (combined.requests * divergence(ratio, threshold)) / phi >= MIN_LOG_ODDS;
+      (combined.requests * computeKlDivergence(ratio, threshold)) / phi >= MIN_LOG_ODDS;
     const isStillDegraded =
-      degraded?.index === index && (failureRatio(canary) > baseline || canary.requests < 1 / ratio);
+      degraded?.index === index && (computeFailureRatio(canary) > baseline || canary.requests < 1 / ratio);
     return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];
   });
   const worst = degradedStreams.find(({ index }) => index === degraded?.index) ?? degradedStreams[0];

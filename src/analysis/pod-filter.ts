@@ -5,7 +5,7 @@ import type { Sample, Series } from '../rollout/model/sample.ts';
  * A selector such as `pod=~"web.*"` also matches the pods of `web-canary`. If their failures were counted for stable
  * too, they would look like a shared incident or like the service's usual bursts.
  */
-export const ofOwnPods = (
+export const withoutOtherVersionPods = (
   sample: Sample,
   { deployment, canaryDeployment }: Pick<Target, 'deployment' | 'canaryDeployment'>,
 ): Sample => {

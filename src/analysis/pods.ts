@@ -1,13 +1,19 @@
 import type { PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { PodHealth } from '../rollout/model/pod-health.ts';
-import type { PodsState, Troubles, Watched } from '../rollout/model/pods-state.ts';
+import type { PodFailureCounts, PodsState, TrackedPod } from '../rollout/model/pods-state.ts';
 import { formatCount } from '../util/format.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
-import { TOLERANCE } from './overdispersion-estimate.ts';
-import { formatOdds } from './verdict-text.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
+import { DEFAULT_TOLERANCE } from './overdispersion-estimate.ts';
+import { formatEvidenceScore } from './verdict-text.ts';
 
-const POD_TEST_SETTINGS: EvidenceSettings = { steps: 1, tolerance: TOLERANCE, phi: 1, ceiling: null, floor: null };
+const POD_TEST_SETTINGS: EvidenceSettings = {
+  steps: 1,
+  tolerance: DEFAULT_TOLERANCE,
+  phi: 1,
+  ceiling: null,
+  floor: null,
+};
 /**
  * A nominal request count for the test on pod failures. Only the versions' shares of it matter, and it must exceed any
  * number of failures.
@@ -19,9 +25,9 @@ const NOMINAL_REQUEST_COUNT = 1e6;
  */
 const CRASH_LOOP_RESTARTS = 3;
 
-const NO_POD_FAILURES: Troubles = { pods: [], restarts: 0, unready: 0, end: '' };
+const NO_POD_FAILURES: PodFailureCounts = { pods: [], restarts: 0, unready: 0, end: '' };
 
-export const NO_PODS: PodsState = {
+export const INITIAL_PODS_STATE: PodsState = {
   at: 0,
   isDue: false,
   stable: NO_POD_FAILURES,
@@ -29,14 +35,14 @@ export const NO_PODS: PodsState = {
   evidence: NO_EVIDENCE,
 };
 
-const countPodFailures = ({ restarts, unready }: Troubles): number => restarts + unready;
+const countPodFailures = ({ restarts, unready }: PodFailureCounts): number => restarts + unready;
 
 /**
  * A pod is tracked from when it is first ready, because many pods restart while they wait for a sidecar or a database.
  */
-const trackPodFailures = (before: Troubles, observedPods: readonly PodHealth[]): Troubles => {
+const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
   const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
-  const pods: Watched[] = [];
+  const pods: TrackedPod[] = [];
   let { restarts, unready, end } = before;
   for (const { ends, ...pod } of observedPods) {
     const previous = trackedPods.get(pod.name);
@@ -66,9 +72,9 @@ const trackPodFailures = (before: Troubles, observedPods: readonly PodHealth[]):
  * Adds one poll of both versions' pods to the evidence. Some pod failures scale with the pod count and others with
  * traffic, so the canary is allowed the larger of its two shares. `share` is its traffic share, from 0 to 1.
  */
-export const foldPods = (
+export const updatePodHealthEvidence = (
   state: PodsState,
-  podsByVersion: Readonly<Record<Arm, readonly PodHealth[]>>,
+  podsByVersion: Readonly<Record<VersionRole, readonly PodHealth[]>>,
   share: number,
   at: Ms,
 ): PodsState => {
@@ -88,14 +94,14 @@ export const foldPods = (
   };
   const hasNewFailures = subject.failures + reference.failures > 0;
   const evidence = hasNewFailures
-    ? addTick(state.evidence, { step: 0, subject, reference, frozen: null }, POD_TEST_SETTINGS)
+    ? updateEvidence(state.evidence, { step: 0, subject, reference, frozen: null }, POD_TEST_SETTINGS)
     : state.evidence;
   return { at, isDue: false, stable, canary, evidence };
 };
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
-const describeRestartsAndUnreadiness = ({ restarts, unready, end }: Troubles): string =>
+const describeRestartsAndUnreadiness = ({ restarts, unready, end }: PodFailureCounts): string =>
   [
     ...(restarts === 0 ? [] : [`restarted ${formatTimesCount(restarts)}${end === '' ? '' : ` (last: ${end})`}`]),
     ...(unready === 0 ? [] : [`became unready ${formatTimesCount(unready)}`]),
@@ -105,13 +111,13 @@ const describeRestartsAndUnreadiness = ({ restarts, unready, end }: Troubles): s
  * Returns a text such as `canary pods restarted 3 times (last: OOMKilled), stable pods stayed up`, or null if no canary
  * pod failed.
  */
-export const podsText = ({ canary, stable }: PodsState): string | null =>
+export const describePodFailures = ({ canary, stable }: PodsState): string | null =>
   countPodFailures(canary) === 0
     ? null
     : `canary pods ${describeRestartsAndUnreadiness(canary)}, stable pods ${describeRestartsAndUnreadiness(stable)}`;
 
 /** Explains why the canary's pod restarts or unreadiness require a rollback. Returns null if they do not. */
-export const podsVerdict = (
+export const findPodHealthRollbackReason = (
   state: PodsState,
   { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,
 ): string | null => {
@@ -120,9 +126,10 @@ export const podsVerdict = (
     state.stable.restarts === 0
       ? state.canary.pods.find(({ restarted }) => restarted >= CRASH_LOOP_RESTARTS)
       : undefined;
-  if (crashLoopingPod !== undefined) return `${podsText(state)}. Pod ${crashLoopingPod.name} is in a crash loop`;
-  const odds = oddsOf(state.evidence, POD_TEST_SETTINGS);
+  if (crashLoopingPod !== undefined)
+    return `${describePodFailures(state)}. Pod ${crashLoopingPod.name} is in a crash loop`;
+  const odds = computeEvidenceScore(state.evidence, POD_TEST_SETTINGS);
   return odds < rollbackOdds
     ? null
-    : `${podsText(state)}. Evidence score ${formatOdds(odds)}; rollback threshold ${rollbackOdds}`;
+    : `${describePodFailures(state)}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${rollbackOdds}`;
 };

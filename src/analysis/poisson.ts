@@ -1,11 +1,13 @@
 /**
  * Measures how badly a Poisson mean explains a count, as the log-likelihood ratio of the best-fitting mean against it.
  */
-export const misfit = (count: number, mean: number): number =>
+export const computePoissonLogLikelihoodRatio = (count: number, mean: number): number =>
   (count > 0 ? count * Math.log(count / mean) : 0) - (count - mean);
 
 /** Returns the Poisson log-likelihood ratio if the count is above the mean, and 0 otherwise. */
-export const excess = (count: number, mean: number): number => (count > mean ? misfit(count, mean) : 0);
+export const scorePoissonExcess = (count: number, mean: number): number =>
+  count > mean ? computePoissonLogLikelihoodRatio(count, mean) : 0;
 
 /** Returns the Poisson log-likelihood ratio if the count is below the mean, and 0 otherwise. */
-export const shortfall = (count: number, mean: number): number => (count < mean ? misfit(count, mean) : 0);
+export const scorePoissonShortfall = (count: number, mean: number): number =>
+  count < mean ? computePoissonLogLikelihoodRatio(count, mean) : 0;

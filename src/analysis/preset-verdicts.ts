@@ -2,26 +2,26 @@
 
 import { isClientError } from '../promql/statuses.ts';
 import {
-  addCounts,
-  type Counts,
-  countIn,
-  FAILED,
-  REQUESTS,
-  routesIn,
-  totalIn,
-  totalOf,
+  addRouteCounts,
+  FAILED_KEY,
+  getRouteCount,
+  listCountedRoutes,
+  REQUESTS_KEY,
+  type RouteCounts,
+  sumMatchingRouteCounts,
+  sumOverRoutes,
 } from '../rollout/model/readings.ts';
-import type { MetricState, MetricVerdict, Rollout, Tally } from '../rollout/model/rollout.ts';
-import { type Cause, isOn, type Signals } from '../rollout/model/signals.ts';
+import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
+import { isSignalEnabled, type PresetFailureCause, type Signals } from '../rollout/model/signals.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio } from '../util/format.ts';
-import { usesBaseline } from './baseline.ts';
-import { clientErrors } from './client-errors.ts';
-import { inForce } from './learning.ts';
-import { baselineOf, DEGRADED_MS } from './overload.ts';
-import { type Comparison, compareResponses } from './responses.ts';
-import { answeredAndDue, silenceOf, unansweredOf } from './unanswered.ts';
-import { calibrationOf, type EvidenceSpec } from './verdict.ts';
-import { formatOdds, quotedRoute, rates } from './verdict-text.ts';
+import { usesStableBaseline } from './baseline.ts';
+import { findClientErrorRegression } from './client-errors.ts';
+import { withLearnedDispersion } from './learning.ts';
+import { findBaselineFailureRatio, MAX_DEGRADED_HOLD_MS } from './overload.ts';
+import { compareResponseCounts, type ResponseComparison } from './responses.ts';
+import { countServedAndExpectedRequests, findCanaryIdlePeriod, findUnansweredRequestEvidence } from './unanswered.ts';
+import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+import { formatEvidenceScore, formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
 
 interface SignalInput {
   readonly rollout: Rollout;
@@ -34,11 +34,15 @@ interface SignalInput {
 type SignalCheck = (input: SignalInput) => MetricVerdict | null;
 
 /** Each test on routes or statuses needs this multiple of the error rate's rollback threshold. */
-export const STRICTER = 3;
+export const SIGNAL_THRESHOLD_FACTOR = 3;
 /** A canary route must fail twice as often as on stable, so that this test adds almost no false positives. */
 const ROUTE_TOLERANCE = 2;
 
-const buildFailedSignalVerdict = (cause: Cause, odds: number | null, explanation: string): MetricVerdict => ({
+const buildFailedSignalVerdict = (
+  cause: PresetFailureCause,
+  odds: number | null,
+  explanation: string,
+): MetricVerdict => ({
   kind: 'failed',
   odds,
   explanation,
@@ -47,7 +51,10 @@ const buildFailedSignalVerdict = (cause: Cause, odds: number | null, explanation
 
 const createRouteCountsSelector =
   (route: string) =>
-  (counts: Counts): Tally => ({ requests: countIn(counts, REQUESTS, route), failures: countIn(counts, FAILED, route) });
+  (counts: RouteCounts): RequestCounts => ({
+    requests: getRouteCount(counts, REQUESTS_KEY, route),
+    failures: getRouteCount(counts, FAILED_KEY, route),
+  });
 
 /**
  * Finds the route with the most evidence of a regression. Its score is divided by the number of routes, to correct for
@@ -57,10 +64,12 @@ const findWorstRoute = ({
   metric: { responses = [] },
   signals,
   phi,
-}: SignalInput): (Comparison & { readonly route: string }) | null => {
-  const routes = isOn(signals, 'per-route') ? routesIn(addCounts(responses.map(({ canary }) => canary))) : [];
+}: SignalInput): (ResponseComparison & { readonly route: string }) | null => {
+  const routes = isSignalEnabled(signals, 'per-route')
+    ? listCountedRoutes(addRouteCounts(responses.map(({ canary }) => canary)))
+    : [];
   const comparisons = routes.map((route) => ({
-    ...compareResponses(responses, createRouteCountsSelector(route), { phi, tolerance: ROUTE_TOLERANCE }),
+    ...compareResponseCounts(responses, createRouteCountsSelector(route), { phi, tolerance: ROUTE_TOLERANCE }),
     route,
   }));
   const [worst] = comparisons.sort((a, b) => b.odds - a.odds);
@@ -73,20 +82,24 @@ const checkRouteErrorRates: SignalCheck = (input) => {
   const { requests, failures } = metric.total.canary;
   const worst = spec.floor !== null && failures <= spec.floor * requests ? null : findWorstRoute(input);
   if (worst === null || worst.odds < holdOdds) return null;
-  const threshold = STRICTER * rollbackOdds;
-  const explanation = `error rate on ${quotedRoute(worst.route)}: ${rates(worst)}. Evidence score ${formatOdds(worst.odds)}; rollback threshold ${threshold}`;
+  const threshold = SIGNAL_THRESHOLD_FACTOR * rollbackOdds;
+  const explanation = `error rate on ${quoteRouteLabel(worst.route)}: ${formatFailureRates(worst)}. Evidence score ${formatEvidenceScore(worst.odds)}; rollback threshold ${threshold}`;
   if (worst.odds >= threshold && worst.canary.failures >= minFailures)
     return buildFailedSignalVerdict('per-route', worst.odds, explanation);
   return rollout.suspectedMs < rollout.plan.timings.noDataMs ? { kind: 'held', odds: worst.odds, explanation } : null;
 };
 
 const checkClientErrorSignal: SignalCheck = ({ rollout, signals, metric, phi }) => {
-  if (!isOn(signals, 'client-errors')) return null;
-  const odds = STRICTER * rollout.plan.judgement.rollbackOdds;
-  const regression = clientErrors(metric.responses ?? [], { odds, phi, byRoute: isOn(signals, 'per-route') });
+  if (!isSignalEnabled(signals, 'client-errors')) return null;
+  const odds = SIGNAL_THRESHOLD_FACTOR * rollout.plan.judgement.rollbackOdds;
+  const regression = findClientErrorRegression(metric.responses ?? [], {
+    odds,
+    phi,
+    byRoute: isSignalEnabled(signals, 'per-route'),
+  });
   if (regression === null) return null;
-  const where = regression.route === null ? '' : ` on ${quotedRoute(regression.route)}`;
-  const text = `the canary returns ${regression.status}${where} where stable succeeds. Share of all requests: ${rates(regression)}`;
+  const where = regression.route === null ? '' : ` on ${quoteRouteLabel(regression.route)}`;
+  const text = `the canary returns ${regression.status}${where} where stable succeeds. Share of all requests: ${formatFailureRates(regression)}`;
   return buildFailedSignalVerdict('client-errors', regression.odds, text);
 };
 
@@ -97,26 +110,29 @@ const MAX_STRAY_PROBES = 3;
  * Prevents a pass if hardly any canary request succeeded, even when there are too few requests for a statistical test.
  */
 const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: { counts } }) => {
-  if (counts === undefined || !isOn(signals, 'client-errors')) return null;
-  const countUnsuccessful = (versionCounts: Counts): Tally => ({
-    requests: totalOf(versionCounts, REQUESTS),
-    failures: totalIn(versionCounts, (countName) => countName === FAILED || isClientError(countName)),
+  if (counts === undefined || !isSignalEnabled(signals, 'client-errors')) return null;
+  const countUnsuccessful = (versionCounts: RouteCounts): RequestCounts => ({
+    requests: sumOverRoutes(versionCounts, REQUESTS_KEY),
+    failures: sumMatchingRouteCounts(
+      versionCounts,
+      (countName) => countName === FAILED_KEY || isClientError(countName),
+    ),
   });
   const [canary, stable] = [countUnsuccessful(counts.canary), countUnsuccessful(counts.stable)];
   const successes = canary.requests - canary.failures;
   const hasHardlyAnySuccess = successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes;
   if (!hasHardlyAnySuccess || 2 * stable.failures >= stable.requests) return null;
-  const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${rates({ canary, stable })}`;
+  const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${formatFailureRates({ canary, stable })}`;
   // The status test needs traffic on both versions at once. After a selector switch it can never decide, and all users
   // are on the canary, so this fails immediately.
-  return usesBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
+  return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
     ? buildFailedSignalVerdict('client-errors', null, explanation)
     : { kind: 'pending', odds: null, explanation };
 };
 
 const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metric: { traffic, isPartial } }) => {
-  const isApplicable = traffic !== undefined && isPartial !== true && isOn(signals, 'unanswered');
-  const silence = isApplicable ? silenceOf(traffic, plan, signals) : null;
+  const isApplicable = traffic !== undefined && isPartial !== true && isSignalEnabled(signals, 'unanswered');
+  const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
   // Only new clients reach a sticky canary, so it can be idle for a while without hanging.
@@ -147,13 +163,13 @@ const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traf
   // With sticky sessions, the canary's share of the traffic lags behind its weight.
   const followsWeight = plan.target.sticky === undefined;
   const unansweredEvidence =
-    traffic !== undefined && areCountsComplete && followsWeight && isOn(signals, 'unanswered')
-      ? unansweredOf(traffic, plan)
+    traffic !== undefined && areCountsComplete && followsWeight && isSignalEnabled(signals, 'unanswered')
+      ? findUnansweredRequestEvidence(traffic, plan)
       : null;
   if (traffic === undefined || unansweredEvidence === null || unansweredEvidence.odds < plan.judgement.holdOdds)
     return null;
-  const { answered, due } = answeredAndDue(traffic, plan);
-  const explanation = `about ${formatRatio(1 - unansweredEvidence.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatOdds(unansweredEvidence.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
+  const { answered, due } = countServedAndExpectedRequests(traffic, plan);
+  const explanation = `about ${formatRatio(1 - unansweredEvidence.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatEvidenceScore(unansweredEvidence.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
   if (unansweredEvidence.odds >= plan.judgement.rollbackOdds)
     return buildFailedSignalVerdict('unanswered', unansweredEvidence.odds, explanation);
   return suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds: unansweredEvidence.odds, explanation } : null;
@@ -165,12 +181,12 @@ const checkSharedOverload: SignalCheck = ({ rollout, spec, metric: { degraded, s
   const bound = streams[index]?.bound ?? null;
   const symptom =
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
-  const state = `${formatRatio(ratio)} of requests ${symptom} on both versions, up from ${formatRatio(baselineOf(rollout, spec, index) ?? 0)} before the rollout`;
-  if (at - since < DEGRADED_MS)
+  const state = `${formatRatio(ratio)} of requests ${symptom} on both versions, up from ${formatRatio(findBaselineFailureRatio(rollout, spec, index) ?? 0)} before the rollout`;
+  if (at - since < MAX_DEGRADED_HOLD_MS)
     return {
       kind: 'held',
       odds: null,
-      explanation: `${state}. The weight is held until they recover, for up to ${formatDuration(DEGRADED_MS)}`,
+      explanation: `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`,
     };
   const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
   return buildFailedSignalVerdict(
@@ -191,7 +207,7 @@ const ERROR_METRIC_CHECKS = [
 const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
 
 /** Combines the verdict of the main comparison with the preset's signals. A signal can only make the verdict worse. */
-export const withSignals = (
+export const applyPresetSignals = (
   rollout: Rollout,
   spec: EvidenceSpec,
   metric: MetricState,
@@ -200,7 +216,7 @@ export const withSignals = (
   const { signals } = spec;
   const [stream] = metric.streams;
   if (signals === undefined || stream === undefined || metric.subject !== 'canary') return verdict;
-  const { phi } = inForce(calibrationOf(rollout.plan.judgement, spec.name), stream);
+  const { phi } = withLearnedDispersion(getMetricCalibration(rollout.plan.judgement, spec.name), stream);
   const input = { rollout, spec, signals, metric, phi };
   if (verdict.kind === 'failed') return spec.kind === 'counted' ? appendWorstRouteToVerdict(input, verdict) : verdict;
   const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkSharedOverload]).flatMap(
@@ -221,6 +237,9 @@ const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): 
   if (worst === null || canaryTotals === undefined || 2 * worst.canary.requests > canaryTotals.requests) return verdict;
   const isWorst = worst.canary.failures * canaryTotals.requests >= 3 * canaryTotals.failures * worst.canary.requests;
   return isWorst && worst.canary.failures > 1
-    ? { ...verdict, explanation: `${verdict.explanation}. Error rate on ${quotedRoute(worst.route)}: ${rates(worst)}` }
+    ? {
+        ...verdict,
+        explanation: `${verdict.explanation}. Error rate on ${quoteRouteLabel(worst.route)}: ${formatFailureRates(worst)}`,
+      }
     : verdict;
 };

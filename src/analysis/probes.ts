@@ -1,22 +1,28 @@
 // Health probes, metrics scrapes and the action's smoke tests are not user traffic. If no route label separates them
 // from users, their expected number is subtracted. The kubelet probes each pod at a fixed period, whatever the weight.
-import { isHttpStatus, statusClass } from '../promql/statuses.ts';
-import { FAILED, keyOf, partsOfKey, REQUESTS, type Reading } from '../rollout/model/readings.ts';
-import { isOn, type Signals } from '../rollout/model/signals.ts';
-import type { Arm, Ms } from '../util/units.ts';
+import { getHttpStatusClass, isHttpStatusOrZero } from '../promql/statuses.ts';
+import {
+  FAILED_KEY,
+  parseRouteCountKey,
+  REQUESTS_KEY,
+  type ScrapeReading,
+  toRouteCountKey,
+} from '../rollout/model/readings.ts';
+import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
-export interface OwnChecks {
+export interface SmokeTestRequests {
   readonly at: Ms;
   readonly requests: readonly { readonly path: string; readonly status: number | null }[];
 }
 
 interface ProbeOptions {
-  readonly arm: Arm;
+  readonly arm: VersionRole;
   readonly signals?: Signals | undefined;
-  readonly checks?: OwnChecks | undefined;
+  readonly checks?: SmokeTestRequests | undefined;
 }
 
 /** A pod is probed from its start, and Prometheus discovers it some seconds later. */
@@ -29,30 +35,35 @@ const NOT_READY_STATUS = '503';
  * starting with the busiest.
  */
 const subtractRequestsFromReading = (
-  reading: Reading,
+  reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
   status: string | null,
-): Reading => {
-  const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatus(partsOfKey(key)[0]));
+): ScrapeReading => {
+  const hasStatuses = Object.keys(reading.counts).some((key) => isHttpStatusOrZero(parseRouteCountKey(key)[0]));
   const matchesStatus = (countName: string): boolean => {
-    if (!hasStatuses) return status === null && countName === REQUESTS;
-    return status === null ? statusClass(countName) === 2 : countName === status || countName === `${status[0]}xx`;
+    if (!hasStatuses) return status === null && countName === REQUESTS_KEY;
+    return status === null
+      ? getHttpStatusClass(countName) === 2
+      : countName === status || countName === `${status[0]}xx`;
   };
   const counts = { ...reading.counts };
   let [remaining, removedFailures] = [maxRequests, 0];
   for (const [key, count] of Object.entries(counts).sort(([, a], [, b]) => b - a)) {
-    const [countName, countRoute] = partsOfKey(key);
+    const [countName, countRoute] = parseRouteCountKey(key);
     if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
     // Without HTTP statuses, as with gRPC, the request count includes the failed requests, which must not be removed.
     const amount = Math.max(
       0,
-      Math.min(remaining, count - (hasStatuses ? 0 : (counts[keyOf(FAILED, countRoute)] ?? 0))),
+      Math.min(remaining, count - (hasStatuses ? 0 : (counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0))),
     );
-    const failures = statusClass(countName) === 5 ? Math.min(amount, counts[keyOf(FAILED, countRoute)] ?? 0) : 0;
-    for (const countKey of new Set([key, keyOf(REQUESTS, countRoute)]))
+    const failures =
+      getHttpStatusClass(countName) === 5 ? Math.min(amount, counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0) : 0;
+    for (const countKey of new Set([key, toRouteCountKey(REQUESTS_KEY, countRoute)]))
       counts[countKey] = (counts[countKey] ?? 0) - amount;
-    if (failures > 0) counts[keyOf(FAILED, countRoute)] = (counts[keyOf(FAILED, countRoute)] ?? 0) - failures;
+    if (failures > 0)
+      counts[toRouteCountKey(FAILED_KEY, countRoute)] =
+        (counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0) - failures;
     [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
   }
   const requests = reading.requests - (maxRequests - remaining);
@@ -66,11 +77,11 @@ const subtractRequestsFromReading = (
 type PollMemory = Record<string, Cursors[string]>;
 
 const subtractProbesAndScrapes = (
-  reading: Reading,
+  reading: ScrapeReading,
   memory: PollMemory,
-  version: Arm,
+  version: VersionRole,
   { probes, scrapes }: Signals,
-): Reading => {
+): ScrapeReading => {
   const pod = `${version}|${reading.pod ?? ''}`;
   const isFirst = memory[`probed|${pod}`] === undefined;
   const isStarting = memory[`served|${pod}`] === undefined;
@@ -110,17 +121,17 @@ const subtractProbesAndScrapes = (
 };
 
 const subtractSmokeTestRequests = (
-  reading: Reading,
+  reading: ScrapeReading,
   memory: PollMemory,
-  checks: OwnChecks,
+  checks: SmokeTestRequests,
   { routeLabels }: Signals,
-): Reading => {
+): ScrapeReading => {
   let rest = reading;
   for (const [index, { path, status }] of checks.requests.entries()) {
     const route = path.replace(/\?.*/, '');
     const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
     if (!isPending || (routeLabels.length > 0 && isProbeRoute(route))) continue;
-    const hasRouteCounts = keyOf(REQUESTS, route) in reading.counts;
+    const hasRouteCounts = toRouteCountKey(REQUESTS_KEY, route) in reading.counts;
     const next = subtractRequestsFromReading(
       rest,
       1,
@@ -134,12 +145,12 @@ const subtractSmokeTestRequests = (
 };
 
 /** Reduces a preset's readings to user requests, by subtracting probes, scrapes and smoke tests. */
-export const withoutProbes = (
-  readings: readonly Reading[],
+export const withoutProbeRequests = (
+  readings: readonly ScrapeReading[],
   cursors: Cursors,
   { arm, signals, checks }: ProbeOptions,
-): { readonly readings: readonly Reading[]; readonly cursors: Cursors } => {
-  if (!isOn(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
+): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
+  if (!isSignalEnabled(signals, 'exclude-probes') || signals.podLabel === null) return { readings, cursors };
   const memory: PollMemory = { ...cursors };
   const userReadings = readings.map((reading) => {
     const rest = subtractProbesAndScrapes(reading, memory, arm, signals);

@@ -1,38 +1,51 @@
 // Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary,
 // stable before its update, or an incident from before the canary existed.
 
-import { type Expression, parseQuery } from '../promql/expression.ts';
-import { comparesRanges, isAmount, isAverage, isCounted, type Ranged, rangedIn } from '../promql/ranges.ts';
+import { type Expression, parsePromql } from '../promql/expression.ts';
+import {
+  comparesDifferentRanges,
+  isAverageOverRange,
+  isCounterRange,
+  isProportionalToEventCount,
+  listVersionRangeSelectors,
+  type RangeSelector,
+} from '../promql/ranges.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Cut, Sample } from '../rollout/model/sample.ts';
-import { isRelative, type MeasuredSpec } from '../rollout/model/spec.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
-import { subjectOf } from './metric-state.ts';
+import type { Sample, ShortenedQuery } from '../rollout/model/sample.ts';
+import { hasRelativeThreshold, type MeasuredSpec } from '../rollout/model/spec.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
+import { getVersionUnderTest } from './metric-state.ts';
 
 const parseMetricPromql = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
-  store === undefined && endpoint === undefined ? parseQuery(query) : null;
+  store === undefined && endpoint === undefined ? parsePromql(query) : null;
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
 const findEarliestRelevantTime = (
   rollout: Rollout,
   spec: MeasuredSpec,
-  version: Arm,
+  version: VersionRole,
   expression: Expression | null,
-  rangeSelectors: readonly Ranged[],
+  rangeSelectors: readonly RangeSelector[],
 ): Ms | null => {
-  if (comparesRanges(expression)) return null;
+  if (comparesDifferentRanges(expression)) return null;
   if (version === 'canary') return rollout.startedAt;
-  if (subjectOf(rollout) === 'stable') return rangeSelectors.every(isCounted) ? rollout.stage.since : null;
-  return isRelative(spec) && isAverage(expression, rangeSelectors) ? rollout.startedAt : null;
+  if (getVersionUnderTest(rollout) === 'stable')
+    return rangeSelectors.every(isCounterRange) ? rollout.stage.since : null;
+  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? rollout.startedAt : null;
 };
 
 /**
  * Shortens a version's query ranges so that they start where the analysed period begins, keeping the placeholders.
  * Returns null if no range reaches further back.
  */
-export const cutOf = (rollout: Rollout, spec: MeasuredSpec, version: Arm, now: Ms): Cut | null => {
+export const shortenQueryRanges = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  version: VersionRole,
+  now: Ms,
+): ShortenedQuery | null => {
   const expression = parseMetricPromql(spec);
-  const rangeSelectors = rangedIn(expression).filter(({ ms }) => ms > 0);
+  const rangeSelectors = listVersionRangeSelectors(expression).filter(({ ms }) => ms > 0);
   const at = findEarliestRelevantTime(rollout, spec, version, expression, rangeSelectors);
   if (at === null) return null;
   const seconds = Math.max(1, Math.floor((now - at) / 1_000));
@@ -50,7 +63,7 @@ export const cutOf = (rollout: Rollout, spec: MeasuredSpec, version: Arm, now: M
  * True if a rate or increase is below `min` only because the version had traffic for part of the range, or because the
  * updated stable has only part of the traffic. `isShortened` is true if the value comes from the shortened query.
  */
-export const makesUpMin = (
+export const meetsProratedMinimum = (
   rollout: Rollout,
   spec: MeasuredSpec,
   value: number,
@@ -59,10 +72,10 @@ export const makesUpMin = (
 ): boolean => {
   if (spec.min === null || value <= 0 || value >= spec.min) return false;
   const expression = parseMetricPromql(spec);
-  const rangeSelectors = rangedIn(expression);
-  if (rangeSelectors.length === 0 || !isAmount(expression)) return false;
+  const rangeSelectors = listVersionRangeSelectors(expression);
+  if (rangeSelectors.length === 0 || !isProportionalToEventCount(expression)) return false;
   const shortestRangeMs = Math.min(...rangeSelectors.map(({ ms }) => ms));
-  if (subjectOf(rollout) === 'canary')
+  if (getVersionUnderTest(rollout) === 'canary')
     return (
       rangeSelectors.every(({ of }) => of === 'rate') &&
       value >= spec.min * computeCanaryRangeCoverage(rollout, shortestRangeMs, isShortened, now)
@@ -88,5 +101,5 @@ const computeCanaryRangeCoverage = (
 };
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */
-export const withoutEarlier = (sample: Sample | undefined): Sample | undefined =>
+export const preferShortenedRangeSample = (sample: Sample | undefined): Sample | undefined =>
   sample?.kind === 'value' ? (sample.cut ?? sample) : sample;

@@ -1,15 +1,15 @@
 // Computes how long a weight must be held before a query can measure it.
-import { reachOf } from '../promql/ranges.ts';
+import { classifyQueryLookback } from '../promql/ranges.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
-import { toldAfter } from './providers/planned-buckets.ts';
+import { computeMinHoldForProviderDelay } from './providers/planned-buckets.ts';
 
 /** A point is stamped with the start of its scrape, but can only be queried after the scrape has finished. */
 const INGESTION_DELAY_MS: Ms = 1_000;
 
 /** The index of a step, or `return` for the return of traffic to the updated stable. */
-export type Hold = number | 'return';
+export type HoldStep = number | 'return';
 
 const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number): Ms =>
   Math.min(minWindowMs, (count * minWindowMs) / 4 + INGESTION_DELAY_MS);
@@ -19,23 +19,23 @@ const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number
  * is scraped.
  * https://prometheus.io/docs/prometheus/latest/querying/functions/#rate
  */
-export const shortestWindow = (plan: Plan): Ms => computeTimeForScrapes(plan, 2);
+export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan, 2);
 
 /**
  * True if the query window must not contain data from before the current weight. This applies to the first step, before
  * which the canary had no users, and to the last, which decides for all users. Other steps may start one scrape
  * earlier, as counter metrics do, unless the weight is set by adding pods, which have no earlier points.
  */
-const needsWindowWithinStep = ({ steps, abilities }: Plan, hold: Hold): boolean =>
+const needsWindowWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
 
 /**
  * Returns how long a weight must be held before a query is first run: one scrape of each pod, or two for a rate over
  * the window. If the step's interval allows it, the query waits longer, because a fuller window is less noisy.
  */
-export const firstAsked = (plan: Plan, hold: Hold, query: string): Ms => {
+export const computeFirstQueryDelay = (plan: Plan, hold: HoldStep, query: string): Ms => {
   const { minWindowMs } = plan.timings;
-  const lookback = reachOf(query);
+  const lookback = classifyQueryLookback(query);
   if (lookback === 'range') return minWindowMs;
   if (lookback === 'nothing') return computeTimeForScrapes(plan, 1);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
@@ -46,7 +46,7 @@ export const firstAsked = (plan: Plan, hold: Hold, query: string): Ms => {
 };
 
 /** The scrapes that a new weight needs before a query can measure it. */
-export interface Needed {
+export interface ScrapeRequirement {
   /** The number of points that each pod needs since the weight was applied. */
   readonly points: 1 | 2;
   /** The minimum time that the weight is held, regardless of scrapes. */
@@ -58,8 +58,8 @@ export interface Needed {
 }
 
 /** Returns the scrapes that a query needs, or null if only elapsed time matters because the query has a fixed range. */
-export const neededOf = (plan: Plan, hold: Hold, query: string): Needed | null => {
-  const lookback = reachOf(query);
+export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string): ScrapeRequirement | null => {
+  const lookback = classifyQueryLookback(query);
   if (lookback === 'range') return null;
   // A point from the moment when the weight was applied does not reflect that weight yet.
   if (lookback === 'nothing') return { points: 1, leastMs: INGESTION_DELAY_MS, isAlone: false };
@@ -69,16 +69,16 @@ export const neededOf = (plan: Plan, hold: Hold, query: string): Needed | null =
   return { points: isAlone ? 2 : 1, leastMs, isAlone };
 };
 
-const computeTimeUntilMeasurable = (plan: Plan, hold: Hold, metric: MetricSpec): Ms =>
-  metric.kind === 'measured' ? firstAsked(plan, hold, metric.query) : plan.timings.counterMs;
+const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSpec): Ms =>
+  metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterMs;
 
 /** Returns the minimum time that a healthy step lasts, which is until every deciding metric can measure it. */
-export const heldAtLeast = (plan: Plan, hold: Hold): Ms => {
+export const computeMinStepDuration = (plan: Plan, hold: HoldStep): Ms => {
   const configuredMs = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
   const decidingMetrics = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
   return Math.max(
     configuredMs,
-    toldAfter(plan, hold),
+    computeMinHoldForProviderDelay(plan, hold),
     ...decidingMetrics.map((metric) => computeTimeUntilMeasurable(plan, hold, metric)),
   );
 };

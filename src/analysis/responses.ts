@@ -1,28 +1,28 @@
 // Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
 
 import type { Evidence, StepResponses } from '../rollout/model/metric.ts';
-import { addCounts, type Counts } from '../rollout/model/readings.ts';
-import type { Rollout, Tally } from '../rollout/model/rollout.ts';
+import { addRouteCounts, type RouteCounts } from '../rollout/model/readings.ts';
+import type { RequestCounts, Rollout } from '../rollout/model/rollout.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import type { Pair } from './alignment.ts';
-import { addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
+import type { ReadingPair } from './alignment.ts';
+import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
 
 /** Only the latest steps are kept, because the state must fit into a ConfigMap however many steps the plan has. */
 const MAX_STORED_STEPS = 10;
 
 const MAX_STORED_PODS = 5;
 
-const keepLongestObservedPods = (msByPod: Counts): Counts =>
+const keepLongestObservedPods = (msByPod: RouteCounts): RouteCounts =>
   Object.fromEntries(
     Object.entries(msByPod)
       .sort(([, a], [, b]) => b - a)
       .slice(0, MAX_STORED_PODS),
   );
 
-export const withResponses = (
+export const addStepResponses = (
   { plan }: Rollout,
   before: readonly StepResponses[],
-  pairs: readonly Pair[],
+  pairs: readonly ReadingPair[],
 ): readonly StepResponses[] =>
   pairs.reduce((steps, { step, subject, reference, referenceRequests, msByPod }) => {
     const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
@@ -30,9 +30,9 @@ export const withResponses = (
     const existing = steps.find((entry) => entry.step === step);
     const next = {
       step,
-      msByPod: keepLongestObservedPods(addCounts([existing?.msByPod ?? {}, msByPod])),
-      canary: addCounts([existing?.canary ?? {}, subject.counts]),
-      stable: addCounts([existing?.stable ?? {}, reference.counts]),
+      msByPod: keepLongestObservedPods(addRouteCounts([existing?.msByPod ?? {}, msByPod])),
+      canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
+      stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
       due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),
     };
     return [...steps.filter((entry) => entry !== existing), next]
@@ -40,30 +40,30 @@ export const withResponses = (
       .slice(-MAX_STORED_STEPS);
   }, before);
 
-export interface Comparison {
+export interface ResponseComparison {
   readonly odds: number;
-  readonly canary: Tally;
-  readonly stable: Tally;
+  readonly canary: RequestCounts;
+  readonly stable: RequestCounts;
 }
 
 /**
  * Runs the same sequential test as for the error rate (evidence.ts) on the counts that `selectCounts` picks for each
  * version.
  */
-export const compareResponses = (
+export const compareResponseCounts = (
   steps: readonly StepResponses[],
-  selectCounts: (counts: Counts) => Tally,
+  selectCounts: (counts: RouteCounts) => RequestCounts,
   { phi, tolerance }: Pick<EvidenceSettings, 'phi' | 'tolerance'>,
-): Comparison => {
+): ResponseComparison => {
   const settings: EvidenceSettings = { steps: 1, tolerance, phi, ceiling: null, floor: null };
   const evidence = steps.reduce<Evidence>(
     (accumulated, { canary, stable }) =>
-      addTick(
+      updateEvidence(
         accumulated,
         { step: 0, subject: selectCounts(canary), reference: selectCounts(stable), frozen: null },
         settings,
       ),
     NO_EVIDENCE,
   );
-  return { odds: oddsOf(evidence, settings), canary: evidence.subject, stable: evidence.reference };
+  return { odds: computeEvidenceScore(evidence, settings), canary: evidence.subject, stable: evidence.reference };
 };

@@ -1,7 +1,7 @@
 // Reads an application's routes from the labels of its metrics.
 
 /** Only this many routes are counted by name. Any further routes are counted together. */
-export const MOST_ROUTES = 30;
+export const MAX_NAMED_ROUTES = 30;
 export const OTHER_ROUTES = '(other)';
 const MAX_ROUTE_LENGTH = 100;
 
@@ -25,15 +25,16 @@ const NAME_LABELS = [
 type Labels = ReadonlyMap<string, string>;
 
 /** Returns the labels that identify a route in these series, or an empty list if there are none. */
-export const routeLabelsOf = (series: readonly Labels[]): readonly string[] => {
+export const detectRouteLabels = (series: readonly Labels[]): readonly string[] => {
   const path = PATH_LABELS.find((label) => series.some((labels) => labels.get(label)?.startsWith('/')));
   if (path !== undefined) return [path];
   return NAME_LABELS.find((names) => series.some((labels) => names.every((name) => labels.has(name)))) ?? [];
 };
 
-export const arePaths = (routeLabels: readonly string[]): boolean => PATH_LABELS.includes(routeLabels[0] ?? '');
+export const areRouteLabelsPaths = (routeLabels: readonly string[]): boolean =>
+  PATH_LABELS.includes(routeLabels[0] ?? '');
 
-export const routeOf = (labels: Labels, routeLabels: readonly string[]): string =>
+export const readRouteFromLabels = (labels: Labels, routeLabels: readonly string[]): string =>
   routeLabels
     .map((name) => labels.get(name) ?? '')
     .join('/')

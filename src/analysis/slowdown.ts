@@ -2,24 +2,24 @@
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
 import type { LatencyProfiles } from '../rollout/model/metric.ts';
 import {
-  boundsIn,
-  type Counts,
-  countIn,
-  REQUESTS,
-  routesIn,
-  SUM,
-  slowerThan,
-  totalOf,
+  getRouteCount,
+  LATENCY_SUM_KEY,
+  listCountedLatencyBounds,
+  listCountedRoutes,
+  REQUESTS_KEY,
+  type RouteCounts,
+  sumOverRoutes,
+  toLatencyBoundCountKey,
 } from '../rollout/model/readings.ts';
 import type { LatencySpec } from '../rollout/model/spec.ts';
-import { INEXACT, ofReference, VARIANCE } from './latency-profiles.ts';
-import { excess } from './poisson.ts';
+import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceKey, VARIANCE_KEYS } from './latency-profiles.ts';
+import { scorePoissonExcess } from './poisson.ts';
 
 /**
  * A slowdown matters if latency rises by both `factor` and `ms`. From the factor `gross` on, it counts as lasting after
  * the short warm-up.
  */
-export const MATTERS = { factor: 1.3, ms: 25, gross: 4 } as const;
+export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
 /** A slow tail matters if it contains at least this share of the requests. */
 const MIN_TAIL_SHARE = 0.005;
 const MIN_SLOWDOWN_REQUESTS = 5;
@@ -49,7 +49,7 @@ export type SlowdownState =
  * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.
  * https://prometheus.io/docs/practices/naming/
  */
-export const msPerUnit = ({ unit, histogram }: LatencySpec): number | null => {
+export const getMsPerHistogramUnit = ({ unit, histogram }: LatencySpec): number | null => {
   if (unit === 's' || unit === 'ms') return unit === 's' ? 1000 : 1;
   if (/_(?:milliseconds|millis|ms)_bucket\b/.test(histogram)) return 1;
   return /_(?:seconds|secs?|s)_bucket\b/.test(histogram) ? 1000 : null;
@@ -72,22 +72,22 @@ interface MeanLatencyComparison {
   readonly variance: number;
 }
 
-const compareRouteMeanLatency = (profile: Counts, route: string): MeanLatencyComparison => {
-  const requests = countIn(profile, REQUESTS, route);
-  const [subjectStats, referenceStats] = [(countName: string): string => countName, ofReference].map((toKey) => {
-    const getMean = (countName: string): number => countIn(profile, toKey(countName), route) / requests;
+const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
+  const requests = getRouteCount(profile, REQUESTS_KEY, route);
+  const [subjectStats, referenceStats] = [(countName: string): string => countName, toReferenceKey].map((toKey) => {
+    const getMean = (countName: string): number => getRouteCount(profile, toKey(countName), route) / requests;
     return {
-      mean: getMean(SUM),
+      mean: getMean(LATENCY_SUM_KEY),
       variance: Math.max(
-        getMean(VARIANCE.squares) - getMean(VARIANCE.sum) ** 2,
-        (MIN_RELATIVE_SPREAD * getMean(SUM)) ** 2,
+        getMean(VARIANCE_KEYS.squares) - getMean(VARIANCE_KEYS.sum) ** 2,
+        (MIN_RELATIVE_SPREAD * getMean(LATENCY_SUM_KEY)) ** 2,
       ),
     };
   });
   const [subjectVariance, referenceVariance] = [subjectStats?.variance ?? 0, referenceStats?.variance ?? 0];
   const variance =
     Math.max(subjectVariance, referenceVariance) / requests +
-    (referenceVariance * countIn(profile, INEXACT, route)) / requests ** 2;
+    (referenceVariance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
   return { route, requests, subject: subjectStats?.mean ?? 0, reference: referenceStats?.mean ?? 0, variance };
 };
 
@@ -106,11 +106,11 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
 };
 
 const findMeanLatencySlowdown = (
-  profile: Counts,
+  profile: RouteCounts,
   { factor, least, isCertain }: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
-  const routes = routesIn(profile)
+  const routes = listCountedRoutes(profile)
     .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
   const isSlower = ({ requests, subject, reference, variance }: MeanLatencyComparison): boolean => {
@@ -131,48 +131,48 @@ const findMeanLatencySlowdown = (
     : { kind: 'mean', route: comparison.route, subject: comparison.subject, reference: comparison.reference };
 };
 
-const listReferenceLatencyBounds = (profile: Counts): readonly number[] =>
+const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
   Object.keys(profile).flatMap((key) =>
-    key.startsWith(ofReference('>')) ? [Number.parseFloat(key.slice(ofReference('>').length))] : [],
+    key.startsWith(toReferenceKey('>')) ? [Number.parseFloat(key.slice(toReferenceKey('>').length))] : [],
   );
 
 /**
  * Detects more requests above a bound than the reference version has above a much lower one. A small shift across a
  * bucket boundary cannot explain that.
  */
-const findTailLatencySlowdown = (profile: Counts, { factor, least }: SlowdownThreshold): Slowdown | null => {
-  const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * totalOf(profile, REQUESTS));
+const findTailLatencySlowdown = (profile: RouteCounts, { factor, least }: SlowdownThreshold): Slowdown | null => {
+  const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * sumOverRoutes(profile, REQUESTS_KEY));
   const isSlower = (bound: number): boolean => {
-    const slowRequests = countIn(profile, slowerThan(bound), '');
+    const slowRequests = getRouteCount(profile, toLatencyBoundCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
-      const expected = countIn(profile, ofReference(slowerThan(lower)), '');
+      const expected = getRouteCount(profile, toReferenceKey(toLatencyBoundCountKey(lower)), '');
       const isApart = bound >= factor * lower && bound - lower >= least;
       return (
         isApart &&
         slowRequests >= minSlowRequests &&
-        excess(slowRequests, 1.5 * expected + 1) >= SIGNIFICANCE_LIMITS.tail
+        scorePoissonExcess(slowRequests, 1.5 * expected + 1) >= SIGNIFICANCE_LIMITS.tail
       );
     });
   };
-  return boundsIn(profile).some(isSlower) ? { kind: 'tail' } : null;
+  return listCountedLatencyBounds(profile).some(isSlower) ? { kind: 'tail' } : null;
 };
 
-const findSlowdownAboveBound = (profile: Counts, bound: number, needsSignificance: boolean): Slowdown | null => {
-  const slowRequests = countIn(profile, slowerThan(bound), '');
-  const expected = countIn(profile, ofReference(slowerThan(bound)), '');
-  return excess(slowRequests, 1.1 * expected + 0.5) > (needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0)
+const findSlowdownAboveBound = (profile: RouteCounts, bound: number, needsSignificance: boolean): Slowdown | null => {
+  const slowRequests = getRouteCount(profile, toLatencyBoundCountKey(bound), '');
+  const expected = getRouteCount(profile, toReferenceKey(toLatencyBoundCountKey(bound)), '');
+  return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > (needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0)
     ? { kind: 'tail' }
     : null;
 };
 
 const buildSlowdownThreshold = (spec: LatencySpec, factor: number, needsSignificance: boolean): SlowdownThreshold => {
-  const ms = msPerUnit(spec);
-  return { factor, isCertain: needsSignificance, least: ms === null ? 0 : MATTERS.ms / ms };
+  const ms = getMsPerHistogramUnit(spec);
+  return { factor, isCertain: needsSignificance, least: ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms };
 };
 
 const findMeanOrTailSlowdown = (
   spec: LatencySpec,
-  profile: Counts,
+  profile: RouteCounts,
   factor: number,
   needsSignificance = true,
 ): Slowdown | null => {
@@ -182,10 +182,10 @@ const findMeanOrTailSlowdown = (
 };
 
 /** Finds a relevant increase of the mean latency for the report, regardless of the evidence score. */
-export const meanSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
-  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, MATTERS.factor, true), false);
+export const findReportableSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
+  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, RELEVANT_SLOWDOWN.factor, true), false);
 
-export interface Circumstances {
+export interface SlowdownContext {
   /** The latency bounds that are analysed. */
   readonly bounds: readonly (number | null)[];
   /**
@@ -197,25 +197,27 @@ export interface Circumstances {
   readonly isHeldLongEnough: boolean;
 }
 
-export const slowdownOf = (
+export const classifySlowdown = (
   spec: LatencySpec,
   { recent, started, warm }: LatencyProfiles,
-  { bounds, isSameImage, isHeldLongEnough }: Circumstances,
+  { bounds, isSameImage, isHeldLongEnough }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
-  const findRelevantSlowdown = (profile: Counts, needsSignificance = true): Slowdown | null =>
+  const findRelevantSlowdown = (profile: RouteCounts, needsSignificance = true): Slowdown | null =>
     (bound === null ? null : findSlowdownAboveBound(profile, bound, needsSignificance)) ??
     (bounds.some((streamBound) => streamBound !== bound)
-      ? findMeanOrTailSlowdown(spec, profile, MATTERS.factor, needsSignificance)
+      ? findMeanOrTailSlowdown(spec, profile, RELEVANT_SLOWDOWN.factor, needsSignificance)
       : null);
   const severeSlowdown =
-    isSameImage || findRelevantSlowdown(started) === null ? null : findMeanOrTailSlowdown(spec, started, MATTERS.gross);
+    isSameImage || findRelevantSlowdown(started) === null
+      ? null
+      : findMeanOrTailSlowdown(spec, started, RELEVANT_SLOWDOWN.gross);
   const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
   if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
   const slowdown =
     findRelevantSlowdown(recent) ??
     (findRelevantSlowdown(recent, false) === null ? null : findRelevantSlowdown(started));
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm = totalOf(warm, REQUESTS) >= 100 && findRelevantSlowdown(warm, false) === null;
+  const wasFastWhenWarm = sumOverRoutes(warm, REQUESTS_KEY) >= 100 && findRelevantSlowdown(warm, false) === null;
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

@@ -1,6 +1,6 @@
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import type { Tally } from '../rollout/model/metric.ts';
+import type { RequestCounts } from '../rollout/model/metric.ts';
 import type { Sample, Series } from '../rollout/model/sample.ts';
 import { formatCount, formatRate } from '../util/format.ts';
 
@@ -13,7 +13,7 @@ const NEARLY_ALL_RATIO = 0.9;
  * swapped. A canary that fails every request would then look no worse than stable. `history` covers stable's last
  * minutes, and is null if unavailable.
  */
-export const failingStable = (where: string, history: Sample | null): Finding | null => {
+export const checkStableFailsNearlyAll = (where: string, history: Sample | null): Finding | null => {
   if (history?.kind !== 'counters') return null;
   const { requests, failures } = sumCounterSample(history);
   if (Math.max(requests, failures) < MIN_REQUESTS_FOR_CHECK || failures < NEARLY_ALL_RATIO * requests) return null;
@@ -21,7 +21,7 @@ export const failingStable = (where: string, history: Sample | null): Finding | 
   const numbers = hasMoreFailuresThanRequests
     ? `more failures (${formatCount(failures)}) than requests (${formatCount(requests)})`
     : `an error rate of ${formatRate(failures, requests)}`;
-  return finding(
+  return createFinding(
     'counter-all-failures',
     where,
     `With these selectors, stable has ${numbers}. No canary could do worse, so the metric would never fail.`,
@@ -32,13 +32,16 @@ export const failingStable = (where: string, history: Sample | null): Finding | 
   );
 };
 
-const sumCounterSample = ({ requests, failures }: Extract<Sample, { kind: 'counters' }>): Tally => {
+const sumCounterSample = ({ requests, failures }: Extract<Sample, { kind: 'counters' }>): RequestCounts => {
   // A source without history returns one point per series, which holds the count since the pod started.
   const isSinceStart = [...requests, ...failures].every(({ points }) => points.length < 2);
   const sumSeries = (seriesList: readonly Series[]): number =>
-    seriesList.reduce((sum, { points }) => sum + (isSinceStart ? (points[0]?.[1] ?? 0) : riseOf(points)), 0);
+    seriesList.reduce(
+      (sum, { points }) => sum + (isSinceStart ? (points[0]?.[1] ?? 0) : sumCounterIncreases(points)),
+      0,
+    );
   return { requests: sumSeries(requests), failures: sumSeries(failures) };
 };
 
-export const riseOf = (points: Series['points']): number =>
+export const sumCounterIncreases = (points: Series['points']): number =>
   points.reduce((sum, [, value], index) => sum + Math.max(0, value - (points[index - 1]?.[1] ?? value)), 0);

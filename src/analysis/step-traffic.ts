@@ -1,9 +1,9 @@
 // Counts the requests that each version served in each step, over exactly the same time range.
-import { countsCohort } from '../rollout/model/cohort.ts';
+import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
 import type { StepTraffic, TrafficCounts } from '../rollout/model/metric.ts';
-import type { Reading } from '../rollout/model/readings.ts';
+import type { ScrapeReading } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import type { EvidenceSpec } from './verdict.ts';
 
 const MAX_STORED_STEPS = 20;
@@ -18,10 +18,10 @@ const MAX_STRAY_REQUEST_SHARE = 0.03;
  * Returns the share of a version's ready pods for which the metric has counts. Returns 1 if its series do not name
  * those pods, because the share is then unknown.
  */
-export const knownPart = (
+export const computeScrapedPodShare = (
   { plan: { target }, observation }: Rollout,
   { cursors }: MetricState,
-  version: Arm,
+  version: VersionRole,
 ): number => {
   const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
   const scrapedPods = Object.keys(cursors).filter((key) => key.startsWith(keyPrefix)).length;
@@ -63,12 +63,12 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
  * the traffic that each weight would send.
  */
 const estimateRequestsInSlice = (
-  readings: readonly Reading[],
-  version: Arm,
+  readings: readonly ScrapeReading[],
+  version: VersionRole,
   slice: WeightPeriod,
   periods: readonly WeightPeriod[],
 ): number => {
-  const computeExposure = (reading: Reading, period: WeightPeriod): number =>
+  const computeExposure = (reading: ScrapeReading, period: WeightPeriod): number =>
     computeOverlapMs(reading, period) * (version === 'canary' ? period.weight : 1 - period.weight);
   return readings.reduce((sum, reading) => {
     const sliceExposure = computeExposure(reading, slice);
@@ -81,7 +81,7 @@ const estimateRequestsInSlice = (
 };
 
 /** Returns the time up to which all live scrape targets have been counted. */
-const getFullyScrapedUntil = (readings: readonly Reading[], scrapeMs: Ms): Ms => {
+const getFullyScrapedUntil = (readings: readonly ScrapeReading[], scrapeMs: Ms): Ms => {
   const lastScrapeTimes = [...new Map(readings.map(({ pod, to }) => [pod, to])).values()];
   return Math.min(...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= 2 * scrapeMs));
 };
@@ -89,7 +89,7 @@ const getFullyScrapedUntil = (readings: readonly Reading[], scrapeMs: Ms): Ms =>
 const addTrafficSlice = (
   before: TrafficCounts,
   slice: WeightPeriod,
-  { canary, stable }: Readonly<Record<Arm, number>>,
+  { canary, stable }: Readonly<Record<VersionRole, number>>,
 ): TrafficCounts => {
   const { step, weight } = slice;
   const ms = slice.to - slice.from;
@@ -113,7 +113,7 @@ const addTrafficSlice = (
 };
 
 /** Adds a preset's readings to the traffic of each step, up to the time that all scrape targets have reached. */
-export const withTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
+export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { canary = [], stable = [] } = metric.recent?.readings ?? {};
   const { engine, timings } = rollout.plan;
   // An external controller's weights are only known from its status, which is some seconds late, so its rollouts are
@@ -122,13 +122,13 @@ export const withTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   if (
     !isApplicable ||
     metric.subject !== 'canary' ||
-    countsCohort(rollout) ||
+    isCountingCohortTraffic(rollout) ||
     canary.length === 0 ||
     stable.length === 0
   )
     return metric;
   // New pods get user requests immediately, but are first scraped some seconds later.
-  if (knownPart(rollout, metric, 'canary') < 1) return metric;
+  if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
   const until = Math.min(
     getFullyScrapedUntil(canary, timings.counterMs),
     getFullyScrapedUntil(stable, timings.counterMs),

@@ -1,28 +1,28 @@
-import { parseQuery, selectorsOf } from '../promql/expression.ts';
-import { reachOf } from '../promql/ranges.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import { listExpressionSelectors, parsePromql } from '../promql/expression.ts';
+import { classifyQueryLookback } from '../promql/ranges.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
 import type { MetricVerdict, Rollout } from '../rollout/model/rollout.ts';
 import type { MeasuredSpec } from '../rollout/model/spec.ts';
 import { formatNumber } from '../util/format.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { shortestWindow } from './query-windows.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { getMinRateWindowMs } from './query-windows.ts';
 
 /**
  * The result of checking one measurement against its thresholds. `unknown` means that a relative threshold lacks a
  * usable value from the other version.
  */
-export type Measured =
+export type ThresholdResult =
   | { readonly kind: 'fine' }
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'unknown' };
 
 /** A value equal to a threshold passes. `max-increase` and `max-decrease` need a stable value above zero. */
-export const measure = (
+export const checkValueAgainstThresholds = (
   spec: MeasuredSpec,
   canary: number,
   stable: number | null,
-  subject: Arm = 'canary',
-): Measured => {
+  subject: VersionRole = 'canary',
+): ThresholdResult => {
   const unit = spec.unit ?? '';
   if (spec.max !== null && canary > spec.max) {
     return {
@@ -48,9 +48,9 @@ export const measure = (
   );
 };
 
-const WITHIN_THRESHOLDS: Measured = { kind: 'fine' };
+const WITHIN_THRESHOLDS: ThresholdResult = { kind: 'fine' };
 
-type RelativeCheck = (spec: MeasuredSpec, value: number, baseline: number | null, reference: string) => Measured;
+type RelativeCheck = (spec: MeasuredSpec, value: number, baseline: number | null, reference: string) => ThresholdResult;
 
 const checkMaxIncrease: RelativeCheck = ({ maxIncrease, unit }, value, baseline, reference) => {
   if (maxIncrease === null) return WITHIN_THRESHOLDS;
@@ -79,7 +79,7 @@ const checkMaxDecrease: RelativeCheck = ({ maxDecrease, unit }, value, baseline,
   return { kind: 'failed', why: `${formatValue(value)} is below ${formatValue(limit)} (${allowanceText})` };
 };
 
-export interface Measurements {
+export interface MeasurementCounts {
   /** The number of measurements in the current step. */
   readonly measurements: number;
   readonly failed: number;
@@ -87,10 +87,10 @@ export interface Measurements {
   readonly failedInAll: number;
   /** The reason why the last measurement failed. Null if it passed. */
   readonly why: string | null;
-  readonly subject: Arm;
+  readonly subject: VersionRole;
 }
 
-const formatVersionValueLabel = (subject: Arm): string => `${subject} value`;
+const formatVersionValueLabel = (subject: VersionRole): string => `${subject} value`;
 
 /**
  * Applies `failed-checks` as Flagger does: failures are counted over the whole rollout, and the weight is held while a
@@ -99,7 +99,7 @@ const formatVersionValueLabel = (subject: Arm): string => `${subject} value`;
  */
 const evaluateFailedChecks = (
   limit: number,
-  { measurements, failedInAll, why, subject }: Measurements,
+  { measurements, failedInAll, why, subject }: MeasurementCounts,
 ): MetricVerdict => {
   const count = `failed check ${failedInAll} of ${limit}`;
   if (why !== null)
@@ -117,7 +117,7 @@ const evaluateFailedChecks = (
 };
 
 /** Returns a threshold metric's verdict for the current step, from its measurements so far. */
-export const analyseMeasured = (spec: MeasuredSpec, counts: Measurements): MetricVerdict => {
+export const analyseThresholdMetric = (spec: MeasuredSpec, counts: MeasurementCounts): MetricVerdict => {
   if (spec.failedChecks !== null) return evaluateFailedChecks(spec.failedChecks, counts);
   if (counts.failed > spec.failureLimit) {
     const toleranceNote =
@@ -153,16 +153,16 @@ const explainOldVersionInQuery = (
   { query, store, endpoint }: MeasuredSpec,
   now: Ms,
 ): string | null => {
-  if (store !== undefined || endpoint !== undefined || placeholdersIn(query).some(({ name }) => name === 'pods'))
+  if (store !== undefined || endpoint !== undefined || findPlaceholders(query).some(({ name }) => name === 'pods'))
     return null;
-  const lookback = reachOf(query);
-  const isRecorded = selectorsOf(parseQuery(query)).some(({ metric }) =>
+  const lookback = classifyQueryLookback(query);
+  const isRecorded = listExpressionSelectors(parsePromql(query)).some(({ metric }) =>
     RECORDING_RULE_RANGE_PATTERN.test(metric ?? ''),
   );
   if (lookback === 'range' || isRecorded)
     return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
   const areOldPodsTerminating =
-    stage.name === 'return-some' && now - stage.since < TERMINATION_GRACE_MS + shortestWindow(plan);
+    stage.name === 'return-some' && now - stage.since < TERMINATION_GRACE_MS + getMinRateWindowMs(plan);
   return lookback === 'nothing' && areOldPodsTerminating
     ? 'the metrics provider may still report pods of the old version, which was outside the thresholds'
     : null;
@@ -172,11 +172,12 @@ const explainOldVersionInQuery = (
  * Explains why a threshold breach by the updated stable is not its fault, or returns null. The breach is excused if the
  * old version was also outside the thresholds and the query still includes it, as when the release is a fix.
  */
-export const inherited = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
+export const explainInheritedBreach = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
   const lastResult = rollout.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
   const wasOutsideThresholds =
-    lastResult?.stable != null && measure(spec, lastResult.stable, lastResult.canary).kind === 'failed';
+    lastResult?.stable != null &&
+    checkValueAgainstThresholds(spec, lastResult.stable, lastResult.canary).kind === 'failed';
   return wasOutsideThresholds ? explainOldVersionInQuery(rollout, spec, now) : null;
 };

@@ -1,10 +1,10 @@
 // Warns about a plan whose canary cannot get enough requests for the analysis.
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { Sample } from '../rollout/model/sample.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
-import { podTicks } from './history.ts';
+import { listPodIntervals } from './history.ts';
 
 /** A shorter history does not give a reliable request rate. */
 const MIN_HISTORY_MS: Ms = 2 * 60_000;
@@ -22,8 +22,8 @@ type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs' | 'load'>;
  * Reports a plan that cannot get its minimum requests at stable's traffic. The rollout would wait for them, and then be
  * rolled back for lack of data. `history` covers stable's last minutes, and is null if unavailable.
  */
-export const thinTraffic = (where: string, history: Sample | null, spec: PlanSpec): Finding | null => {
-  const rate = requestsPerMs(history);
+export const checkTrafficIsSufficient = (where: string, history: Sample | null, spec: PlanSpec): Finding | null => {
+  const rate = computeHistoricalRequestRate(history);
   if (rate === null) return null;
   const shortage =
     spec.judgement.isPerStep === true
@@ -31,7 +31,7 @@ export const thinTraffic = (where: string, history: Sample | null, spec: PlanSpe
       : describeRolloutTrafficShortage(rate, spec);
   return shortage === null
     ? null
-    : finding('metrics-low-traffic', where, shortage.message, withLoadAdvice(shortage.advice, spec), {
+    : createFinding('metrics-low-traffic', where, shortage.message, withLoadAdvice(shortage.advice, spec), {
         cannotSucceed: true,
       });
 };
@@ -99,8 +99,8 @@ const describeStepTrafficShortage = (
 const estimateRequestsAtWeight = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
 
 /** Returns stable's requests per millisecond, or null if its history is too short. */
-export const requestsPerMs = (history: Sample | null): number | null => {
-  const intervals = history === null ? [] : podTicks(history, null);
+export const computeHistoricalRequestRate = (history: Sample | null): number | null => {
+  const intervals = history === null ? [] : listPodIntervals(history, null);
   const from = intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), Number.POSITIVE_INFINITY);
   const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
   return to - from < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / (to - from);

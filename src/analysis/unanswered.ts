@@ -30,7 +30,7 @@ const estimateExpectedCanaryRequests = ({ stable, weight }: WeightedStepTraffic)
   (stable * weight) / (1 - weight);
 
 /** Returns the requests that the canary served, and the number that its weights should have sent it. */
-export const answeredAndDue = (
+export const countServedAndExpectedRequests = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps'>,
 ): { readonly answered: number; readonly due: number } => {
@@ -41,7 +41,7 @@ export const answeredAndDue = (
   };
 };
 
-export interface Silence {
+export interface CanaryIdlePeriod {
   readonly ms: Ms;
   readonly due: number;
   /** True if the canary served user requests before this idle period. */
@@ -52,13 +52,13 @@ export interface Silence {
  * Finds a period in which stable serves users and the canary does not. Returns null if the canary serves users, or if
  * too few requests were expected to be sure.
  */
-export const silenceOf = (
+export const findCanaryIdlePeriod = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps' | 'timings'>,
   { probes }: Signals,
-): Silence | null => {
+): CanaryIdlePeriod | null => {
   const { silence, steps } = traffic;
-  const { answered, due: totalExpected } = answeredAndDue(traffic, plan);
+  const { answered, due: totalExpected } = countServedAndExpectedRequests(traffic, plan);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
   const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.due)) : 1);
   // If the app does not actually count its probes, subtracting them has removed this many user requests.
@@ -141,7 +141,7 @@ const hasTotalRequestRateDropped = (steps: readonly WeightedStepTraffic[], hypot
   });
 };
 
-export interface Unanswered {
+export interface UnansweredEvidence {
   readonly odds: number;
   /** The estimated share of its requests that the canary responds to. */
   readonly answers: number;
@@ -150,7 +150,10 @@ export interface Unanswered {
 /**
  * Computes the evidence that some of the canary's requests get no response. Returns null if there is no sign of that.
  */
-export const unansweredOf = (traffic: TrafficCounts, plan: Pick<Plan, 'steps'>): Unanswered | null => {
+export const findUnansweredRequestEvidence = (
+  traffic: TrafficCounts,
+  plan: Pick<Plan, 'steps'>,
+): UnansweredEvidence | null => {
   const steps = attachStepWeights(traffic.steps, plan);
   if (
     steps.length < 2 ||

@@ -1,19 +1,19 @@
 // The `failures` selector may name a metric that is not exported, or miss a status. The 5xx responses in `requests`
 // then still reveal a broken canary.
 
-import { parseQuery, type Selector, selectorsOf } from '../promql/expression.ts';
-import { isServerError, outcomeOf } from '../promql/statuses.ts';
+import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../promql/expression.ts';
+import { classifyStatusMatcher, isServerError } from '../promql/statuses.ts';
 import type { UncountedErrors } from '../rollout/model/metric.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
-import type { MetricState, MetricVerdict, Rollout, Tally } from '../rollout/model/rollout.ts';
-import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
 import type { CountedSpec, MetricSpec } from '../rollout/model/spec.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { addTick, type EvidenceSettings, NO_EVIDENCE, oddsOf } from './evidence.ts';
-import { type Answers, subjectOf } from './metric-state.ts';
-import { STRICTER } from './preset-verdicts.ts';
-import { calibrationOf } from './verdict.ts';
-import { formatOdds, rates } from './verdict-text.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
+import { getVersionUnderTest, type SampleLookup } from './metric-state.ts';
+import { SIGNAL_THRESHOLD_FACTOR } from './preset-verdicts.ts';
+import { getMetricCalibration } from './verdict.ts';
+import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
 /**
  * The canary must have twice stable's rate of uncounted 5xx responses, so that this test adds almost no false
@@ -25,29 +25,32 @@ const UNCOUNTED_ERROR_TOLERANCE = 2;
 const checksServerErrorStatuses = (spec: MetricSpec): boolean => {
   if (spec.dryRun || spec.kind === 'latency') return false;
   if (spec.kind === 'counted' && spec.signals !== undefined) return true;
-  const selectors = selectorsOf(parseQuery(spec.kind === 'counted' ? spec.failures : spec.query));
+  const selectors = listExpressionSelectors(parsePromql(spec.kind === 'counted' ? spec.failures : spec.query));
   return selectors.some(({ matchers }) =>
     matchers.some(
-      (matcher) => outcomeOf(matcher) === 'failures' || (spec.kind === 'measured' && outcomeOf(matcher) !== null),
+      (matcher) =>
+        classifyStatusMatcher(matcher) === 'failures' ||
+        (spec.kind === 'measured' && classifyStatusMatcher(matcher) !== null),
     ),
   );
 };
 
-const parseFirstSelector = (text: string): Selector | undefined => selectorsOf(parseQuery(text))[0];
+const parseFirstSelector = (text: string): SelectorExpression | undefined =>
+  listExpressionSelectors(parsePromql(text))[0];
 
 /** Adds the 5xx responses of this poll that `failures` did not count. */
-export const withUncounted = (
+export const trackUncountedServerErrors = (
   rollout: Rollout,
   metric: MetricState,
   spec: MetricSpec,
-  getSample: Answers,
+  getSample: SampleLookup,
 ): MetricState => {
   const { firstAt } = rollout.traffic;
   if (spec.kind !== 'counted' || spec.signals !== undefined || spec.store !== undefined) return metric;
-  if (firstAt === null || subjectOf(rollout) !== 'canary') return metric;
+  if (firstAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
   const since = firstAt + rollout.plan.judgement.ignoreFirstMs;
   const isExcluded = buildDeliberateExclusionFilter(spec, getSample);
-  const updateVersion = (version: Arm): UncountedErrors =>
+  const updateVersion = (version: VersionRole): UncountedErrors =>
     addUncountedErrors(
       metric.uncounted?.[version] ?? { errors: 0, counted: 0, until: since },
       getSample(version),
@@ -61,7 +64,8 @@ export const withUncounted = (
     : { ...metric, uncounted };
 };
 
-const isServerErrorSeries = ({ id }: Series): boolean => [...labelsOf(id)].some((label) => isServerError(...label));
+const isServerErrorSeries = ({ id }: Series): boolean =>
+  [...parseSeriesLabels(id)].some((label) => isServerError(...label));
 
 /**
  * Adds one version's uncounted errors. `isExcluded` is null if `failures` uses a different metric than `requests`,
@@ -93,25 +97,25 @@ const addUncountedErrors = (
  */
 const buildDeliberateExclusionFilter = (
   spec: CountedSpec,
-  getSample: Answers,
+  getSample: SampleLookup,
 ): ((series: Series) => boolean) | null => {
   const [requests, failures] = [parseFirstSelector(spec.requests), parseFirstSelector(spec.failures)];
   if (failures === undefined || failures.metric !== requests?.metric) return null;
   const requestSeries = [getSample('canary'), getSample('stable')].flatMap((sample) =>
     sample?.kind === 'counters' ? sample.requests : [],
   );
-  const isAboutStatus = failures.matchers.some((matcher) => outcomeOf(matcher) === 'failures');
+  const isAboutStatus = failures.matchers.some((matcher) => classifyStatusMatcher(matcher) === 'failures');
   const deliberateMatchers = failures.matchers.filter((matcher) => {
     const { label, operator, value, matches } = matcher;
-    if (placeholdersIn(value).length > 0) return false;
+    if (findPlaceholders(value).length > 0) return false;
     if (operator.startsWith('!')) return true;
     return (
       isAboutStatus &&
-      outcomeOf(matcher) === null &&
-      requestSeries.some(({ id }) => matches(labelsOf(id).get(label) ?? ''))
+      classifyStatusMatcher(matcher) === null &&
+      requestSeries.some(({ id }) => matches(parseSeriesLabels(id).get(label) ?? ''))
     );
   });
-  return ({ id }) => deliberateMatchers.some(({ label, matches }) => !matches(labelsOf(id).get(label) ?? ''));
+  return ({ id }) => deliberateMatchers.some(({ label, matches }) => !matches(parseSeriesLabels(id).get(label) ?? ''));
 };
 
 /** Returns the time of each pod's first point. */
@@ -138,7 +142,7 @@ const computeIncreaseSince = (
 };
 
 /** Combines the metric's own verdict with the uncounted 5xx responses, which can only make it worse. */
-export const withUncountedVerdict = (
+export const applyUncountedErrorsToVerdict = (
   { plan, suspectedMs }: Rollout,
   spec: MetricSpec,
   { uncounted, total, subject }: MetricState,
@@ -146,7 +150,7 @@ export const withUncountedVerdict = (
 ): MetricVerdict => {
   if (spec.kind !== 'counted' || uncounted === undefined || subject !== 'canary' || verdict.kind === 'failed')
     return verdict;
-  const getUncountedErrors = (version: Arm): Tally => {
+  const getUncountedErrors = (version: VersionRole): RequestCounts => {
     const { requests } = total[version];
     return {
       requests,
@@ -156,7 +160,7 @@ export const withUncountedVerdict = (
   const [canary, stable] = [getUncountedErrors('canary'), getUncountedErrors('stable')];
   const { rollbackOdds, holdOdds, minFailures } = plan.judgement;
   if (canary.failures < minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return verdict;
-  const { phi } = calibrationOf(plan.judgement, spec.name);
+  const { phi } = getMetricCalibration(plan.judgement, spec.name);
   const settings: EvidenceSettings = {
     steps: 1,
     tolerance: UNCOUNTED_ERROR_TOLERANCE,
@@ -165,9 +169,9 @@ export const withUncountedVerdict = (
     floor: null,
   };
   const observation = { step: 0, subject: canary, reference: stable, frozen: null };
-  const odds = oddsOf(addTick(NO_EVIDENCE, observation, settings), settings);
-  const threshold = STRICTER * rollbackOdds;
-  const explanation = `5xx responses that \`failures\` does not count: ${rates({ canary, stable })}. Evidence score ${formatOdds(odds)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
+  const odds = computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, settings), settings);
+  const threshold = SIGNAL_THRESHOLD_FACTOR * rollbackOdds;
+  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
   if (odds >= threshold) return { kind: 'failed', odds, explanation };
   return odds >= holdOdds && suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds, explanation } : verdict;
 };

@@ -1,10 +1,10 @@
 // Infers from stable's history which probes the app counts, and removes them from that history.
-import { type BucketSeries, labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
-import { isOn, type Probe, type Signals } from '../rollout/model/signals.ts';
+import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
+import { type CountedProbe, isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
 import type { Ms } from '../util/units.ts';
-import { type PodTick, podTicks } from './history.ts';
-import { byAppPods, mapSeries, requestSeries } from './new-series.ts';
-import { isProbeRoute, routeOf } from './routes.ts';
+import { listPodIntervals, type PodInterval } from './history.ts';
+import { listRequestSeries, mapSampleSeries, withAppPodNames } from './new-series.ts';
+import { isProbeRoute, readRouteFromLabels } from './routes.ts';
 
 /** This window is long enough that rounding the number of probes hardly matters. */
 const PROBE_WINDOW_MS: Ms = 120_000;
@@ -18,11 +18,12 @@ const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries 
   points: series.points.map(([at]) => [at, 0]),
 });
 
-const getSeriesRoute = (series: Series, { routeLabels }: Signals): string => routeOf(labelsOf(series.id), routeLabels);
+const getSeriesRoute = (series: Series, { routeLabels }: Signals): string =>
+  readRouteFromLabels(parseSeriesLabels(series.id), routeLabels);
 
-const listRouteIntervals = (sample: Sample, signals: Signals, route: string | null): readonly PodTick[] =>
-  podTicks(
-    mapSeries(byAppPods(sample, signals), (series) =>
+const listRouteIntervals = (sample: Sample, signals: Signals, route: string | null): readonly PodInterval[] =>
+  listPodIntervals(
+    mapSampleSeries(withAppPodNames(sample, signals), (series) =>
       route === null || getSeriesRoute(series, signals) === route ? series : withZeroValues(series),
     ),
     null,
@@ -34,7 +35,7 @@ interface PodWindow {
   readonly requests: number;
 }
 
-const mergeIntervalsIntoWindows = (intervals: readonly PodTick[], minMs: Ms): readonly PodWindow[] =>
+const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
   [...Map.groupBy(intervals, ({ pod }) => pod).values()].flatMap((podIntervals) => {
     const windows: PodWindow[] = [];
     let currentWindow: PodWindow = { ms: 0, scrapes: 0, requests: 0 };
@@ -51,13 +52,13 @@ const mergeIntervalsIntoWindows = (intervals: readonly PodTick[], minMs: Ms): re
     return windows;
   });
 
-const withoutStartupProbes = (probes: readonly Probe[]): readonly Probe[] =>
+const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly CountedProbe[] =>
   probes.filter(({ isStartup }) => !isStartup);
 
 /** A pod that counts its probes never has fewer requests than probes. */
 const doRequestsAlwaysCoverProbes = (
-  intervals: readonly PodTick[],
-  probes: readonly Probe[],
+  intervals: readonly PodInterval[],
+  probes: readonly CountedProbe[],
   perScrape: number,
 ): boolean =>
   [0, PROBE_WINDOW_MS].every((minMs) => {
@@ -77,7 +78,11 @@ const doRequestsAlwaysCoverProbes = (
  * Returns the pod template's probes that the app counts as requests. Without history, all of them are assumed to be
  * counted.
  */
-export const countedProbes = (history: Sample | null, signals: Signals, probes: readonly Probe[]): readonly Probe[] =>
+export const selectProbesCountedByApp = (
+  history: Sample | null,
+  signals: Signals,
+  probes: readonly CountedProbe[],
+): readonly CountedProbe[] =>
   [...Map.groupBy(probes, ({ route }) => route)].flatMap(([route, routeProbes]) =>
     history === null || doRequestsAlwaysCoverProbes(listRouteIntervals(history, signals, route), routeProbes, 0)
       ? routeProbes
@@ -88,10 +93,10 @@ export const countedProbes = (history: Sample | null, signals: Signals, probes: 
  * Detects whether an app without route labels counts its metrics scrapes as requests. With only a few user requests per
  * scrape this cannot be determined, and is assumed not to be so, because user requests must not be subtracted.
  */
-export const countsScrapes = (history: Sample | null, signals: Signals): Signals['scrapes'] => {
+export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: Signals): Signals['scrapes'] => {
   const intervals = history === null ? [] : listRouteIntervals(history, signals, null);
   if (intervals.length === 0) return 'maybe';
-  const estimateProbeCount = ({ from, to }: PodTick): number =>
+  const estimateProbeCount = ({ from, to }: PodInterval): number =>
     withoutStartupProbes(signals.probes).reduce((sum, { everyMs }) => sum + (to - from) / everyMs, 0);
   const nonProbeRequestsPerScrape =
     intervals.reduce((sum, interval) => sum + interval.requests - estimateProbeCount(interval), 0) / intervals.length;
@@ -107,7 +112,7 @@ const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 
 /** Estimates how many of the requests before each point were probes, keyed by the point's time. */
 const estimateProbesPerPoint = (
   { points }: Series,
-  probes: readonly Probe[],
+  probes: readonly CountedProbe[],
   perScrape: number,
 ): ReadonlyMap<Ms, number> => {
   const probesByTime = new Map<Ms, number>();
@@ -140,15 +145,15 @@ const subtractProbesFromSeries = <AnySeries extends Series | BucketSeries>(
  * Reduces stable's history to user requests. Probes are subtracted from each pod's busiest series, which is the one
  * with its successes.
  */
-export const ofUsers = (history: Sample, signals: Signals | undefined): Sample => {
-  if (!isOn(signals, 'exclude-probes')) return history;
-  let sample = mapSeries(byAppPods(history, signals), (series) =>
+export const withoutProbesInHistory = (history: Sample, signals: Signals | undefined): Sample => {
+  if (!isSignalEnabled(signals, 'exclude-probes')) return history;
+  let sample = mapSampleSeries(withAppPodNames(history, signals), (series) =>
     isProbeRoute(getSeriesRoute(series, signals)) ? withZeroValues(series) : series,
   );
   for (const route of new Set([...signals.probes.map((probe) => probe.route), null])) {
     const probes = withoutStartupProbes(signals.probes).filter((probe) => probe.route === route);
     const perScrape = route === null && signals.scrapes === 'counted' ? 1 : 0;
-    const candidates = requestSeries(sample).filter(
+    const candidates = listRequestSeries(sample).filter(
       (series) => route === null || getSeriesRoute(series, signals) === route,
     );
     const busiest = [...Map.groupBy(candidates, ({ pod }) => pod).values()].flatMap((podSeries) =>
@@ -158,7 +163,7 @@ export const ofUsers = (history: Sample, signals: Signals | undefined): Sample =
       busiest.map((series) => [series.id, estimateProbesPerPoint(series, probes, perScrape)]),
     );
     if (probes.length + perScrape > 0)
-      sample = mapSeries(sample, (series) =>
+      sample = mapSampleSeries(sample, (series) =>
         subtractProbesFromSeries(series, probesBySeries.get(series.id) ?? new Map()),
       );
   }

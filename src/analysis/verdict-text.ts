@@ -1,22 +1,28 @@
-import type { Evidence, Start } from '../rollout/model/metric.ts';
+import type { Evidence, EvidenceStart } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { MetricState, MetricVerdict, Stream, Tally } from '../rollout/model/rollout.ts';
+import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../rollout/model/rollout.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../util/format.ts';
-import type { Arm } from '../util/units.ts';
-import { type EvidenceSettings, failuresBelow, loudestStart, oddsOf, upperBound } from './evidence.ts';
-import { inForce } from './learning.ts';
-import { shownBy } from './overdispersion.ts';
-import { MATTERS, msPerUnit, type SlowdownState } from './slowdown.ts';
+import type { VersionRole } from '../util/units.ts';
+import {
+  computeEvidenceScore,
+  computeZeroFailureUpperBound,
+  type EvidenceSettings,
+  findRiskRatioUpperBound,
+  findStepWithStrongestEvidence,
+} from './evidence.ts';
+import { withLearnedDispersion } from './learning.ts';
+import { estimateReferenceDispersion } from './overdispersion.ts';
+import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN, type SlowdownState } from './slowdown.ts';
 
-const getOtherVersion = (version: Arm): Arm => (version === 'stable' ? 'canary' : 'stable');
+const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');
 
-const CAPITALISED_VERSION_NAMES: Readonly<Record<Arm, string>> = { canary: 'The canary', stable: 'Stable' };
+const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
 
 export type EvidenceSpec = CountedSpec | LatencySpec;
 
 /** The spec and state of one metric, as input to the analysis. */
-export interface Case {
+export interface MetricInput {
   readonly spec: EvidenceSpec;
   readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency'>;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
@@ -24,9 +30,9 @@ export interface Case {
 }
 
 /** The settings and rollout position that all metrics of one poll share. */
-export interface Bench {
+export interface AnalysisContext {
   readonly judgement: PlannedAnalysis;
-  readonly subject: Arm;
+  readonly subject: VersionRole;
   /** The number of steps in the plan, or in the return of traffic to stable. */
   readonly steps: number;
   /** The index of the current step. If unset, the step that was counted last is used. */
@@ -43,17 +49,17 @@ export interface Bench {
  * A metric with its evidence scores. `odds` decides a hold. `rollbackScore` decides a rollback, and also requires the
  * minimum number of failures.
  */
-export interface Weighed extends Case {
+export interface ScoredMetric extends MetricInput {
   readonly calibration: Calibration;
   /** The settings of the test with the strongest evidence. */
   readonly settings: EvidenceSettings;
-  readonly streams: readonly Stream[];
+  readonly streams: readonly EvidenceStream[];
   /**
    * The test with the strongest evidence of a regression. A latency metric has one test for each bound, and
    * `mostInformativeStream` is the one with the most data.
    */
-  readonly loudest: Stream;
-  readonly telling: Stream;
+  readonly loudest: EvidenceStream;
+  readonly telling: EvidenceStream;
   readonly odds: number;
   readonly sure: number;
   /**
@@ -64,7 +70,7 @@ export interface Weighed extends Case {
    * The test in which both versions exceed the ceiling, or may do so, which is no reason for a rollback. Null if there
    * is none.
    */
-  readonly shared: Stream | null;
+  readonly shared: EvidenceStream | null;
   /**
    * The state of a latency slowdown. Null if the metric is not a latency, or if only its buckets are known, as in a
    * backtest.
@@ -75,19 +81,19 @@ export interface Weighed extends Case {
 // --- Text fragments ---------------------------------------------------------------
 
 /** Formats an evidence score, such as `5.5`, `31`, `1,200` or `over a million`. */
-export const formatOdds = (odds: number): string => {
+export const formatEvidenceScore = (odds: number): string => {
   if (odds >= 1e6) return 'over a million';
   return odds >= 10 ? formatCount(odds) : String(Number(odds.toPrecision(2)));
 };
 
 /** Returns the noun for the bad events that a metric counts, for use in messages. */
-const getFailureNoun = ({ spec }: Weighed): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
+const getFailureNoun = ({ spec }: ScoredMetric): string => (spec.kind === 'latency' ? 'slow requests' : 'failures');
 
-const formatFailureRate = ({ requests, failures }: Tally): string =>
+const formatFailureRate = ({ requests, failures }: RequestCounts): string =>
   requests === 0 ? 'without requests' : formatRate(failures, requests);
 
 /** Formats both versions' failure rates, such as `canary 2.7% (4/150), stable 0% (0/3,238)`. */
-export const rates = ({ canary, stable }: Readonly<Record<Arm, Tally>>): string =>
+export const formatFailureRates = ({ canary, stable }: Readonly<Record<VersionRole, RequestCounts>>): string =>
   `canary ${formatFailureRate(canary)}, stable ${formatFailureRate(stable)}`;
 
 /**
@@ -95,24 +101,24 @@ export const rates = ({ canary, stable }: Readonly<Record<Arm, Tally>>): string 
  * added, such as `slower than 250 ms`.
  */
 const formatRateComparison = (
-  { spec }: Weighed,
-  { bound }: Stream,
-  counts: Start | Evidence,
-  { subject }: Bench,
+  { spec }: ScoredMetric,
+  { bound }: EvidenceStream,
+  counts: EvidenceStart | Evidence,
+  { subject }: AnalysisContext,
 ): string => {
   const [canary, stable] =
     subject === 'canary' ? [counts.subject, counts.reference] : [counts.reference, counts.subject];
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
-  return `${rates({ canary, stable })}${bound === null ? '' : ` slower than ${formatNumber(bound, unit)}`}`;
+  return `${formatFailureRates({ canary, stable })}${bound === null ? '' : ` slower than ${formatNumber(bound, unit)}`}`;
 };
 
 /**
  * Describes the failure rates behind the evidence. If the regression began in a later step, they are counted from that
  * step.
  */
-const describeRegressionRates = (metric: Weighed, context: Bench): string => {
+const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext): string => {
   const { loudest } = metric;
-  const start = loudestStart(
+  const start = findStepWithStrongestEvidence(
     loudest.evidence,
     context.steps,
     isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
@@ -120,7 +126,7 @@ const describeRegressionRates = (metric: Weighed, context: Bench): string => {
   return formatRatesSinceStep(metric, start, context);
 };
 
-const formatRatesSinceStep = (metric: Weighed, start: Start | null, context: Bench): string => {
+const formatRatesSinceStep = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext): string => {
   const { loudest } = metric;
   if (start === null || start === loudest.evidence.starts[0])
     return formatRateComparison(metric, loudest, loudest.evidence, context);
@@ -130,14 +136,19 @@ const formatRatesSinceStep = (metric: Weighed, start: Start | null, context: Ben
   return `${formatRateComparison(metric, loudest, counts, context)} ${since}${earlierNote}`;
 };
 
-const describeVersionUnderTest = ({ subject }: Bench): string =>
+const describeVersionUnderTest = ({ subject }: AnalysisContext): string =>
   subject === 'canary' ? 'the new version' : 'the updated stable';
 
 /**
  * Returns a text such as `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio, as
  * docs/concepts/canary-analysis.md explains.
  */
-const describeEvidenceScore = (metric: Weighed, odds: number, otherMetricCount: number, context: Bench): string => {
+const describeEvidenceScore = (
+  metric: ScoredMetric,
+  odds: number,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): string => {
   const { tolerance } = metric.calibration;
   const toleranceNote =
     tolerance < 1.15
@@ -146,48 +157,49 @@ const describeEvidenceScore = (metric: Weighed, odds: number, otherMetricCount: 
   const qualifier = isEvidenceMainlyFromCeiling(metric)
     ? ` for exceeding the ceiling of ${formatCeiling(metric)}`
     : toleranceNote;
-  return `Evidence score ${formatOdds(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.judgement.rollbackOdds}`;
+  return `Evidence score ${formatEvidenceScore(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.judgement.rollbackOdds}`;
 };
 
 /** True if the evidence score would be less than half as high without the ceiling test. */
-const isEvidenceMainlyFromCeiling = ({ settings, loudest }: Weighed): boolean =>
+const isEvidenceMainlyFromCeiling = ({ settings, loudest }: ScoredMetric): boolean =>
   settings.ceiling !== null &&
-  oddsOf(loudest.evidence, { ...settings, ceiling: null }) < oddsOf(loudest.evidence, settings) / 2;
+  computeEvidenceScore(loudest.evidence, { ...settings, ceiling: null }) <
+    computeEvidenceScore(loudest.evidence, settings) / 2;
 
-const formatCeiling = ({ spec }: Weighed): string => {
+const formatCeiling = ({ spec }: ScoredMetric): string => {
   const ceiling = formatRatio(spec.ceiling ?? 1);
   if (spec.slo === null) return ceiling;
   const objective = `${Number((spec.slo.objective * 100).toPrecision(6))}%`;
   return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
-const describeBurstAllowance = (metric: Weighed): string => {
+const describeBurstAllowance = (metric: ScoredMetric): string => {
   const { calibration, loudest } = metric;
-  const { phi } = inForce(calibration, loudest);
+  const { phi } = withLearnedDispersion(calibration, loudest);
   const size = Number(phi.toPrecision(2));
   if (phi < 1.05) return '';
-  return loudest.clumps !== undefined && shownBy(loudest.clumps, calibration).phi < phi
+  return loudest.clumps !== undefined && estimateReferenceDispersion(loudest.clumps, calibration).phi < phi
     ? `. The score allows for possible bursts of ${size} ${getFailureNoun(metric)}`
     : `. The score allows for bursts of about ${size} ${getFailureNoun(metric)}`;
 };
 
-const isDryRunMetric = ({ spec }: Weighed, { judgement }: Bench): boolean =>
+const isDryRunMetric = ({ spec }: ScoredMetric, { judgement }: AnalysisContext): boolean =>
   spec.dryRun || judgement.mode === 'dry-run';
 
-const describeWeightHold = (metric: Weighed, context: Bench): string =>
+const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): string =>
   isDryRunMetric(metric, context) ? 'The weight would be held' : 'The weight is held';
 
 /** Quotes a route and replaces unsafe characters, because it comes from an untrusted metric label. */
-export const quotedRoute = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
+export const quoteRouteLabel = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
 
 /** Returns a sentence to append, such as "Mean latency on `/cart`: canary 80 ms, stable 40 ms". */
-const describeMeanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): string => {
+const describeMeanLatency = ({ spec, slowdown }: ScoredMetric, { subject }: AnalysisContext): string => {
   const meanSlowdown = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
   if (spec.kind !== 'latency' || meanSlowdown?.kind !== 'mean') return '';
-  const ms = msPerUnit(spec);
+  const ms = getMsPerHistogramUnit(spec);
   const formatLatency = (value: number): string =>
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
-  const where = meanSlowdown.route === '' ? '' : ` on ${quotedRoute(meanSlowdown.route)}`;
+  const where = meanSlowdown.route === '' ? '' : ` on ${quoteRouteLabel(meanSlowdown.route)}`;
   const [canary, stable] =
     subject === 'canary'
       ? [meanSlowdown.subject, meanSlowdown.reference]
@@ -197,31 +209,49 @@ const describeMeanLatency = ({ spec, slowdown }: Weighed, { subject }: Bench): s
 
 // --- Verdicts ---------------------------------------------------------------------
 
-export const failed = (metric: Weighed, odds: number, otherMetricCount: number, context: Bench): MetricVerdict => ({
+export const buildFailedVerdict = (
+  metric: ScoredMetric,
+  odds: number,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): MetricVerdict => ({
   kind: 'failed',
   odds,
   explanation: `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeSinglePodFailures(metric, context)}${describeBurstAllowance(metric)}${describeMeanLatency(metric, context)}`,
 });
 
-export const failedObviously = (metric: Weighed, start: Start, context: Bench): MetricVerdict => ({
+export const buildObviousFailureVerdict = (
+  metric: ScoredMetric,
+  start: EvidenceStart,
+  context: AnalysisContext,
+): MetricVerdict => ({
   kind: 'failed',
   odds: metric.odds,
   explanation: `${formatRatesSinceStep(metric, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
 });
 
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
-export const POD_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
+export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
 /** Failures on only one of several pods may be a problem of that pod or its node. */
-const describeSinglePodFailures = (metric: Weighed, { subject, canaryPods }: Bench): string => {
+const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }: AnalysisContext): string => {
   const pods = Object.keys(metric.state.failuresByPod);
   const [onlyPod] = pods;
-  return subject === 'canary' && pods.length === 1 && onlyPod !== undefined && POD_NAME.test(onlyPod) && canaryPods > 1
+  return subject === 'canary' &&
+    pods.length === 1 &&
+    onlyPod !== undefined &&
+    POD_NAME_PATTERN.test(onlyPod) &&
+    canaryPods > 1
     ? `. All ${getFailureNoun(metric)} were on ${onlyPod}, one of ${canaryPods} pods`
     : '';
 };
 
-export const held = (metric: Weighed, odds: number, otherMetricCount: number, context: Bench): MetricVerdict => {
+export const buildHeldVerdict = (
+  metric: ScoredMetric,
+  odds: number,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): MetricVerdict => {
   if (metric.slowdown?.kind === 'warming') {
     const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until they get faster or the warm-up ends`;
     return {
@@ -239,13 +269,21 @@ export const held = (metric: Weighed, odds: number, otherMetricCount: number, co
   return { kind: 'held', odds, explanation };
 };
 
-export const bothUnhealthy = (metric: Weighed, sharedStream: Stream, context: Bench): MetricVerdict => {
+export const buildBothUnhealthyVerdict = (
+  metric: ScoredMetric,
+  sharedStream: EvidenceStream,
+  context: AnalysisContext,
+): MetricVerdict => {
   const explanation = `${describeCeilingBreach(metric, sharedStream, context)}. ${describeWeightHold(metric, context)}`;
   return { kind: 'held', odds: metric.odds, explanation };
 };
 
-const describeCeilingBreach = (metric: Weighed, sharedStream: Stream, context: Bench): string => {
-  const start = loudestStart(sharedStream.evidence, context.steps, 'ceiling') ?? sharedStream.evidence;
+const describeCeilingBreach = (
+  metric: ScoredMetric,
+  sharedStream: EvidenceStream,
+  context: AnalysisContext,
+): string => {
+  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.steps, 'ceiling') ?? sharedStream.evidence;
   const { requests, failures } = start.reference;
   const conclusion =
     failures > (metric.spec.ceiling ?? 1) * requests
@@ -257,7 +295,11 @@ const describeCeilingBreach = (metric: Weighed, sharedStream: Stream, context: B
 /**
  * Builds the verdict of a metric that neither fails nor holds the weight. It passes, or is pending for lack of data.
  */
-export const going = (metric: Weighed, otherMetricCount: number, context: Bench): MetricVerdict => {
+export const buildPassOrPendingVerdict = (
+  metric: ScoredMetric,
+  otherMetricCount: number,
+  context: AnalysisContext,
+): MetricVerdict => {
   const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.telling.evidence }, context);
   if (shortageVerdict !== null) return shortageVerdict;
   const isSuspect = metric.odds >= context.judgement.holdOdds;
@@ -275,18 +317,21 @@ export const going = (metric: Weighed, otherMetricCount: number, context: Bench)
 };
 
 /** Explains why a suspicious metric does not hold the weight by itself. */
-const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough }: Bench): string => {
+const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough }: AnalysisContext): string => {
   if (isHeldLongEnough) return 'The maximum hold time has elapsed';
   return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
 };
 
 /** Describes the evidence that `require-evidence` still needs, or returns null if it is satisfied. */
-const describeMissingRequiredEvidence = (metric: Weighed, { judgement, subject }: Bench): string | null => {
+const describeMissingRequiredEvidence = (
+  metric: ScoredMetric,
+  { judgement, subject }: AnalysisContext,
+): string | null => {
   const { requireEvidence } = judgement;
   if (requireEvidence === null || metric.spec.dryRun || subject === 'stable') return null;
   const { evidence } = metric.telling;
   const { floor } = metric.spec;
-  const bound = upperBound(evidence);
+  const bound = findRiskRatioUpperBound(evidence);
   if (bound !== null && bound <= requireEvidence) return null;
   const hasNoFailures = evidence.subject.failures === 0;
   // Without any failures, the ratio to stable's rate cannot be bounded, but the rate can be shown to be below the
@@ -294,7 +339,7 @@ const describeMissingRequiredEvidence = (metric: Weighed, { judgement, subject }
   if (
     hasNoFailures &&
     floor !== null &&
-    failuresBelow(evidence, inForce(metric.calibration, metric.telling).phi) <= floor
+    computeZeroFailureUpperBound(evidence, withLearnedDispersion(metric.calibration, metric.telling).phi) <= floor
   )
     return null;
   const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
@@ -302,29 +347,31 @@ const describeMissingRequiredEvidence = (metric: Weighed, { judgement, subject }
   return `${boundText}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
 };
 
-const describeTooFewFailures = (metric: Weighed): string => `Too few ${getFailureNoun(metric)} for a confidence bound`;
+const describeTooFewFailures = (metric: ScoredMetric): string =>
+  `Too few ${getFailureNoun(metric)} for a confidence bound`;
 
-const formatConfidenceBound = (bound: number, subject: Arm): string =>
+const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
   `Less than ${bound}x ${formatVersionName(getOtherVersion(subject))}'s rate (95% confidence)`;
 
 /** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
-const describePassConfidence = (metric: Weighed, context: Bench): string => {
+const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
   const { telling, calibration, spec, settings, loudest } = metric;
   const { subject, judgement } = context;
   const { evidence } = telling;
-  if (metric.slowdown?.kind === 'none' && oddsOf(loudest.evidence, settings) >= judgement.holdOdds)
+  if (metric.slowdown?.kind === 'none' && computeEvidenceScore(loudest.evidence, settings) >= judgement.holdOdds)
     return spec.kind === 'latency' && spec.bound !== null
       ? 'Requests no longer exceed `bound` more often'
-      : `No lasting slowdown of at least ${formatRatio(MATTERS.factor - 1)} and ${MATTERS.ms} ms`;
+      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms`;
   const isBelowFloor =
-    settings.floor !== null && oddsOf(loudest.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
+    settings.floor !== null &&
+    computeEvidenceScore(loudest.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (evidence.subject.failures === 0)
-    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(failuresBelow(evidence, inForce(calibration, telling).phi))} (95% confidence)`;
+    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(computeZeroFailureUpperBound(evidence, withLearnedDispersion(calibration, telling).phi))} (95% confidence)`;
   if (isClearlyBetterThanReference(evidence))
     return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
-  const bound = upperBound(evidence);
+  const bound = findRiskRatioUpperBound(evidence);
   return bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
 };
 
@@ -348,7 +395,7 @@ interface RequestCountInput {
 
 interface StepContext {
   readonly judgement: PlannedAnalysis;
-  readonly subject: Arm;
+  readonly subject: VersionRole;
   readonly step?: number;
   readonly isLast: boolean;
 }

@@ -1,33 +1,40 @@
 import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { MetricVerdict, Stream } from '../rollout/model/rollout.ts';
+import type { EvidenceStream, MetricVerdict } from '../rollout/model/rollout.ts';
 import { findObviousFailure } from './backstop.ts';
-import { ceilingOdds, type EvidenceSettings, loudestStart, NO_EVIDENCE, NONE, oddsOf } from './evidence.ts';
-import { unexcused } from './learning.ts';
-import { type SlowdownState, slowdownOf } from './slowdown.ts';
 import {
-  type Bench,
-  bothUnhealthy,
-  type Case,
+  computeCeilingScore,
+  computeEvidenceScore,
+  type EvidenceSettings,
+  findStepWithStrongestEvidence,
+  NO_EVIDENCE,
+  ZERO_COUNTS,
+} from './evidence.ts';
+import { findEvidenceWithoutBurstAllowance } from './learning.ts';
+import { classifySlowdown, type SlowdownState } from './slowdown.ts';
+import {
+  type AnalysisContext,
+  buildBothUnhealthyVerdict,
+  buildFailedVerdict,
+  buildHeldVerdict,
+  buildObviousFailureVerdict,
+  buildPassOrPendingVerdict,
   type EvidenceSpec,
-  failed,
-  failedObviously,
-  going,
-  held,
-  type Weighed,
+  type MetricInput,
+  type ScoredMetric,
 } from './verdict-text.ts';
 
-export type { Bench, Case, EvidenceSpec } from './verdict-text.ts';
-export { formatOdds } from './verdict-text.ts';
+export type { AnalysisContext, EvidenceSpec, MetricInput } from './verdict-text.ts';
+export { formatEvidenceScore } from './verdict-text.ts';
 
 /** The canary needs at least this many failed requests before it can be rolled back. */
-export const MIN_FAILURES = 3;
+export const MIN_FAILURES_FOR_ROLLBACK = 3;
 
 /**
  * The rollback and hold thresholds for each value of the `odds` input. `strict` guarantees at most 1 false rollback in
  * 100, and `fast` 1 in 20.
  */
-export const ODDS = {
+export const ODDS_THRESHOLDS = {
   strict: { rollbackOdds: 100, holdOdds: 10 },
   balanced: { rollbackOdds: 30, holdOdds: 5 },
   fast: { rollbackOdds: 20, holdOdds: 5 },
@@ -37,7 +44,7 @@ export const ODDS = {
  * Builds the settings of one sequential test, where a null `bound` means failed requests. For a latency, `ceiling` and
  * `floor` apply only to the user's own bound.
  */
-export const settingsOf = (
+export const buildEvidenceSettings = (
   spec: EvidenceSpec,
   { phi, tolerance }: Calibration,
   steps: number,
@@ -55,7 +62,7 @@ export const settingsOf = (
 
 const DEFAULT_CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
-export const calibrationOf = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
+export const getMetricCalibration = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
   (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? DEFAULT_CALIBRATION;
 
 /**
@@ -63,17 +70,18 @@ export const calibrationOf = ({ metrics }: PlannedAnalysis, name: string): Calib
  * by a weighted mean, which is again valid evidence (https://arxiv.org/abs/1912.06116). A failure or hold is attributed
  * to the metric that contributes the most.
  */
-export const judge = (inputs: readonly Case[], context: Bench): readonly MetricVerdict[] => {
+export const analyseMetrics = (inputs: readonly MetricInput[], context: AnalysisContext): readonly MetricVerdict[] => {
   const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
   const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
-  const combineScores = (getScore: (metric: Weighed) => number): number =>
+  const combineScores = (getScore: (metric: ScoredMetric) => number): number =>
     decidingMetrics.reduce((sum, metric) => sum + metric.calibration.part * getScore(metric), 0);
   const combinedScores = { sure: combineScores(({ sure }) => sure), odds: combineScores(({ odds }) => odds) };
-  const findStrongestMetric = (getScore: (metric: Weighed) => number): Weighed | undefined =>
+  const findStrongestMetric = (getScore: (metric: ScoredMetric) => number): ScoredMetric | undefined =>
     decidingMetrics.toSorted((a, b) => b.calibration.part * getScore(b) - a.calibration.part * getScore(a))[0];
   const { rollbackOdds, holdOdds } = context.judgement;
   const failingMetric = combinedScores.sure >= rollbackOdds ? findStrongestMetric(({ sure }) => sure) : undefined;
-  const reliesOnAssumedBurstSize = ({ calibration, gross }: Weighed): boolean => calibration.part * gross >= holdOdds;
+  const reliesOnAssumedBurstSize = ({ calibration, gross }: ScoredMetric): boolean =>
+    calibration.part * gross >= holdOdds;
   const suspectMetric =
     combinedScores.odds >= holdOdds
       ? findStrongestMetric(({ odds }) => odds)
@@ -83,14 +91,16 @@ export const judge = (inputs: readonly Case[], context: Bench): readonly MetricV
     const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
     const { sure, odds } = metric.spec.dryRun ? metric : combinedScores;
     if (metric.spec.dryRun ? sure >= rollbackOdds : metric === failingMetric)
-      return failed(metric, sure, otherMetricCount, context);
+      return buildFailedVerdict(metric, sure, otherMetricCount, context);
     const obviousFailure =
       metric.spec.kind === 'counted' ? findObviousFailure(metric.loudest.evidence, metric.spec.floor) : null;
-    if (obviousFailure !== null) return failedObviously(metric, obviousFailure, context);
-    if (context.isHeldLongEnough) return going(metric, otherMetricCount, context);
-    if (metric.shared !== null) return bothUnhealthy(metric, metric.shared, context);
+    if (obviousFailure !== null) return buildObviousFailureVerdict(metric, obviousFailure, context);
+    if (context.isHeldLongEnough) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
+    if (metric.shared !== null) return buildBothUnhealthyVerdict(metric, metric.shared, context);
     const isSuspect = metric.spec.dryRun ? odds >= holdOdds : metric === suspectMetric && failingMetric === undefined;
-    return isSuspect ? held(metric, odds, otherMetricCount, context) : going(metric, otherMetricCount, context);
+    return isSuspect
+      ? buildHeldVerdict(metric, odds, otherMetricCount, context)
+      : buildPassOrPendingVerdict(metric, otherMetricCount, context);
   });
 };
 
@@ -101,30 +111,32 @@ const NOT_ANALYSED_VERDICT: MetricVerdict = {
     "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`",
 };
 
-const scoreMetricEvidence = (input: Case, context: Bench): Weighed => {
+const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): ScoredMetric => {
   const { judgement, steps } = context;
-  const calibration = calibrationOf(judgement, input.spec.name);
+  const calibration = getMetricCalibration(judgement, input.spec.name);
   const { streams } = input.state;
-  const getFullSettings = ({ bound }: Stream): EvidenceSettings => settingsOf(input.spec, calibration, steps, bound);
-  const isSharedCeilingBreach = (stream: Stream): boolean =>
+  const getFullSettings = ({ bound }: EvidenceStream): EvidenceSettings =>
+    buildEvidenceSettings(input.spec, calibration, steps, bound);
+  const isSharedCeilingBreach = (stream: EvidenceStream): boolean =>
     !isCanaryStillFailingEverything(stream, context) &&
     areBothVersionsAboveCeiling(stream.evidence, getFullSettings(stream), context);
   const sharedCeilingStream = streams.find(isSharedCeilingBreach) ?? null;
   // While stable also exceeds the ceiling, exceeding it is no evidence against the new version.
-  const getStreamSettings = (stream: Stream): EvidenceSettings =>
+  const getStreamSettings = (stream: EvidenceStream): EvidenceSettings =>
     sharedCeilingStream === null ? getFullSettings(stream) : { ...getFullSettings(stream), ceiling: null };
-  const computeStreamScore = (stream: Stream): number => oddsOf(stream.evidence, getStreamSettings(stream));
-  const computeRollbackScore = (stream: Stream): number =>
+  const computeStreamScore = (stream: EvidenceStream): number =>
+    computeEvidenceScore(stream.evidence, getStreamSettings(stream));
+  const computeRollbackScore = (stream: EvidenceStream): number =>
     stream.evidence.subject.failures >= judgement.minFailures
       ? computeStreamScore(stream)
       : Math.min(1, computeStreamScore(stream));
-  const computeUnadjustedScore = (stream: Stream): number => {
-    const evidence = unexcused(stream, calibration);
-    return evidence === null ? 0 : oddsOf(evidence, getStreamSettings(stream));
+  const computeUnadjustedScore = (stream: EvidenceStream): number => {
+    const evidence = findEvidenceWithoutBurstAllowance(stream, calibration);
+    return evidence === null ? 0 : computeEvidenceScore(evidence, getStreamSettings(stream));
   };
   const weights = computeLatencyBoundWeights(input);
   // A latency metric without any analysed bound has the neutral evidence score of 1.
-  const computeWeightedMean = (getScore: (stream: Stream) => number): number =>
+  const computeWeightedMean = (getScore: (stream: EvidenceStream) => number): number =>
     streams.length === 0
       ? 1
       : streams.reduce((sum, stream, index) => sum + (weights[index] ?? 0) * getScore(stream), 0);
@@ -152,10 +164,13 @@ const scoreMetricEvidence = (input: Case, context: Bench): Weighed => {
   };
 };
 
-const classifyMetricSlowdown = ({ spec, state }: Case, { subject, isHeldLongEnough }: Bench): SlowdownState | null =>
+const classifyMetricSlowdown = (
+  { spec, state }: MetricInput,
+  { subject, isHeldLongEnough }: AnalysisContext,
+): SlowdownState | null =>
   spec.kind !== 'latency' || state.latency === undefined
     ? null
-    : slowdownOf(spec, state.latency, {
+    : classifySlowdown(spec, state.latency, {
         bounds: state.streams.map(({ bound }) => bound),
         isSameImage: subject === 'stable',
         isHeldLongEnough,
@@ -167,14 +182,21 @@ const classifyMetricSlowdown = ({ spec, state }: Case, { subject, isHeldLongEnou
  * this is also true while the version under test is not clearly worse than the reference. Without that, a shared
  * incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
  */
-const areBothVersionsAboveCeiling = (evidence: Evidence, settings: EvidenceSettings, context: Bench): boolean => {
+const areBothVersionsAboveCeiling = (
+  evidence: Evidence,
+  settings: EvidenceSettings,
+  context: AnalysisContext,
+): boolean => {
   const { ceiling } = settings;
   const { judgement, steps, isHeldLongEnough } = context;
-  if (ceiling === null || ceilingOdds(evidence, 'subject', steps) < judgement.rollbackOdds) return false;
-  const start = loudestStart(evidence, steps, 'ceiling');
+  if (ceiling === null || computeCeilingScore(evidence, 'subject', steps) < judgement.rollbackOdds) return false;
+  const start = findStepWithStrongestEvidence(evidence, steps, 'ceiling');
   if (start === null || start.reference.requests === 0) return false;
   if (start.reference.failures > ceiling * start.reference.requests) return true;
-  const relativeScore = oddsOf({ ...evidence, starts: [start] }, { ...settings, steps: 1, ceiling: null, floor: null });
+  const relativeScore = computeEvidenceScore(
+    { ...evidence, starts: [start] },
+    { ...settings, steps: 1, ceiling: null, floor: null },
+  );
   return !isHeldLongEnough && relativeScore < judgement.holdOdds;
 };
 
@@ -185,21 +207,24 @@ const TOTAL_FAILURE_RATIO = 0.9;
  * If stable fails every request, only the ceiling can show whether the canary fixes it. A shared incident only excuses
  * the canary until the maximum hold time has elapsed.
  */
-const isCanaryStillFailingEverything = ({ bound, evidence: { subject } }: Stream, context: Bench): boolean =>
+const isCanaryStillFailingEverything = (
+  { bound, evidence: { subject } }: EvidenceStream,
+  context: AnalysisContext,
+): boolean =>
   context.isHeldLongEnough &&
   context.subject === 'canary' &&
   bound === null &&
   subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
 
-const EMPTY_STREAM: Stream = {
+const EMPTY_STREAM: EvidenceStream = {
   bound: null,
   pending: { stable: null, canary: null },
-  total: { stable: NONE, canary: NONE },
+  total: { stable: ZERO_COUNTS, canary: ZERO_COUNTS },
   evidence: NO_EVIDENCE,
 };
 
 /** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
-const computeLatencyBoundWeights = ({ spec, state }: Case): readonly number[] => {
+const computeLatencyBoundWeights = ({ spec, state }: MetricInput): readonly number[] => {
   const count = state.streams.length;
   const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec)) && count > 1;
   return state.streams.map(({ bound }) =>
@@ -214,5 +239,5 @@ const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =
  * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The
  * user's `bound` always ranks first.
  */
-const scoreAmountOfFailureData = ({ bound, evidence }: Stream, spec: EvidenceSpec): number =>
+const scoreAmountOfFailureData = ({ bound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
   isUserLatencyBound(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;

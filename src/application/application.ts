@@ -1,17 +1,24 @@
 // Gives one job access to the application: its inputs, and the manifests or Helm release that they name.
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Tools } from '../ports/application.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { ApplicationSpec, GeneratedDocument } from '../rollout/model/application.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
-import { loadChart, loadChartAgain, readRollbackHooks, withGeneratedValues } from './chart.ts';
-import { createHelm, type Helm } from './helm/client.ts';
-import { readHelmCommand } from './helm/command.ts';
+import { loadHelmChart, readRollbackHooks, reloadChartWithGeneratedValues, withGeneratedValues } from './chart.ts';
+import { createHelmClient, type HelmClient } from './helm/client.ts';
+import { parseHelmCommand } from './helm/command.ts';
 import type { HelmRelease } from './helm/release.ts';
-import { createSecrets, type Secrets } from './secrets.ts';
-import { digestOf, type Loaded, loadManifests, objectsIn, type Source, withMigrations } from './source.ts';
+import { createSecretMasker, type SecretMasker } from './secrets.ts';
+import {
+  computeReleaseDigest,
+  loadManifests,
+  parseSourceObjects,
+  type ReleaseSource,
+  type ResultOrFindings,
+  separateMigrations,
+} from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
 /**
@@ -35,27 +42,27 @@ export interface Application {
   readonly clock: Clock;
   /** Undefined if the job has none of the application inputs, as in a sweep. */
   readonly spec: ApplicationSpec | undefined;
-  readonly secrets: Secrets;
+  readonly secrets: SecretMasker;
   readonly tools: Tools;
   /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
   /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
   namespaceOf(deployment: string): Promise<string | null>;
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
-  helm(namespace: string): Loaded<Helm> | null;
+  helm(namespace: string): ResultOrFindings<HelmClient> | null;
   /**
    * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet.
    * `images` has moving tags already resolved.
    */
-  source(namespace: string, isInstall?: boolean, images?: readonly string[]): Promise<Loaded<Source>>;
+  source(namespace: string, isInstall?: boolean, images?: readonly string[]): Promise<ResultOrFindings<ReleaseSource>>;
   /**
    * Renders the fetched chart again for planning. A chart can look up cluster objects, which may have changed while
    * this run waited.
    */
-  renderForPlan(helm: Helm, namespace: string, isInstall: boolean): Promise<Loaded<Source>>;
+  renderForPlan(helm: HelmClient, namespace: string, isInstall: boolean): Promise<ResultOrFindings<ReleaseSource>>;
   /** Replaces the matching documents of the cached source with these generated ones. */
-  useGenerated(documents: readonly GeneratedDocument[]): Promise<Loaded<Source>>;
-  revision(helm: Helm, number: number): Promise<Loaded<InstalledRevision>>;
+  useGenerated(documents: readonly GeneratedDocument[]): Promise<ResultOrFindings<ReleaseSource>>;
+  revision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
 }
 
 export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'tools'> {
@@ -65,19 +72,26 @@ export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock
   readonly logOnly: (text: string) => void;
 }
 
-const NO_INPUTS_FINDING: Finding = finding(
+const NO_INPUTS_FINDING: Finding = createFinding(
   'apply-unreadable',
   'apply',
   'This job has no `helm`, `apply` or `migrations` input',
 );
 
-export const openApplication = ({ cluster, clock, spec, tools, context, logOnly }: ApplicationOptions): Application => {
-  const command = spec?.helm == null ? null : readHelmCommand(spec.helm, tools.environment, context);
-  const secrets = createSecrets();
+export const createApplication = ({
+  cluster,
+  clock,
+  spec,
+  tools,
+  context,
+  logOnly,
+}: ApplicationOptions): Application => {
+  const command = spec?.helm == null ? null : parseHelmCommand(spec.helm, tools.environment, context);
+  const secrets = createSecretMasker();
   if (command?.ok) secrets.addCommand(command.value);
-  const clients = new Map<string, Helm>();
+  const clients = new Map<string, HelmClient>();
   const revisions = new Map<number, InstalledRevision>();
-  let cachedSource: Source | null = null;
+  let cachedSource: ReleaseSource | null = null;
   let lastToolError = '';
 
   /**
@@ -93,12 +107,12 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
 
   const getHelmClient: Application['helm'] = (namespace) => {
     if (!command?.ok) return command;
-    const client = clients.get(namespace) ?? createHelm({ ...reader, command: command.value, namespace });
+    const client = clients.get(namespace) ?? createHelmClient({ ...reader, command: command.value, namespace });
     clients.set(namespace, client);
     return ok(client);
   };
 
-  const cacheSource = (sourceResult: Loaded<Source>): Loaded<Source> => {
+  const cacheSource = (sourceResult: ResultOrFindings<ReleaseSource>): ResultOrFindings<ReleaseSource> => {
     if (sourceResult.ok) cachedSource = sourceResult.value;
     return sourceResult;
   };
@@ -107,14 +121,14 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
     namespace: string,
     isInstall: boolean,
     images: readonly string[],
-  ): Promise<Loaded<Source>> => {
+  ): Promise<ResultOrFindings<ReleaseSource>> => {
     if (spec === undefined) return problem([NO_INPUTS_FINDING]);
     const client = getHelmClient(namespace);
-    if (client !== null) return client.ok ? loadChart(reader, spec, client.value, isInstall) : client;
+    if (client !== null) return client.ok ? loadHelmChart(reader, spec, client.value, isInstall) : client;
     if (spec.apply.length > 0) return loadManifests(reader, spec);
-    const splitResult = await withMigrations(reader, spec, [], { images });
+    const splitResult = await separateMigrations(reader, spec, [], { images });
     return splitResult.ok
-      ? ok({ ...splitResult.value, digest: digestOf([images, spec.followers, splitResult.value]) })
+      ? ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) })
       : splitResult;
   };
 
@@ -124,7 +138,7 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
   const renderForPlan: Application['renderForPlan'] = async (client, namespace, isInstall) => {
     const earlierSource = await getSource(namespace, isInstall);
     if (!earlierSource.ok || spec === undefined) return earlierSource;
-    return cacheSource(await loadChartAgain(reader, spec, client, isInstall, earlierSource.value));
+    return cacheSource(await reloadChartWithGeneratedValues(reader, spec, client, isInstall, earlierSource.value));
   };
 
   const applyGeneratedDocuments: Application['useGenerated'] = async (documents) =>
@@ -147,7 +161,9 @@ export const openApplication = ({ cluster, clock, spec, tools, context, logOnly 
     if (cachedRevision !== undefined) return ok(cachedRevision);
     const release = await client.revision(number);
     if (!release.ok) return problem([release.problem]);
-    const objects = await objectsIn(reader, 'helm', `revision ${number}`, release.value.manifest, { mayRound: true });
+    const objects = await parseSourceObjects(reader, 'helm', `revision ${number}`, release.value.manifest, {
+      mayRound: true,
+    });
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
     const installedRevision = { release: release.value, objects: objects.value, rollbackHooks };

@@ -1,29 +1,29 @@
 import type { KubeObject } from '../kube/objects/objects.ts';
-import type { ApplicationSpec, GeneratedDocument, Migration } from '../rollout/model/application.ts';
-import { type Fields, listOf, textOf } from '../util/shape.ts';
+import type { ApplicationSpec, GeneratedDocument, PlannedMigration } from '../rollout/model/application.ts';
+import { asArray, asString, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
-import type { Helm } from './helm/client.ts';
-import { invalidArguments } from './helm/command.ts';
-import { findGenerated, withGenerated } from './helm/generated.ts';
+import type { HelmClient } from './helm/client.ts';
+import { buildHelmArgumentsFinding } from './helm/command.ts';
+import { findDocumentsWithGeneratedValues, withGeneratedDocuments } from './helm/generated.ts';
 import type { HelmRelease } from './helm/release.ts';
-import { isGuardedHook } from './objects/retention.ts';
-import { imagesOf } from './objects/workloads.ts';
+import { isHookProtectedFromDeletion } from './objects/retention.ts';
+import { listWorkloadImages } from './objects/workloads.ts';
 import {
-  concatLoaded,
-  digestOf,
-  type Loaded,
-  objectsIn,
+  computeReleaseDigest,
+  concatResultLists,
+  parseSourceObjects,
+  type ReleaseSource,
   type RenderedChart,
-  type Source,
+  type ResultOrFindings,
   type SourceMigration,
-  withMigrations,
+  separateMigrations,
 } from './source.ts';
 import type { SourceReader } from './source-reader.ts';
 
 type UnparsedChart = Omit<RenderedChart, 'hooks' | 'guardsHooks' | 'images'>;
 
 /** Helm runs hooks by weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
-const compareHookOrder = (a: Fields, b: Fields): number => {
+const compareHookOrder = (a: UnknownRecord, b: UnknownRecord): number => {
   const [nameA, nameB] = [String(a['name']), String(b['name'])];
   const byWeight = Number(a['weight'] ?? 0) - Number(b['weight'] ?? 0);
   return byWeight || Number(nameA > nameB) - Number(nameA < nameB);
@@ -31,12 +31,17 @@ const compareHookOrder = (a: Fields, b: Fields): number => {
 
 const parseHelmHook = async (
   reader: SourceReader,
-  hook: Fields,
-  when: Migration['when'],
-): Promise<Loaded<readonly SourceMigration[]>> => {
-  const parsed = await objectsIn(reader, 'helm', textOf(hook['path']) ?? 'hook', textOf(hook['manifest']) ?? '');
+  hook: UnknownRecord,
+  when: PlannedMigration['when'],
+): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
+  const parsed = await parseSourceObjects(
+    reader,
+    'helm',
+    asString(hook['path']) ?? 'hook',
+    asString(hook['manifest']) ?? '',
+  );
   if (!parsed.ok) return parsed;
-  const policies = listOf(hook['delete_policies']);
+  const policies = asArray(hook['delete_policies']);
   const deleteOn = (['succeeded', 'failed'] as const).filter((result) => policies.includes(`hook-${result}`));
   const replaces = policies.length === 0 || policies.includes('before-hook-creation');
   return ok(parsed.value.map((object) => ({ object, origin: 'hook', when, replaces, deleteOn })));
@@ -45,18 +50,18 @@ const parseHelmHook = async (
 const parseReleaseHooks = async (
   reader: SourceReader,
   { release, isInstall, skipsHooks }: UnparsedChart,
-): Promise<Loaded<readonly SourceMigration[]>> => {
+): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
   if (skipsHooks) return ok([]);
   const verb = isInstall ? 'install' : 'upgrade';
   const parseHooksForEvent = (
     event: string,
-    when: Migration['when'],
-  ): readonly Promise<Loaded<readonly SourceMigration[]>>[] =>
+    when: PlannedMigration['when'],
+  ): readonly Promise<ResultOrFindings<readonly SourceMigration[]>>[] =>
     release.hooks
-      .filter(({ events }) => listOf(events).includes(event))
+      .filter(({ events }) => asArray(events).includes(event))
       .toSorted(compareHookOrder)
       .map((hook) => parseHelmHook(reader, hook, when));
-  return concatLoaded(
+  return concatResultLists(
     await Promise.all([...parseHooksForEvent(`pre-${verb}`, 'before'), ...parseHooksForEvent(`post-${verb}`, 'after')]),
   );
 };
@@ -67,7 +72,7 @@ export const readRollbackHooks = async (
   { hooks }: HelmRelease,
 ): Promise<readonly KubeObject[]> => {
   const rollbackHooks = hooks.filter(({ events }) =>
-    listOf(events).some((event) => String(event).endsWith('-rollback')),
+    asArray(events).some((event) => String(event).endsWith('-rollback')),
   );
   const parsed = await Promise.all(rollbackHooks.map((hook) => parseHelmHook(reader, hook, 'before')));
   return parsed.flatMap((result) => (result.ok ? result.value.map(({ object }) => object) : []));
@@ -82,36 +87,39 @@ const parseRenderedChart = async (
   reader: SourceReader,
   spec: ApplicationSpec,
   chart: UnparsedChart,
-): Promise<Loaded<Omit<Source, 'digest'> & { readonly chart: RenderedChart }>> => {
+): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'> & { readonly chart: RenderedChart }>> => {
   const hooks = await parseReleaseHooks(reader, chart);
   if (!hooks.ok) return hooks;
-  const objects = await objectsIn(reader, 'helm', 'the rendered chart', chart.release.manifest, { mayRound: true });
+  const objects = await parseSourceObjects(reader, 'helm', 'the rendered chart', chart.release.manifest, {
+    mayRound: true,
+  });
   if (!objects.ok) return objects;
-  const guardsHooks = hooks.value.some(({ object }) => isGuardedHook(object));
+  const guardsHooks = hooks.value.some(({ object }) => isHookProtectedFromDeletion(object));
   const runsHooks = guardsHooks || hooks.value.some(({ when }) => when === 'before');
-  const splitResult = await withMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
+  const splitResult = await separateMigrations(reader, spec, objects.value, { hooks: runsHooks ? hooks.value : [] });
   if (!splitResult.ok) return splitResult;
-  const images = objects.value.flatMap(imagesOf);
+  const images = objects.value.flatMap(listWorkloadImages);
   return ok({ ...splitResult.value, chart: { ...chart, hooks: hooks.value, guardsHooks, images } });
 };
 
-export const loadChart = async (
+export const loadHelmChart = async (
   reader: SourceReader,
   spec: ApplicationSpec,
-  helm: Helm,
+  helm: HelmClient,
   isInstall: boolean,
-): Promise<Loaded<Source>> => {
+): Promise<ResultOrFindings<ReleaseSource>> => {
   const { unset, args, has } = helm.command;
   if (unset.length > 0) {
     const message = `The variable ${[...new Set(unset)].join(', ')} is not set`;
-    return problem([invalidArguments(message, 'Set it under `env` of this step')]);
+    return problem([buildHelmArgumentsFinding(message, 'Set it under `env` of this step')]);
   }
   const inputs = await helm.inputs();
   if (!inputs.ok) return problem([inputs.problem]);
   const renderResult = await helm.render(isInstall);
   if (!renderResult.ok) return problem([renderResult.problem]);
   const release = renderResult.value;
-  if (release === null) return ok({ objects: [], migrations: [], digest: digestOf([args, inputs.value.digest]) });
+  if (release === null)
+    return ok({ objects: [], migrations: [], digest: computeReleaseDigest([args, inputs.value.digest]) });
 
   const parsed = await parseRenderedChart(reader, spec, {
     release,
@@ -124,42 +132,45 @@ export const loadChart = async (
   const images = parsed.value.chart.images;
   return ok({
     ...parsed.value,
-    digest: digestOf([args, inputs.value.digest, images, files]),
-    earlierDigest: digestOf([args, release.sources, images, files]),
+    digest: computeReleaseDigest([args, inputs.value.digest, images, files]),
+    earlierDigest: computeReleaseDigest([args, release.sources, images, files]),
   });
 };
 
 /** Renders the chart again, and detects the values that it generates anew on each render, such as random passwords. */
-export const loadChartAgain = async (
+export const reloadChartWithGeneratedValues = async (
   reader: SourceReader,
   spec: ApplicationSpec,
-  helm: Helm,
+  helm: HelmClient,
   isInstall: boolean,
-  earlierSource: Source,
-): Promise<Loaded<Source>> => {
-  const loaded = await loadChart(reader, spec, helm, isInstall);
+  earlierSource: ReleaseSource,
+): Promise<ResultOrFindings<ReleaseSource>> => {
+  const loaded = await loadHelmChart(reader, spec, helm, isInstall);
   const chart = loaded.ok ? loaded.value.chart : undefined;
   if (!loaded.ok || chart === undefined) return loaded;
   const differingDocuments =
-    earlierSource.chart && (await findGenerated(reader.tools, chart.release, earlierSource.chart.release));
+    earlierSource.chart &&
+    (await findDocumentsWithGeneratedValues(reader.tools, chart.release, earlierSource.chart.release));
   if (differingDocuments?.length === 0) return loaded;
   // The earlier render may differ because the cluster has changed since. A second render made right away differs only
   // in generated values.
   const secondRender = await helm.render(isInstall);
   if (!secondRender.ok) return problem([secondRender.problem]);
   const generated =
-    secondRender.value === null ? [] : await findGenerated(reader.tools, chart.release, secondRender.value);
+    secondRender.value === null
+      ? []
+      : await findDocumentsWithGeneratedValues(reader.tools, chart.release, secondRender.value);
   return ok({ ...loaded.value, chart: { ...chart, generated } });
 };
 
 export const withGeneratedValues = async (
   reader: SourceReader,
   spec: ApplicationSpec,
-  source: Source,
+  source: ReleaseSource,
   generated: readonly GeneratedDocument[],
-): Promise<Loaded<Source>> => {
+): Promise<ResultOrFindings<ReleaseSource>> => {
   if (source.chart === undefined) return ok(source);
-  const release = await withGenerated(reader.tools, source.chart.release, generated);
+  const release = await withGeneratedDocuments(reader.tools, source.chart.release, generated);
   if (release === source.chart.release) return ok({ ...source, chart: { ...source.chart, generated } });
   const parsed = await parseRenderedChart(reader, spec, { ...source.chart, release, generated });
   return parsed.ok ? ok({ ...source, ...parsed.value }) : parsed;

@@ -1,23 +1,32 @@
 // Runs an application's release steps on behalf of the reconciler, which saves their progress.
-import { hasEnvDigests, withEnvValues } from '../kube/objects/env-digests.ts';
-import { DEPLOYMENT, objectRef } from '../kube/objects/objects.ts';
+import { hasHashedEnvValues, withEnvValuesRestored } from '../kube/objects/env-digests.ts';
+import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
 import type { ApplicationDriver } from '../ports/application.ts';
-import { type ApplicationProgress, type ApplicationStep, NO_PROGRESS } from '../rollout/model/application.ts';
+import {
+  type ApplicationProgress,
+  type ApplicationStep,
+  NO_APPLICATION_PROGRESS,
+} from '../rollout/model/application.ts';
 import type { Reason } from '../rollout/model/reason.ts';
 import type { Rollout, WriteOutcome } from '../rollout/model/rollout.ts';
-import { canonical, fieldsOf } from '../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
 import type { Application } from './application.ts';
-import { podTemplateOf } from './objects/workloads.ts';
-import { startKey } from './tasks/migrations.ts';
-import { describeMissingFiles, findHelm, findSource, withReleaseObjects } from './tasks/release-files.ts';
-import { tasksOf } from './tasks/steps.ts';
-import { type Advanced, DONE, runTasks, type Task, type Work } from './tasks/task.ts';
+import { getWorkloadPodTemplate } from './objects/workloads.ts';
+import { buildMigrationStartKey } from './tasks/migrations.ts';
+import {
+  describeMissingFiles,
+  findMatchingHelmClient,
+  findMatchingReleaseSource,
+  runWithReleaseObjects,
+} from './tasks/release-files.ts';
+import { listTasksForStep } from './tasks/steps.ts';
+import { runTasksUntilBlocked, TASK_DONE, type Task, type TaskContext, type TaskRunResult } from './tasks/task.ts';
 
 const MAX_LISTED_TASKS = 20;
 
 /** Appends to a failure's text the tasks that were not run because of it. */
-export const withDue = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
+export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
   const taskTitles = remainingTasks.flatMap(({ title }) => title ?? []);
   const moreSuffix = taskTitles.length > MAX_LISTED_TASKS ? `, and ${taskTitles.length - MAX_LISTED_TASKS} more` : '';
   return taskTitles.length === 0
@@ -28,7 +37,7 @@ export const withDue = (reason: Reason, remainingTasks: readonly Task[]): Reason
       };
 };
 
-const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: Advanced): WriteOutcome => {
+const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: TaskRunResult): WriteOutcome => {
   const buildDoneOutcome = (progress: ApplicationProgress, extraFields = {}, note?: string): WriteOutcome => ({
     kind: 'done',
     notes: note === undefined ? [] : [note],
@@ -44,7 +53,7 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: Advan
     return buildDoneOutcome({
       ...progress,
       done: [...progress.done, 'record'],
-      failure: withDue({ ...reason, code: 'release-incomplete' }, left),
+      failure: appendRemainingTasks({ ...reason, code: 'release-incomplete' }, left),
     });
   if (step === 'clean-up' || step === 'revert')
     return buildDoneOutcome(
@@ -57,10 +66,10 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: Advan
     : { kind: 'refused', code: reason.code, reason: reason.text, final: true };
 };
 
-export const createDriver = (application: Application): ApplicationDriver => {
-  const buildTaskContext = ({ plan: rollout }: Rollout, log: Work['log']): Work | null => {
+export const createApplicationDriver = (application: Application): ApplicationDriver => {
+  const buildTaskContext = ({ plan: rollout }: Rollout, log: TaskContext['log']): TaskContext | null => {
     const { application: plan, namespace, deployment, rolloutId } = rollout.target;
-    const stable = objectRef(DEPLOYMENT, namespace, deployment);
+    const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
     return plan === undefined
       ? null
       : { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, log };
@@ -69,10 +78,10 @@ export const createDriver = (application: Application): ApplicationDriver => {
     advance: async (rollout, step, { isWanted, log }) => {
       const context = buildTaskContext(rollout, log);
       if (context === null) return null;
-      const progress = rollout.application ?? NO_PROGRESS;
-      const tasks = tasksOf(context, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
+      const progress = rollout.application ?? NO_APPLICATION_PROGRESS;
+      const tasks = listTasksForStep(context, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
       if (tasks.every(({ key }) => progress.done.includes(key))) return null;
-      const taskRun = await runTasks(context, tasks, progress, isWanted);
+      const taskRun = await runTasksUntilBlocked(context, tasks, progress, isWanted);
       const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
       return isStuck
         ? { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' }
@@ -80,14 +89,16 @@ export const createDriver = (application: Application): ApplicationDriver => {
     },
     restoreEnv: async (rollout) => {
       const [context, savedTemplate] = [buildTaskContext(rollout, () => undefined), rollout.plan.target.template];
-      if (context === null || !hasEnvDigests(savedTemplate)) return null;
+      if (context === null || !hasHashedEnvValues(savedTemplate)) return null;
       let template = savedTemplate;
-      await withReleaseObjects(context, (objects) => {
-        template = withEnvValues(fieldsOf(savedTemplate), objects.map(podTemplateOf)) as Json;
-        return DONE;
+      await runWithReleaseObjects(context, (objects) => {
+        template = withEnvValuesRestored(asRecord(savedTemplate), objects.map(getWorkloadPodTemplate)) as Json;
+        return TASK_DONE;
       });
-      const advanced = { progress: rollout.application ?? NO_PROGRESS, waitingFor: null, template };
-      return canonical(template) === canonical(savedTemplate) ? null : { kind: 'done', notes: [], advanced };
+      const advanced = { progress: rollout.application ?? NO_APPLICATION_PROGRESS, waitingFor: null, template };
+      return toCanonicalJson(template) === toCanonicalJson(savedTemplate)
+        ? null
+        : { kind: 'done', notes: [], advanced };
     },
     lacks: async (rollout) => {
       const context = buildTaskContext(rollout, () => undefined);
@@ -95,11 +106,13 @@ export const createDriver = (application: Application): ApplicationDriver => {
       const { via, helm, migrations } = context.plan;
       if (
         via === 'followers' &&
-        migrations.every((migration) => rollout.application?.done.includes(startKey(migration)))
+        migrations.every((migration) => rollout.application?.done.includes(buildMigrationStartKey(migration)))
       )
         return null;
       const hasFiles =
-        helm?.rollbackTo === undefined ? (await findSource(context)) !== null : findHelm(context) !== null;
+        helm?.rollbackTo === undefined
+          ? (await findMatchingReleaseSource(context)) !== null
+          : findMatchingHelmClient(context) !== null;
       return hasFiles ? null : `${describeMissingFiles(context)}. Add the input, and check out the same commit`;
     },
   };

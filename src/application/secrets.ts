@@ -1,12 +1,12 @@
 // Collects the values of a release that may be secret, and masks them in text from tools, the API server and pod logs.
-import { credentialsIn, isCredentialName, randomIn } from '../config/text/credentials.ts';
+import { findCredentialsInText, findRandomLookingStrings, isCredentialName } from '../config/text/credentials.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import { fieldsOf, isFields } from '../util/shape.ts';
+import { asRecord, isRecord } from '../util/shape.ts';
 import type { HelmCommand } from './helm/command.ts';
-import { imagesOf } from './objects/workloads.ts';
+import { listWorkloadImages } from './objects/workloads.ts';
 
-export interface Secrets {
+export interface SecretMasker {
   addCommand(command: HelmCommand): void;
   /** Registers every string in parsed Helm values as a possible secret. */
   addValues(values: unknown): void;
@@ -80,7 +80,7 @@ interface SecretCollection {
   readonly fragments: Set<string>;
 }
 
-export const createSecrets = (): Secrets => {
+export const createSecretMasker = (): SecretMasker => {
   const credentials: SecretCollection = { values: new Set(), fragments: new Set() };
   const otherValues: SecretCollection = { values: new Set(), fragments: new Set() };
   const publicWords = new Set<string>();
@@ -99,13 +99,14 @@ export const createSecrets = (): Secrets => {
         addToSecretCollection(credentials, piece);
       return;
     }
-    for (const embeddedCredential of credentialsIn(value)) addToSecretCollection(credentials, embeddedCredential);
+    for (const embeddedCredential of findCredentialsInText(value))
+      addToSecretCollection(credentials, embeddedCredential);
     if (!ORDINARY_WORD.test(value)) addToSecretCollection(collection, value);
   };
 
   const registerHelmValues = (values: unknown, key = ''): void => {
     if (Array.isArray(values)) for (const item of values) registerHelmValues(item, key);
-    else if (isFields(values)) {
+    else if (isRecord(values)) {
       // In an `env` entry, the key that describes the value is in the `name` field.
       const entryName = typeof values['name'] === 'string' ? values['name'] : 'value';
       for (const [name, value] of Object.entries(values))
@@ -119,7 +120,7 @@ export const createSecrets = (): Secrets => {
     for (const word of [text, ...text.split(/[^A-Za-z0-9]+/), ...text.split(/[:@]/)]) publicWords.add(word);
   };
 
-  const registerHelmCommand: Secrets['addCommand'] = ({ release, namespace, flags, variables }) => {
+  const registerHelmCommand: SecretMasker['addCommand'] = ({ release, namespace, flags, variables }) => {
     registerPublicWords(release);
     registerPublicWords(namespace ?? '');
     for (const [name, value] of Object.entries(variables)) registerPossibleSecret(name, value, otherValues);
@@ -135,21 +136,21 @@ export const createSecrets = (): Secrets => {
     }
   };
 
-  const registerValuesFile: Secrets['addValuesFile'] = (text) => {
+  const registerValuesFile: SecretMasker['addValuesFile'] = (text) => {
     for (const [, key = '', value = ''] of text.matchAll(/([\w-]{1,100})["']?:[ \t]*["'*&!]?([^\s"',}]+)/g))
       if (!IMAGE_KEY.test(key)) registerPossibleSecret(key, value, otherValues);
   };
 
-  const registerSecretsInObjects: Secrets['addObjects'] = (objects) => {
+  const registerSecretsInObjects: SecretMasker['addObjects'] = (objects) => {
     for (const object of objects) {
       registerPublicWords(object.metadata.name ?? '');
-      for (const { image } of imagesOf(object)) registerPublicWords(image);
+      for (const { image } of listWorkloadImages(object)) registerPublicWords(image);
       if (object.kind !== 'Secret') continue;
-      const decodedEntries = Object.entries(fieldsOf(object['data'])).map(([key, value]) => [
+      const decodedEntries = Object.entries(asRecord(object['data'])).map(([key, value]) => [
         key,
         Buffer.from(String(value), 'base64').toString(),
       ]);
-      for (const [key = '', value] of [...decodedEntries, ...Object.entries(fieldsOf(object['stringData']))]) {
+      for (const [key = '', value] of [...decodedEntries, ...Object.entries(asRecord(object['stringData']))]) {
         registerPossibleSecret(key, String(value), credentials);
         addToSecretCollection(credentials, Buffer.from(String(value)).toString('base64'));
       }
@@ -175,7 +176,9 @@ export const createSecrets = (): Secrets => {
     ]);
 
   const maskRandomStrings = (text: string): string =>
-    text.replace(/[A-Za-z0-9+_]{12,}/g, (run) => (randomIn(run).length > 0 && !publicWords.has(run) ? MASK : run));
+    text.replace(/[A-Za-z0-9+_]{12,}/g, (run) =>
+      findRandomLookingStrings(run).length > 0 && !publicWords.has(run) ? MASK : run,
+    );
 
   return {
     addCommand: registerHelmCommand,
@@ -190,7 +193,7 @@ export const createSecrets = (): Secrets => {
 };
 
 /** Masks credentials in pod logs, because an app that fails to start often prints its connection string. */
-export const withHiddenLogs = (cluster: Cluster, secrets: Secrets): Cluster => ({
+export const withMaskedPodLogs = (cluster: Cluster, secrets: SecretMasker): Cluster => ({
   ...cluster,
   logs: async (...request) => {
     const result = await cluster.logs(...request);

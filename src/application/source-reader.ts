@@ -1,10 +1,10 @@
 import type { Tools } from '../ports/application.ts';
-import type { Secrets } from './secrets.ts';
+import type { SecretMasker } from './secrets.ts';
 
 /** The dependencies for reading a Helm chart or manifests. */
 export interface SourceReader {
   readonly tools: Tools;
-  readonly secrets: Secrets;
+  readonly secrets: SecretMasker;
   /** Writes a tool's error to the job's log only, never to a report. */
   readonly logToolError: (tool: string, error: string) => void;
 }

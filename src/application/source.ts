@@ -1,21 +1,21 @@
 // Reads the manifests and the migrations of a release. Their content is kept only in memory.
 import { createHash } from 'node:crypto';
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { ReadOptions } from '../kube/manifests/read.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
-import type { ApplicationSpec, GeneratedDocument, Migration } from '../rollout/model/application.ts';
+import type { ApplicationSpec, GeneratedDocument, PlannedMigration } from '../rollout/model/application.ts';
 import type { ContainerImage } from '../rollout/model/plan.ts';
-import { inBatches } from '../util/batches.ts';
-import { canonical } from '../util/shape.ts';
+import { mapInBatches } from '../util/batches.ts';
+import { toCanonicalJson } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import type { HelmRelease } from './helm/release.ts';
-import { annotationOf } from './objects/apply.ts';
-import { readObjects } from './objects/convert.ts';
-import { isJob, matchingImages, withImages } from './objects/workloads.ts';
+import { getObjectAnnotation } from './objects/apply.ts';
+import { readManifestObjects } from './objects/convert.ts';
+import { isJobKind, matchImagesByRepository, withWorkloadImages } from './objects/workloads.ts';
 import type { SourceReader } from './source-reader.ts';
 
 /** A migration together with its Kubernetes object. */
-export interface SourceMigration extends Pick<Migration, 'when' | 'replaces' | 'deleteOn'> {
+export interface SourceMigration extends Pick<PlannedMigration, 'when' | 'replaces' | 'deleteOn'> {
   readonly object: KubeObject;
   readonly origin: 'hook' | 'release' | 'file';
 }
@@ -33,7 +33,7 @@ export interface RenderedChart {
   readonly images: readonly ContainerImage[];
 }
 
-export interface Source {
+export interface ReleaseSource {
   readonly digest: string;
   /**
    * The chart's digest as version bbafa646 of the action computed it. Rollouts started by that version have this
@@ -48,13 +48,13 @@ export interface Source {
   readonly chart?: RenderedChart;
 }
 
-export type Loaded<Value> = Result<Value, readonly Finding[]>;
+export type ResultOrFindings<Value> = Result<Value, readonly Finding[]>;
 
-export const digestOf = (content: unknown): string =>
-  createHash('sha256').update(canonical(content)).digest('hex').slice(0, 16);
+export const computeReleaseDigest = (content: unknown): string =>
+  createHash('sha256').update(toCanonicalJson(content)).digest('hex').slice(0, 16);
 
-export const isSameRelease = (
-  source: Partial<Pick<Source, 'digest' | 'earlierDigest'>>,
+export const hasSameReleaseDigest = (
+  source: Partial<Pick<ReleaseSource, 'digest' | 'earlierDigest'>>,
   digest: string | undefined,
 ): boolean => digest !== undefined && (digest === source.digest || digest === source.earlierDigest);
 
@@ -62,36 +62,38 @@ export const isSameRelease = (
 export const listManifestObjects = ({
   objects,
   migrations,
-}: Pick<Source, 'objects' | 'migrations'>): readonly KubeObject[] => [
+}: Pick<ReleaseSource, 'objects' | 'migrations'>): readonly KubeObject[] => [
   ...objects,
   ...migrations.filter(({ origin }) => origin === 'release').map(({ object }) => object),
 ];
 
 /** Turns all of a chart's hooks into migrations, so that the action runs them and Helm runs none. */
-export const withGuardedHooks = <Input extends Source>(source: Input): Input => {
+export const withHooksAsMigrations = <Input extends ReleaseSource>(source: Input): Input => {
   const { chart, migrations } = source;
   if (chart === undefined) return source;
   const otherMigrations = migrations.filter(({ origin }) => origin !== 'hook');
   return { ...source, migrations: [...chart.hooks, ...otherMigrations], chart: { ...chart, guardsHooks: true } };
 };
 
-export const concatLoaded = <Value>(results: readonly Loaded<readonly Value[]>[]): Loaded<readonly Value[]> => {
+export const concatResultLists = <Value>(
+  results: readonly ResultOrFindings<readonly Value[]>[],
+): ResultOrFindings<readonly Value[]> => {
   const findings = results.flatMap((result) => (result.ok ? [] : result.problem));
   return findings.length > 0 ? problem(findings) : ok(results.flatMap((result) => (result.ok ? result.value : [])));
 };
 
-export const objectsIn = async (
+export const parseSourceObjects = async (
   { tools, secrets }: SourceReader,
   input: string,
   file: string,
   text: string,
   options: ReadOptions = {},
-): Promise<Loaded<readonly KubeObject[]>> => {
-  const parsed = await readObjects(tools, file, text, options);
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+  const parsed = await readManifestObjects(tools, file, text, options);
   if (parsed.ok) secrets.addObjects(parsed.value);
   return parsed.ok
     ? parsed
-    : problem([finding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
+    : problem([createFinding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
 };
 
 /**
@@ -109,35 +111,37 @@ const buildKustomization = async (
   input: string,
   path: string,
   folder: string,
-): Promise<Loaded<readonly KubeObject[]>> => {
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const kustomizeResult = await reader.tools.run('kustomize', ['build', folder]);
   const buildResult =
     kustomizeResult.kind === 'exited' ? kustomizeResult : await reader.tools.run('kubectl', ['kustomize', folder]);
   if (buildResult.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
-    return problem([finding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
+    return problem([createFinding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
-  if (buildResult.code === 0) return objectsIn(reader, input, `kustomize build ${path}`, buildResult.stdout);
+  if (buildResult.code === 0) return parseSourceObjects(reader, input, `kustomize build ${path}`, buildResult.stdout);
   // Kustomize quotes a patch between backticks, across several lines.
   const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
   const [error = ''] = text.split('\n');
   reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTED_CONTENT, '$1 …'));
-  return problem([finding('apply-unreadable', input, `Kustomize cannot build ${path}. The log has its error`)]);
+  return problem([createFinding('apply-unreadable', input, `Kustomize cannot build ${path}. The log has its error`)]);
 };
 
 const readManifestPaths = async (
   reader: SourceReader,
   input: string,
   paths: readonly string[],
-): Promise<Loaded<readonly KubeObject[]>> => {
-  const readManifestPath = async (path: string): Promise<Loaded<readonly KubeObject[]>> => {
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+  const readManifestPath = async (path: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const entry = reader.tools.manifests(path);
-    if (entry.kind === 'refused') return problem([finding('apply-unreadable', input, `${path} ${entry.why}`)]);
+    if (entry.kind === 'refused') return problem([createFinding('apply-unreadable', input, `${path} ${entry.why}`)]);
     if (entry.kind === 'kustomization') return buildKustomization(reader, input, path, entry.folder);
     // Files are read in batches, because each one that only kubectl can parse starts a process.
-    return concatLoaded(await inBatches(entry.files, (file) => objectsIn(reader, input, file.path, file.text)));
+    return concatResultLists(
+      await mapInBatches(entry.files, (file) => parseSourceObjects(reader, input, file.path, file.text)),
+    );
   };
-  return concatLoaded(await Promise.all(paths.map(readManifestPath)));
+  return concatResultLists(await Promise.all(paths.map(readManifestPath)));
 };
 
 const NAMED_JOB = /^jobs?(?:\.batch)?\/([a-z0-9][-a-z0-9.]*)$/i;
@@ -150,21 +154,21 @@ const createMigrationMapper =
 
 /** Plain manifests may carry Helm or Argo CD hook annotations, even though neither tool applies them. */
 const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
-  /\bpre-upgrade\b/.test(annotationOf(job, 'helm.sh/hook') ?? '') ||
-  /\bPreSync\b/.test(annotationOf(job, 'argocd.argoproj.io/hook') ?? '');
+  /\bpre-upgrade\b/.test(getObjectAnnotation(job, 'helm.sh/hook') ?? '') ||
+  /\bPreSync\b/.test(getObjectAnnotation(job, 'argocd.argoproj.io/hook') ?? '');
 
 /** Moves the migration Jobs out of `objects`, and adds those from separate files with `images` applied. */
-export const withMigrations = async (
+export const separateMigrations = async (
   reader: SourceReader,
   { migrations: entries, helm }: ApplicationSpec,
   objects: readonly KubeObject[],
   { images = [], hooks = [] }: { readonly images?: readonly string[]; readonly hooks?: readonly SourceMigration[] },
-): Promise<Loaded<Omit<Source, 'digest'>>> => {
-  const jobs = objects.filter(isJob);
-  const resolveMigrationEntry = async (entry: string): Promise<Loaded<readonly SourceMigration[]>> => {
-    const createMissingMigrationError = (message: string): Loaded<never> =>
+): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'>>> => {
+  const jobs = objects.filter(isJobKind);
+  const resolveMigrationEntry = async (entry: string): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
+    const createMissingMigrationError = (message: string): ResultOrFindings<never> =>
       problem([
-        finding(
+        createFinding(
           'migration-missing',
           'migrations',
           message,
@@ -175,10 +179,12 @@ export const withMigrations = async (
     if (name === null) {
       const readResult = await readManifestPaths(reader, 'migrations', [entry]);
       if (!readResult.ok) return readResult;
-      if (readResult.value.length === 0 || !readResult.value.every(isJob))
+      if (readResult.value.length === 0 || !readResult.value.every(isJobKind))
         return createMissingMigrationError(`${entry} must have Jobs, and no other objects`);
       return ok(
-        readResult.value.map((job) => withImages(job, matchingImages(job, images))).map(createMigrationMapper('file')),
+        readResult.value
+          .map((job) => withWorkloadImages(job, matchImagesByRepository(job, images)))
+          .map(createMigrationMapper('file')),
       );
     }
     const matchingJobs = jobs.filter(({ metadata }) => metadata.name === name);
@@ -188,10 +194,11 @@ export const withMigrations = async (
       `The release has no Job ${name}. Its Jobs: ${jobs.map(({ metadata }) => metadata.name).join(', ') || 'none'}`,
     );
   };
-  const namedMigrations = concatLoaded(await Promise.all([...new Set(entries)].map(resolveMigrationEntry)));
+  const namedMigrations = concatResultLists(await Promise.all([...new Set(entries)].map(resolveMigrationEntry)));
   if (!namedMigrations.ok) return namedMigrations;
   const isNamedMigration = (candidate: KubeObject): boolean =>
-    isJob(candidate) && namedMigrations.value.some(({ object }) => object.metadata.name === candidate.metadata.name);
+    isJobKind(candidate) &&
+    namedMigrations.value.some(({ object }) => object.metadata.name === candidate.metadata.name);
   const hookJobs =
     helm === null ? jobs.filter((job) => hasPreUpgradeHookAnnotation(job) && !isNamedMigration(job)) : [];
   return ok({
@@ -200,8 +207,11 @@ export const withMigrations = async (
   });
 };
 
-export const loadManifests = async (reader: SourceReader, spec: ApplicationSpec): Promise<Loaded<Source>> => {
+export const loadManifests = async (
+  reader: SourceReader,
+  spec: ApplicationSpec,
+): Promise<ResultOrFindings<ReleaseSource>> => {
   const readResult = await readManifestPaths(reader, 'apply', spec.apply);
-  const splitResult = readResult.ok ? await withMigrations(reader, spec, readResult.value, {}) : readResult;
-  return splitResult.ok ? ok({ ...splitResult.value, digest: digestOf(splitResult.value) }) : splitResult;
+  const splitResult = readResult.ok ? await separateMigrations(reader, spec, readResult.value, {}) : readResult;
+  return splitResult.ok ? ok({ ...splitResult.value, digest: computeReleaseDigest(splitResult.value) }) : splitResult;
 };

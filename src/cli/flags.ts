@@ -4,11 +4,11 @@ import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { Option } from 'commander';
 import type { InputDefinition } from '../config/inputs/input-definition.ts';
 import { INPUT_GROUPS, INPUTS } from '../config/inputs/inputs.ts';
-import { fileText } from '../frontend/files/workspace-file.ts';
-import type { Environment } from '../ports/host.ts';
+import { decodeUserFile } from '../frontend/files/workspace-file.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 
-export type Parsed = Readonly<Record<string, unknown>>;
+export type ParsedOptions = Readonly<Record<string, unknown>>;
 
 /** These inputs are global flags, whose help text uses kubectl's terms. */
 const KUBECTL_INPUTS = ['namespace', 'context', 'kubeconfig'];
@@ -20,10 +20,10 @@ const collectRepeatedFlag = (value: string, previousValues: readonly string[] = 
 ];
 
 /** Accepts `-n=shop` as well as `-n shop`, as kubectl does. */
-export const withoutEquals = (value: string): string => value.replace(/^=/, '');
+export const stripLeadingEquals = (value: string): string => value.replace(/^=/, '');
 
-export const globalOptions = (): readonly Option[] => [
-  new Option('-n, --namespace <name>', "The namespace. Default: the context's.").argParser(withoutEquals),
+export const buildGlobalOptions = (): readonly Option[] => [
+  new Option('-n, --namespace <name>', "The namespace. Default: the context's.").argParser(stripLeadingEquals),
   new Option('--context <name>', 'The kubeconfig context. Default: the current one.'),
   new Option('--kubeconfig <path>', 'The kubeconfig file. Default: $KUBECONFIG, then ~/.kube/config.'),
   new Option('--as <user>', 'The user to impersonate, such as system:serviceaccount:shop:deployer.'),
@@ -32,7 +32,8 @@ export const globalOptions = (): readonly Option[] => [
   new Option('-v, --verbose', 'Also print debug lines and the full report.'),
 ];
 
-export const variableOf = (name: string): string => `CANARY_ROLLOUT_${name.toUpperCase().replaceAll('-', '_')}`;
+export const toEnvironmentVariableName = (name: string): string =>
+  `CANARY_ROLLOUT_${name.toUpperCase().replaceAll('-', '_')}`;
 
 const hasFileFlag = ({ name, secret, type }: InputDefinition): boolean =>
   name !== 'kubeconfig' && (secret || type === 'pem' || type === 'yaml');
@@ -63,13 +64,13 @@ const buildValueOption = (input: InputDefinition): Option => {
 const buildOptionsForInput = (input: InputDefinition): readonly Option[] => {
   if (!hasFileFlag(input)) return [buildValueOption(input)];
   const help = input.secret
-    ? `${formatInputHelp(input)} Or set $${variableOf(input.name)}.`
+    ? `${formatInputHelp(input)} Or set $${toEnvironmentVariableName(input.name)}.`
     : `Reads --${input.name} from a file.`;
   return [buildValueOption(input).hideHelp(input.secret), new Option(`--${input.name}-file <path>`, help)];
 };
 
 /** Builds a flag for every input. The help lists only those in `helpInputs`. */
-export const inputOptions = (helpInputs: readonly string[] | 'all'): readonly Option[] =>
+export const buildAllInputOptions = (helpInputs: readonly string[] | 'all'): readonly Option[] =>
   INPUT_GROUPS.flatMap(({ title, inputs }) =>
     inputs
       .filter((input) => FLAG_INPUTS.includes(input) && !KUBECTL_INPUTS.includes(input.name))
@@ -91,7 +92,7 @@ const stringifyFlagValue = (value: unknown): string | undefined =>
 /** Error messages do not include the path, because the user may have passed the secret itself by mistake. */
 const readFlagFile = (flag: string, path: string): Result<string, string> => {
   try {
-    const text = fileText(readFileSync(path === '-' ? 0 : path));
+    const text = decodeUserFile(readFileSync(path === '-' ? 0 : path));
     if (!text.ok) return problem(`--${flag}: The file ${text.problem}`);
     return text.value.trim() === '' ? problem(`--${flag}: The file is empty`) : text;
   } catch (error) {
@@ -102,19 +103,19 @@ const readFlagFile = (flag: string, path: string): Result<string, string> => {
 /** A flag overrides the input's environment variable. */
 const readFlagOrVariable = (
   { name }: InputDefinition,
-  options: Parsed,
-  environment: Environment,
+  options: ParsedOptions,
+  environment: EnvironmentVariables,
 ): Result<string, string> => {
   const [value, path] = [
     stringifyFlagValue(options[toCamelCaseOptionKey(name)]),
     stringifyFlagValue(options[toCamelCaseOptionKey(`${name}-file`)]),
   ];
-  if (path === undefined) return ok(value ?? environment[variableOf(name)] ?? '');
+  if (path === undefined) return ok(value ?? environment[toEnvironmentVariableName(name)] ?? '');
   if (value !== undefined) return problem(`--${name} cannot be combined with --${name}-file. Remove one of them`);
   return readFlagFile(`${name}-file`, path);
 };
 
-export interface Flags {
+export interface FlagInputs {
   readonly values: Readonly<Record<string, string>>;
   /** The absolute paths of existing files and folders outside the workspace that the flags name. */
   readonly namedPaths: readonly string[];
@@ -148,14 +149,15 @@ const resolveInputPaths = (
     .map((path) => (name === 'page' || existsSync(path) ? toWorkspaceRelativePath(path, workspace) : path));
 };
 
-const listFlagWarnings = (options: Parsed, environment: Environment): readonly string[] => {
-  const knownVariables = FLAG_INPUTS.map(({ name }) => variableOf(name));
+const listFlagWarnings = (options: ParsedOptions, environment: EnvironmentVariables): readonly string[] => {
+  const knownVariables = FLAG_INPUTS.map(({ name }) => toEnvironmentVariableName(name));
   const exposedSecrets = FLAG_INPUTS.filter(
     (input) => input.secret && hasFileFlag(input) && toCamelCaseOptionKey(input.name) in options,
   );
   return [
     ...exposedSecrets.map(
-      ({ name }) => `--${name} is visible in the process list. Use --${name}-file or $${variableOf(name)}`,
+      ({ name }) =>
+        `--${name} is visible in the process list. Use --${name}-file or $${toEnvironmentVariableName(name)}`,
     ),
     ...Object.keys(environment)
       .filter((name) => /^CANARY_ROLLOUT_\w+$/.test(name) && !knownVariables.includes(name))
@@ -163,7 +165,11 @@ const listFlagWarnings = (options: Parsed, environment: Environment): readonly s
   ];
 };
 
-export const readFlags = (options: Parsed, environment: Environment, workspace: string): Flags => {
+export const readInputsFromFlags = (
+  options: ParsedOptions,
+  environment: EnvironmentVariables,
+  workspace: string,
+): FlagInputs => {
   const values: Record<string, string> = {};
   const [errors, namedPaths]: [string[], string[]] = [[], []];
   for (const input of FLAG_INPUTS) {

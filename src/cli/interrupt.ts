@@ -1,4 +1,4 @@
-import { EXIT } from './exit-codes.ts';
+import { EXIT_CODES } from './exit-codes.ts';
 import type { Terminal } from './terminal.ts';
 
 /**
@@ -28,7 +28,7 @@ export const listenForInterrupts = (terminal: Terminal, name: string): Interrupt
       `Exited without cleaning up. To finish the cleanup, run \`${name} sweep\` with the same target`,
       'red',
     );
-    process.exit(EXIT.interrupted);
+    process.exit(EXIT_CODES.interrupted);
   };
   process.on('SIGINT', interrupt);
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => cancelController.abort());

@@ -3,23 +3,27 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DEFAULT_CONFIG_PATHS } from '../config/text/path.ts';
 import type { FrontEndLog, Invocation } from '../frontend/invocation.ts';
-import { type RunContext, readContext } from '../github/context.ts';
-import { connect } from '../kube/client/cluster.ts';
-import type { Environment } from '../ports/host.ts';
-import { consoleLines } from '../report/console.ts';
-import { safeUrl } from '../report/escape.ts';
-import type { Entry } from '../rollout/model/journal.ts';
-import type { Flags, Parsed } from './flags.ts';
-import type { Style, Terminal } from './terminal.ts';
-import { forTerminal } from './wording.ts';
+import { type RunContext, readRunContext } from '../github/context.ts';
+import { createClusterClient } from '../kube/client/cluster.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import { formatJournalEntryLines } from '../report/console.ts';
+import { toSafeLinkUrl } from '../report/escape.ts';
+import type { JournalEntry } from '../rollout/model/journal.ts';
+import type { FlagInputs, ParsedOptions } from './flags.ts';
+import type { Terminal, TerminalStyle } from './terminal.ts';
+import { rewordMessageForCli } from './wording.ts';
 
 /** Returns the nearest directory at or above `start` that has a config file or `.git`. Falls back to `start`. */
-export const workspaceOf = (start: string, folder = start): string => {
+export const findWorkspaceRoot = (start: string, folder = start): string => {
   if ([...DEFAULT_CONFIG_PATHS, '.git'].some((path) => existsSync(join(folder, path)))) return folder;
-  return dirname(folder) === folder ? start : workspaceOf(start, dirname(folder));
+  return dirname(folder) === folder ? start : findWorkspaceRoot(start, dirname(folder));
 };
 
-const STYLES_BY_LOG_LEVEL: Partial<Record<Entry['level'], Style>> = { debug: 'dim', warning: 'yellow', error: 'red' };
+const STYLES_BY_LOG_LEVEL: Partial<Record<JournalEntry['level'], TerminalStyle>> = {
+  debug: 'dim',
+  warning: 'yellow',
+  error: 'red',
+};
 
 /**
  * Each warning and headline is printed only once, because `run` also reads the configuration for its plan, and `status
@@ -27,14 +31,14 @@ const STYLES_BY_LOG_LEVEL: Partial<Record<Entry['level'], Style>> = { debug: 'di
  */
 const createTerminalLog = ({ err }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
   const printedTexts = new Set<string>();
-  const printOnce = (text: string, style: Style): void => {
-    if (!printedTexts.has(text)) err(forTerminal(text, name), style);
+  const printOnce = (text: string, style: TerminalStyle): void => {
+    if (!printedTexts.has(text)) err(rewordMessageForCli(text, name), style);
     printedTexts.add(text);
   };
   return {
     entry: (entry) => {
       if (entry.level !== 'debug' || isVerbose)
-        err(forTerminal(consoleLines(entry).join('\n'), name), STYLES_BY_LOG_LEVEL[entry.level]);
+        err(rewordMessageForCli(formatJournalEntryLines(entry).join('\n'), name), STYLES_BY_LOG_LEVEL[entry.level]);
     },
     warning: (text) => printOnce(`Warning: ${text}`, 'yellow'),
     headline: (text) => printOnce(text, 'dim'),
@@ -45,16 +49,19 @@ const createTerminalLog = ({ err }: Terminal, name: string, isVerbose: boolean):
  * The process connects only once, so that a release goes to the cluster that it was planned for, even if the
  * kubeconfig's current context changes.
  */
-const createCachedClusterConnector = (parsedOptions: Parsed, isInteractive: boolean): typeof connect => {
+const createCachedClusterConnector = (
+  parsedOptions: ParsedOptions,
+  isInteractive: boolean,
+): typeof createClusterClient => {
   const { as, asGroup, asUid } = parsedOptions;
   const impersonate = {
     ...(typeof as === 'string' && { as }),
     ...(Array.isArray(asGroup) && { 'as-groups': asGroup.map(String) }),
     ...(typeof asUid === 'string' && { 'as-uid': asUid }),
   };
-  let connection: ReturnType<typeof connect> | null = null;
+  let connection: ReturnType<typeof createClusterClient> | null = null;
   return (options) => {
-    connection ??= connect({ ...options, impersonate, isInteractive });
+    connection ??= createClusterClient({ ...options, impersonate, isInteractive });
     return connection;
   };
 };
@@ -67,8 +74,8 @@ const CI_JOB_VARIABLES = [
   ['BUILDKITE_BUILD_URL', 'BUILDKITE_BUILD_NUMBER'],
 ] as const;
 
-const readCiJobDetails = (environment: Environment): Partial<RunContext> => {
-  const variables = CI_JOB_VARIABLES.find(([url]) => safeUrl(environment[url] ?? '') !== null);
+const readCiJobDetails = (environment: EnvironmentVariables): Partial<RunContext> => {
+  const variables = CI_JOB_VARIABLES.find(([url]) => toSafeLinkUrl(environment[url] ?? '') !== null);
   return variables === undefined
     ? {}
     : { runUrl: environment[variables[0]] ?? null, runId: environment[variables[1]] ?? '' };
@@ -78,8 +85,8 @@ const readCiJobDetails = (environment: Environment): Partial<RunContext> => {
  * In a GitHub workflow, the CLI has the same context as the action. Elsewhere the actor is the local user, under a name
  * that is not a valid GitHub login, so that it never matches `approvers`.
  */
-const buildCliRunContext = (environment: Environment, workspace: string): RunContext => {
-  const context = readContext(environment);
+const buildCliRunContext = (environment: EnvironmentVariables, workspace: string): RunContext => {
+  const context = readRunContext(environment);
   const user = environment['USER'] || environment['USERNAME'];
   return {
     ...context,
@@ -92,15 +99,15 @@ const buildCliRunContext = (environment: Environment, workspace: string): RunCon
 interface InvocationOptions {
   readonly name: string;
   readonly command: string;
-  readonly parsed: Parsed;
-  readonly flags: Flags;
+  readonly parsed: ParsedOptions;
+  readonly flags: FlagInputs;
   readonly workspace: string;
-  readonly environment: Environment;
+  readonly environment: EnvironmentVariables;
   readonly terminal: Terminal;
   readonly cancelled: AbortSignal;
 }
 
-export const invocationOf = (options: InvocationOptions): Invocation => {
+export const createCliInvocation = (options: InvocationOptions): Invocation => {
   const { command, parsed, flags, workspace, environment, terminal, cancelled } = options;
   const { values, namedPaths } = flags;
   return {
@@ -117,7 +124,7 @@ export const invocationOf = (options: InvocationOptions): Invocation => {
 };
 
 /** Returns a copy of the invocation with some inputs overridden, such as `command`. */
-export const withValues = (run: Invocation, values: Readonly<Record<string, string>>): Invocation => ({
+export const withInputValues = (run: Invocation, values: Readonly<Record<string, string>>): Invocation => ({
   ...run,
   inputs: { ...run.inputs, values: { ...run.inputs.values, ...values } },
 });

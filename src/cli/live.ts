@@ -1,9 +1,9 @@
 // Keeps the live view on the screen while this process runs a rollout.
 import { systemClock } from '../adapters/clock.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Cli } from './subcommand.ts';
-import { rolloutView } from './view.ts';
-import { forTerminal } from './wording.ts';
+import type { CliContext } from './subcommand.ts';
+import { renderRolloutView } from './view.ts';
+import { rewordMessageForCli } from './wording.ts';
 
 const REDRAW_INTERVAL_MS = 250;
 const CTRL_C = '\x03';
@@ -12,7 +12,7 @@ const CTRL_C = '\x03';
  * Puts stdin into raw mode until the returned function is called. Typing then cannot corrupt the live view, Ctrl-S and
  * Ctrl-Z cannot stall the rollout, and Ctrl-C does not reach child processes such as Helm.
  */
-export const captureKeys = ({ terminal, interrupt }: Cli): (() => void) => {
+export const captureKeyboardInput = ({ terminal, interrupt }: CliContext): (() => void) => {
   if (!terminal.isInteractive) return () => undefined;
   const onKeys = (keys: Buffer): void => {
     if (keys.toString().includes(CTRL_C)) interrupt();
@@ -23,7 +23,7 @@ export const captureKeys = ({ terminal, interrupt }: Cli): (() => void) => {
   return () => void stdin.off('data', onKeys).setRawMode(false).pause();
 };
 
-const formatCtrlCHint = (cli: Cli, { committedAt, plan }: Rollout): string => {
+const formatCtrlCHint = (cli: CliContext, { committedAt, plan }: Rollout): string => {
   if (cli.run.cancelled.aborted) return 'Stopping safely. Ctrl-C again exits without cleaning up';
   if (committedAt !== null) return 'Stable is being updated. Automatic rollback is no longer available';
   return plan.conduct.onCancel === 'keep'
@@ -41,18 +41,18 @@ export interface LiveView {
  * The live view starts with the first rollout update, after any login prompt. A terminal that cannot redraw shows only
  * the event log.
  */
-export const liveView = (cli: Cli): LiveView => {
+export const createLiveView = (cli: CliContext): LiveView => {
   const { draw, paint, isLive } = cli.terminal;
   const rollouts = new Map<string, Rollout>();
   let stop: (() => void) | null = null;
   const redraw = (): void => {
     const activeRollouts = [...rollouts.values()];
-    const views = activeRollouts.map((rollout) => rolloutView(rollout, systemClock.now(), paint));
+    const views = activeRollouts.map((rollout) => renderRolloutView(rollout, systemClock.now(), paint));
     const hints = activeRollouts.slice(-1).map((rollout) => paint('dim', formatCtrlCHint(cli, rollout)));
-    draw(forTerminal(`\n${[...views, ...hints].join('\n\n')}`, cli.name));
+    draw(rewordMessageForCli(`\n${[...views, ...hints].join('\n\n')}`, cli.name));
   };
   const startRedrawing = (): (() => void) => {
-    const releaseKeyboard = captureKeys(cli);
+    const releaseKeyboard = captureKeyboardInput(cli);
     const timer = setInterval(() => {
       try {
         redraw();

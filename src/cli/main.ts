@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { program } from './program.ts';
+import { runCli } from './program.ts';
 
 // The package root is two levels above both src/cli and dist/cli. The path of package.json is computed, because the
 // bundler would copy a file whose path it can resolve.
@@ -12,6 +12,6 @@ const { version } = JSON.parse(readFileSync(join(packageRoot, ['package', 'json'
 };
 const name = basename(process.argv[1] ?? '').startsWith('kubectl-') ? 'kubectl canary-rollout' : 'canary-rollout';
 
-const exitCode = await program({ name, version, args: process.argv.slice(2) });
+const exitCode = await runCli({ name, version, args: process.argv.slice(2) });
 // The process exits explicitly, because open keep-alive connections would keep it running.
 process.stderr.write('', () => process.stdout.write('', () => process.exit(exitCode)));

@@ -1,14 +1,15 @@
-import { migrationOutcome, translated } from '../frontend/migrate.ts';
-import { logOf } from '../migrate/print/report.ts';
-import { plainText } from '../report/plain-text.ts';
-import { exitCodeOf } from './exit-codes.ts';
-import { isJson, printOutcome } from './print.ts';
-import type { Cli } from './subcommand.ts';
+import { runMigrateCommand, toMigrationOutcome } from '../frontend/migrate.ts';
+import { renderMigrationLog } from '../migrate/print/report.ts';
+import { markdownToPlainText } from '../report/plain-text.ts';
+import { getCliExitCode } from './exit-codes.ts';
+import { isJsonOutput, printOutcome } from './print.ts';
+import type { CliContext } from './subcommand.ts';
 
-export const migrate = async (cli: Cli): Promise<number> => {
-  const translation = await translated(cli.run);
-  const outcome = migrationOutcome(translation);
-  if (translation.ok) cli.terminal[isJson(cli) ? 'err' : 'out'](plainText(logOf(translation.value)));
-  if (!translation.ok || isJson(cli)) printOutcome(cli, { outcome, pods: [] });
-  return exitCodeOf(outcome, true);
+export const runMigrateSubcommand = async (cli: CliContext): Promise<number> => {
+  const translation = await runMigrateCommand(cli.run);
+  const outcome = toMigrationOutcome(translation);
+  if (translation.ok)
+    cli.terminal[isJsonOutput(cli) ? 'err' : 'out'](markdownToPlainText(renderMigrationLog(translation.value)));
+  if (!translation.ok || isJsonOutput(cli)) printOutcome(cli, { outcome, pods: [] });
+  return getCliExitCode(outcome, true);
 };

@@ -1,18 +1,18 @@
 // Parses the command line and runs one subcommand.
 
 import { Command, CommanderError } from 'commander';
-import { secretsOf } from '../config/secrets/secrets.ts';
-import { defuseCommands } from '../util/defuse.ts';
-import { errorText } from '../util/format.ts';
-import { EXIT } from './exit-codes.ts';
-import { globalOptions, inputOptions, type Parsed, readFlags } from './flags.ts';
+import { listInputSecrets } from '../config/secrets/secrets.ts';
+import { escapeWorkflowCommands } from '../util/defuse.ts';
+import { getErrorMessage } from '../util/format.ts';
+import { EXIT_CODES } from './exit-codes.ts';
+import { buildAllInputOptions, buildGlobalOptions, type ParsedOptions, readInputsFromFlags } from './flags.ts';
 import { listenForInterrupts } from './interrupt.ts';
-import { invocationOf, workspaceOf } from './invocation.ts';
+import { createCliInvocation, findWorkspaceRoot } from './invocation.ts';
 import type { Subcommand } from './subcommand.ts';
 import { SUBCOMMANDS } from './subcommands.ts';
 import { createTerminal, type Terminal } from './terminal.ts';
 
-export interface Launch {
+export interface CliLaunchOptions {
   /** The program's name, either `canary-rollout` or `kubectl canary-rollout`. */
   readonly name: string;
   readonly version: string;
@@ -22,17 +22,20 @@ export interface Launch {
 const runSubcommand = async (
   name: string,
   subcommand: Subcommand,
-  parsedOptions: Parsed,
+  parsedOptions: ParsedOptions,
   terminal: Terminal,
 ): Promise<number> => {
   const environment = process.env;
-  const workspace = workspaceOf(process.cwd());
-  const flags = readFlags(parsedOptions, environment, workspace);
-  terminal.mask([...secretsOf(flags.values), ...secretsOf({ kubeconfig: environment['KUBECONFIG'] ?? '' })]);
+  const workspace = findWorkspaceRoot(process.cwd());
+  const flags = readInputsFromFlags(parsedOptions, environment, workspace);
+  terminal.mask([
+    ...listInputSecrets(flags.values),
+    ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),
+  ]);
   for (const error of flags.errors) terminal.err(`Error: ${error}`, 'red');
-  if (flags.errors.length > 0) return EXIT.rejected;
+  if (flags.errors.length > 0) return EXIT_CODES.rejected;
   const { cancelled, interrupt } = listenForInterrupts(terminal, name);
-  const run = invocationOf({
+  const run = createCliInvocation({
     name,
     command: subcommand.name,
     parsed: parsedOptions,
@@ -49,7 +52,11 @@ const runSubcommand = async (
 const formatHelpExamples = (examples: Subcommand['examples'], prefix: string): string =>
   `\nExamples:\n${examples.map(([comment, args]) => `  # ${comment}\n  ${`${prefix} ${args}`.trimEnd()}`).join('\n\n')}`;
 
-const addSubcommand = (root: Command, subcommand: Subcommand, run: (parsedOptions: Parsed) => Promise<void>): void => {
+const addSubcommand = (
+  root: Command,
+  subcommand: Subcommand,
+  run: (parsedOptions: ParsedOptions) => Promise<void>,
+): void => {
   const command = root
     .command(subcommand.name)
     .summary(subcommand.summary)
@@ -57,9 +64,10 @@ const addSubcommand = (root: Command, subcommand: Subcommand, run: (parsedOption
     .argument('[deployment]', 'The same as --deployment.')
     .showHelpAfterError(`Run \`${root.name()} ${subcommand.name} --help\` for usage.`)
     .addHelpText('after', formatHelpExamples(subcommand.examples, `${root.name()} ${subcommand.name}`));
-  for (const option of [...(subcommand.options ?? []), ...inputOptions(subcommand.inputs)]) command.addOption(option);
+  for (const option of [...(subcommand.options ?? []), ...buildAllInputOptions(subcommand.inputs)])
+    command.addOption(option);
   command.action((deployment: string | undefined) => {
-    const parsedOptions: Parsed = command.optsWithGlobals();
+    const parsedOptions: ParsedOptions = command.optsWithGlobals();
     if (deployment === undefined) return run(parsedOptions);
     if ((parsedOptions['deployment'] ?? deployment) !== deployment)
       command.error('error: the Deployment is named twice, as an argument and with --deployment');
@@ -72,9 +80,9 @@ const TOP_LEVEL_EXAMPLES: Subcommand['examples'] = [
   ['Follow a rollout that CI started', 'status checkout -n shop --watch'],
 ];
 
-export const commandLine = (
-  { name, version }: Omit<Launch, 'args'>,
-  run: (subcommand: Subcommand, parsedOptions: Parsed) => Promise<void>,
+export const buildCommandLineParser = (
+  { name, version }: Omit<CliLaunchOptions, 'args'>,
+  run: (subcommand: Subcommand, parsedOptions: ParsedOptions) => Promise<void>,
 ): Command => {
   const root = new Command(name)
     .description('Canary releases on Kubernetes, with automatic analysis and rollback.')
@@ -84,32 +92,33 @@ export const commandLine = (
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     // Commander's error for an unknown option includes its value, which may be a secret. The value is removed.
     .configureOutput({
-      outputError: (text, write) => write(defuseCommands(text.replace(/^(error: unknown option '[^=']*)=.*'/s, "$1'"))),
+      outputError: (text, write) =>
+        write(escapeWorkflowCommands(text.replace(/^(error: unknown option '[^=']*)=.*'/s, "$1'"))),
     })
     .showHelpAfterError(`Run \`${name} --help\` for usage.`)
     .addHelpText('after', formatHelpExamples(TOP_LEVEL_EXAMPLES, name))
     .exitOverride();
-  for (const option of globalOptions()) root.addOption(option);
+  for (const option of buildGlobalOptions()) root.addOption(option);
   for (const subcommand of SUBCOMMANDS)
     addSubcommand(root, subcommand, (parsedOptions) => run(subcommand, parsedOptions));
   return root;
 };
 
 /** Runs the CLI with the given arguments, and returns its exit code. */
-export const program = async ({ args, ...launch }: Launch): Promise<number> => {
+export const runCli = async ({ args, ...launch }: CliLaunchOptions): Promise<number> => {
   const terminal = createTerminal(process.env);
-  let exitCode: number = EXIT.ok;
-  const root = commandLine(launch, async (subcommand, parsedOptions) => {
+  let exitCode: number = EXIT_CODES.ok;
+  const root = buildCommandLineParser(launch, async (subcommand, parsedOptions) => {
     exitCode = await runSubcommand(launch.name, subcommand, parsedOptions, terminal);
   });
   try {
     await root.parseAsync(args.length === 0 ? ['--help'] : args, { from: 'user' });
     return exitCode;
   } catch (error) {
-    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.rejected;
+    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODES.ok : EXIT_CODES.rejected;
     terminal.draw(null);
-    terminal.err(`Internal error: ${errorText(error)}. Please report this bug`, 'red');
+    terminal.err(`Internal error: ${getErrorMessage(error)}. Please report this bug`, 'red');
     if (error instanceof Error && root.opts()['verbose'] === true) terminal.err(error.stack ?? '');
-    return EXIT.needsAttention;
+    return EXIT_CODES.needsAttention;
   }
 };

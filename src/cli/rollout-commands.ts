@@ -1,15 +1,15 @@
 // Defines the CLI subcommands that correspond to values of the action's `command` input.
 import { Option } from 'commander';
-import { withoutEquals } from './flags.ts';
-import { migrate } from './migrate.ts';
-import { confirmAndRun, runCommand } from './run.ts';
-import { status } from './status.ts';
+import { stripLeadingEquals } from './flags.ts';
+import { runMigrateSubcommand } from './migrate.ts';
+import { confirmAndRunRelease, runRolloutSubcommand } from './run.ts';
+import { runStatusSubcommand } from './status.ts';
 import type { Subcommand } from './subcommand.ts';
 
 const buildOutputOption = (): Option => {
   const option = new Option('-o, --output <format>', 'json prints the result output.').choices(['text', 'json']);
   const parseChoice = option.parseArg;
-  return option.argParser((value) => parseChoice?.(withoutEquals(value), ''));
+  return option.argParser((value) => parseChoice?.(stripLeadingEquals(value), ''));
 };
 
 const buildAllNamespacesOption = (): Option =>
@@ -22,7 +22,7 @@ const TAKEOVER_HELP = 'If no process is running the rollout, this one takes over
 const EXAMPLE_IMAGE_FLAG = '--image ghcr.io/acme/checkout:1.4.2';
 
 const defineRolloutSubcommand = (definition: Omit<Subcommand, 'run'> & Partial<Subcommand>): Subcommand => ({
-  run: runCommand,
+  run: runRolloutSubcommand,
   ...definition,
   options: [...(definition.options ?? []), buildOutputOption()],
 });
@@ -53,7 +53,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
         `checkout -n shop ${EXAMPLE_IMAGE_FLAG} --weights 10,50 --metrics 'preset: pods' --yes -o json`,
       ],
     ],
-    run: confirmAndRun,
+    run: confirmAndRunRelease,
   }),
   defineRolloutSubcommand({
     name: 'status',
@@ -64,7 +64,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
       ['Follow one rollout', 'checkout -n shop --watch'],
       ['List the rollouts of all namespaces', '-A'],
     ],
-    run: status,
+    run: runStatusSubcommand,
   }),
   defineRolloutSubcommand({
     name: 'pause',
@@ -114,6 +114,6 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
       ['Convert the manifests of a folder', '--from k8s/'],
       ['Convert live objects, with a cutover script', '--from cluster -n shop'],
     ],
-    run: migrate,
+    run: runMigrateSubcommand,
   }),
 ];

@@ -3,7 +3,7 @@ import type { Invocation } from '../frontend/invocation.ts';
 import type { Terminal } from './terminal.ts';
 
 /** The inputs, options and terminal that a subcommand runs with. */
-export interface Cli {
+export interface CliContext {
   /** The program's name for commands in messages, either `canary-rollout` or `kubectl canary-rollout`. */
   readonly name: string;
   /** The inputs from flags, files and the environment, and a cluster connection that applies kubectl's flags. */
@@ -30,5 +30,5 @@ export interface Subcommand {
   /** The subcommand's additional flags, which are not inputs of the action. */
   readonly options?: readonly Option[];
   /** Runs the subcommand, and returns its exit code. */
-  readonly run: (cli: Cli) => Promise<number>;
+  readonly run: (cli: CliContext) => Promise<number>;
 }

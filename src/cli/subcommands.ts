@@ -1,8 +1,13 @@
-import { INIT } from './init/init.ts';
-import { KUBECONFIG } from './init/kubeconfig.ts';
-import { RBAC } from './init/rbac.ts';
+import { INIT_SUBCOMMAND } from './init/init.ts';
+import { KUBECONFIG_SUBCOMMAND } from './init/kubeconfig.ts';
+import { RBAC_SUBCOMMAND } from './init/rbac.ts';
 import { ROLLOUT_SUBCOMMANDS } from './rollout-commands.ts';
 import type { Subcommand } from './subcommand.ts';
 
 /** All subcommands, in the order in which the help lists them. */
-export const SUBCOMMANDS: readonly Subcommand[] = [INIT, ...ROLLOUT_SUBCOMMANDS, RBAC, KUBECONFIG];
+export const SUBCOMMANDS: readonly Subcommand[] = [
+  INIT_SUBCOMMAND,
+  ...ROLLOUT_SUBCOMMANDS,
+  RBAC_SUBCOMMAND,
+  KUBECONFIG_SUBCOMMAND,
+];

@@ -2,14 +2,14 @@
 
 import { styleText } from 'node:util';
 import { createLogUpdate } from 'log-update';
-import { inPieces } from '../config/secrets/secrets.ts';
-import type { Environment } from '../ports/host.ts';
-import { visible } from '../report/escape.ts';
-import { defuseCommands } from '../util/defuse.ts';
-import { pieceRedactor } from '../util/redact.ts';
+import { selectSecretsForSubstringMasking } from '../config/secrets/secrets.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import { revealInvisibleCharacters } from '../report/escape.ts';
+import { escapeWorkflowCommands } from '../util/defuse.ts';
+import { createSecretFragmentRedactor } from '../util/redact.ts';
 
-export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
-export type Paint = (style: Style, text: string) => string;
+export type TerminalStyle = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
+export type Colorize = (style: TerminalStyle, text: string) => string;
 
 export interface Terminal {
   /** True if stdin and stderr are terminals, so that the user can be prompted. */
@@ -17,21 +17,21 @@ export interface Terminal {
   /** True if stdout and stderr are terminals that can redraw the live view. */
   readonly isLive: boolean;
   /** Writes a line to stdout, without secrets, control characters or workflow commands. */
-  readonly out: (text: string, style?: Style) => void;
+  readonly out: (text: string, style?: TerminalStyle) => void;
   /** Writes a sanitised line to stderr, above the live view. */
-  readonly err: (text: string, style?: Style) => void;
+  readonly err: (text: string, style?: TerminalStyle) => void;
   /**
    * Draws the live view on stderr, or removes it if `frame` is null. Secrets are masked, but control characters are not
    * escaped.
    */
   readonly draw: (frame: string | null) => void;
   /** Colours text for the live view. */
-  readonly paint: Paint;
+  readonly paint: Colorize;
   readonly mask: (secrets: readonly string[]) => void;
 }
 
 /** Any non-empty value of NO_COLOR disables colour: https://no-color.org */
-const createColorizer = (stream: NodeJS.WriteStream, environment: Environment): Paint =>
+const createColorizer = (stream: NodeJS.WriteStream, environment: EnvironmentVariables): Colorize =>
   stream.isTTY && !environment['NO_COLOR'] && environment['TERM'] !== 'dumb'
     ? (style, text) => styleText(style, text, { validateStream: false })
     : (_, text) => text;
@@ -39,11 +39,11 @@ const createColorizer = (stream: NodeJS.WriteStream, environment: Environment): 
 /** No GitHub runner masks the CLI's output, so whole secrets are redacted here as well as their fragments. */
 const createSecretRedactor = (secrets: readonly string[]): ((text: string) => string) => {
   const longestFirst = secrets.toSorted((a, b) => b.length - a.length);
-  const redactFragments = pieceRedactor(inPieces(secrets));
+  const redactFragments = createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets));
   return (text) => redactFragments(longestFirst.reduce((rest, secret) => rest.replaceAll(secret, '***'), text));
 };
 
-export const createTerminal = (environment: Environment): Terminal => {
+export const createTerminal = (environment: EnvironmentVariables): Terminal => {
   const { stdin, stdout, stderr } = process;
   // Write errors are ignored, because a closed pipe or terminal must not end a rollout in progress.
   for (const stream of [stdout, stderr]) stream.on('error', () => undefined);
@@ -54,7 +54,7 @@ export const createTerminal = (environment: Environment): Terminal => {
   const createLineWriter = (stream: NodeJS.WriteStream): Terminal['out'] => {
     const paint = createColorizer(stream, environment);
     return (text, style) => {
-      const safeText = defuseCommands(visible(redact(text)));
+      const safeText = escapeWorkflowCommands(revealInvisibleCharacters(redact(text)));
       if (currentFrame !== null) view.clear();
       stream.write(`${style === undefined ? safeText : paint(style, safeText)}\n`);
       if (currentFrame !== null) view(currentFrame);

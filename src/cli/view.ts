@@ -1,35 +1,35 @@
 // Renders the live view of one rollout.
 
-import { plain } from '../report/escape.ts';
-import { headline } from '../report/headline.ts';
-import { toPlain } from '../report/inline.ts';
-import { measured, progress } from '../report/numbers.ts';
-import { acceptedLine, isAbandoned } from '../report/overview.ts';
-import { plainText } from '../report/plain-text.ts';
-import { latencyQuantile } from '../report/responses.ts';
-import { subjectLine } from '../report/sections.ts';
-import { currentStep, extraTrafficText, shareOfNew } from '../report/subject.ts';
-import { passedWithoutData } from '../rollout/machine/steps.ts';
+import { toSafeSingleLine } from '../report/escape.ts';
+import { buildReportHeadline } from '../report/headline.ts';
+import { inlineTextToPlain } from '../report/inline.ts';
+import { formatDurationProgress, formatMetricValue } from '../report/numbers.ts';
+import { buildControlCommandHeadline, isRolloutOrphaned } from '../report/overview.ts';
+import { markdownToPlainText } from '../report/plain-text.ts';
+import { formatLatencyQuantile } from '../report/responses.ts';
+import { renderRolloutSubjectLine } from '../report/sections.ts';
+import { formatCohortOrMirrorSuffix, getLatestStepRecord, getNewVersionTrafficShare } from '../report/subject.ts';
+import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Rollout, StepMetric, StepRecord } from '../rollout/model/rollout.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../util/units.ts';
-import type { Paint, Style } from './terminal.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
+import type { Colorize, TerminalStyle } from './terminal.ts';
 
 const TRAFFIC_BAR_WIDTH = 30;
 const MAX_NAME_LENGTH = 40;
 const VERSIONS = ['canary', 'stable'] as const;
 const UNKNOWN_VALUE = '–';
 
-const formatTrafficBar = (rollout: Rollout, paint: Paint): string => {
-  const share = shareOfNew(rollout);
+const formatTrafficBar = (rollout: Rollout, paint: Colorize): string => {
+  const share = getNewVersionTrafficShare(rollout);
   if (share === null) return 'Traffic  not confirmed yet';
   const filledCells = Math.ceil((share / ALL_TRAFFIC) * TRAFFIC_BAR_WIDTH);
   const bar = paint('yellow', '█'.repeat(filledCells)) + paint('dim', '░'.repeat(TRAFFIC_BAR_WIDTH - filledCells));
   return `Traffic  ${bar}  ${formatWeight(share)} on the new version`;
 };
 
-const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [Style, string]>> = {
+const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [TerminalStyle, string]>> = {
   running: ['yellow', '●'],
   passed: ['green', '✓'],
   failed: ['red', '✗'],
@@ -37,27 +37,30 @@ const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [Style, string
   skipped: ['dim', '»'],
 };
 
-const NOT_ANALYSED_ICON: readonly [Style, string] = ['dim', '–'];
+const NOT_ANALYSED_ICON: readonly [TerminalStyle, string] = ['dim', '–'];
 
-const formatStepsLine = (rollout: Rollout, paint: Paint): string => {
+const formatStepsLine = (rollout: Rollout, paint: Colorize): string => {
   const { plan, steps } = rollout;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
     const [plannedStep, record] = [plan.steps[index], steps[index]];
-    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${extraTrafficText(plannedStep ?? {})}`;
+    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatCohortOrMirrorSuffix(plannedStep ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
-    const [style, icon] = passedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
+    const [style, icon] = hasStepPassedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
     const isTimed = record.verdict === 'running' && record.intervalMs > 0;
-    return paint(style, `${icon} ${weight}${isTimed ? ` (${progress(record.heldMs, record.intervalMs)})` : ''}`);
+    return paint(
+      style,
+      `${icon} ${weight}${isTimed ? ` (${formatDurationProgress(record.heldMs, record.intervalMs)})` : ''}`,
+    );
   });
   return `Steps    ${cells.join('  ')}`;
 };
 
 interface TableRow {
   readonly cells: readonly string[];
-  readonly note?: readonly [Style, string] | undefined;
+  readonly note?: readonly [TerminalStyle, string] | undefined;
 }
 
-const VERDICT_LABELS: Readonly<Record<StepMetric['verdict'], readonly [Style, string]>> = {
+const VERDICT_LABELS: Readonly<Record<StepMetric['verdict'], readonly [TerminalStyle, string]>> = {
   pass: ['green', 'healthy'],
   pending: ['dim', 'measuring'],
   held: ['yellow', 'inconclusive'],
@@ -65,12 +68,12 @@ const VERDICT_LABELS: Readonly<Record<StepMetric['verdict'], readonly [Style, st
   ignored: ['dim', 'not analysed'],
 };
 
-const formatMetricValue = (metric: StepMetric, version: Arm): string => {
+const formatMetricCell = (metric: StepMetric, version: VersionRole): string => {
   const value = metric[version];
   if (value === null) return UNKNOWN_VALUE;
   const { failures, requests } = metric;
   return failures === null || requests === null
-    ? measured(value, metric.unit)
+    ? formatMetricValue(value, metric.unit)
     : formatRate(failures[version], requests[version]);
 };
 
@@ -83,7 +86,7 @@ const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
   const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
   const boundSuffix =
     spec?.kind !== 'latency' ? '' : bound === null ? ' (slow)' : ` > ${formatNumber(bound, spec.unit ?? '')}`;
-  return plain(`${plain(name, MAX_NAME_LENGTH)}${boundSuffix}`);
+  return toSafeSingleLine(`${toSafeSingleLine(name, MAX_NAME_LENGTH)}${boundSuffix}`);
 };
 
 /**
@@ -92,9 +95,9 @@ const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
  */
 const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
   rollout.plan.metrics.map(({ name }) => {
-    const metric = currentStep(rollout)?.metrics.find((candidate) => candidate.name === name);
+    const metric = getLatestStepRecord(rollout)?.metrics.find((candidate) => candidate.name === name);
     const values = VERSIONS.map((version) =>
-      metric === undefined ? UNKNOWN_VALUE : plain(formatMetricValue(metric, version)),
+      metric === undefined ? UNKNOWN_VALUE : toSafeSingleLine(formatMetricCell(metric, version)),
     );
     return { cells: [formatMetricName(rollout, name), ...values], note: metric && VERDICT_LABELS[metric.verdict] };
   });
@@ -107,7 +110,7 @@ const buildLatencyQuantileRows = ({ plan, metrics }: Rollout): readonly TableRow
   return [50, 99].map((percentile) => ({
     cells: [
       `latency p${percentile}`,
-      ...VERSIONS.map((version) => latencyQuantile(spec, counts[version], percentile / 100) ?? UNKNOWN_VALUE),
+      ...VERSIONS.map((version) => formatLatencyQuantile(spec, counts[version], percentile / 100) ?? UNKNOWN_VALUE),
     ],
   }));
 };
@@ -122,7 +125,7 @@ const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
         podStatus === null ? UNKNOWN_VALUE : `${podStatus.ready}/${podStatus.replicas}`,
       ),
     ],
-    note: failure === undefined ? undefined : ['red', plain(failure, MAX_NAME_LENGTH)],
+    note: failure === undefined ? undefined : ['red', toSafeSingleLine(failure, MAX_NAME_LENGTH)],
   };
   return pods === undefined
     ? [readyRow]
@@ -132,7 +135,7 @@ const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
 /** A value column fits `0.089% (8/9,000)`, so that the columns do not shift as the counts grow. */
 const VALUE_COLUMN_WIDTH = 16;
 
-const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: Paint): readonly string[] => {
+const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: Colorize): readonly string[] => {
   const allRows: readonly TableRow[] = [{ cells: [title, 'CANARY', 'STABLE'] }, ...rows];
   const getColumnWidth = (column: number): number =>
     Math.max(column === 0 ? 0 : VALUE_COLUMN_WIDTH, ...allRows.map(({ cells }) => cells[column]?.length ?? 0));
@@ -143,36 +146,38 @@ const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: 
   });
 };
 
-const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Paint): readonly string[] => [
-  paint('dim', plainText(subjectLine(rollout, now))),
+const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): readonly string[] => [
+  paint('dim', markdownToPlainText(renderRolloutSubjectLine(rollout, now))),
   '',
   formatTrafficBar(rollout, paint),
   formatStepsLine(rollout, paint),
   '',
   ...formatComparisonTable(
-    currentStep(rollout)?.endedAt == null ? '' : 'LAST STEP',
+    getLatestStepRecord(rollout)?.endedAt == null ? '' : 'LAST STEP',
     [...buildMetricRows(rollout), ...buildLatencyQuantileRows(rollout), ...buildPodRows(rollout)],
     paint,
   ),
 ];
 
 const formatRolloutTitle = (rollout: Rollout, now: Ms): string =>
-  toPlain(headline({ kind: rollout.finishedAt === null ? 'running' : 'finished', rollout }, now));
+  inlineTextToPlain(buildReportHeadline({ kind: rollout.finishedAt === null ? 'running' : 'finished', rollout }, now));
 
-export const rolloutView = (rollout: Rollout, now: Ms, paint: Paint): string =>
+export const renderRolloutView = (rollout: Rollout, now: Ms, paint: Colorize): string =>
   [paint('bold', formatRolloutTitle(rollout, now)), ...formatRolloutViewBody(rollout, now, paint)].join('\n');
 
 /** If no process is running the rollout, its saved state may be stale, so the title marks it as orphaned. */
-export const entryTitle = (entry: RolloutEntry, now: Ms): string => {
-  if (entry.rollout !== null && !isAbandoned(entry)) return formatRolloutTitle(entry.rollout, now);
+export const formatStatusEntryTitle = (entry: RolloutEntry, now: Ms): string => {
+  if (entry.rollout !== null && !isRolloutOrphaned(entry)) return formatRolloutTitle(entry.rollout, now);
   const reason = { code: 'listed', text: '', metric: null } as const;
-  const line = toPlain(acceptedLine({ kind: 'accepted', reason, rollouts: [entry], failed: false }, now));
+  const line = inlineTextToPlain(
+    buildControlCommandHeadline({ kind: 'accepted', reason, rollouts: [entry], failed: false }, now),
+  );
   return entry.rollout === null ? line : `${line}. Orphaned: no process is running it. \`sweep\` recovers it`;
 };
 
-export const entryView = (entry: RolloutEntry, now: Ms, paint: Paint): string =>
+export const renderStatusEntry = (entry: RolloutEntry, now: Ms, paint: Colorize): string =>
   [
-    paint('bold', entryTitle(entry, now)),
-    ...(entry.note === null ? [] : [plain(entry.note)]),
+    paint('bold', formatStatusEntryTitle(entry, now)),
+    ...(entry.note === null ? [] : [toSafeSingleLine(entry.note)]),
     ...(entry.rollout === null ? [] : formatRolloutViewBody(entry.rollout, now, paint)),
   ].join('\n');

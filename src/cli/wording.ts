@@ -2,7 +2,7 @@
 // output keeps the original text.
 import { ALL_COMMANDS } from '../config/inputs/commands.ts';
 
-export const forTerminal = (text: string, programName: string): string =>
+export const rewordMessageForCli = (text: string, programName: string): string =>
   text
     .replace(new RegExp(`(?:a job with )?\`command: (${ALL_COMMANDS.join('|')})\``, 'g'), `\`${programName} $1\``)
     .replace(/\b(the) workflow (run was cancelled)/gi, '$1 $2')

@@ -2,35 +2,42 @@
 // checks, and releases that need no canary.
 
 import type { Application } from '../application/application.ts';
-import { releaseDirectly } from '../application/direct.ts';
-import { createRequest } from '../application/objects/apply.ts';
-import { imagesOf } from '../application/objects/workloads.ts';
-import { canarySpec, withApplication, withPlannedObjects } from '../application/plan/canary.ts';
-import { type ApplicationPlan, planApplication, withoutCanary } from '../application/plan/plan.ts';
-import type { Planning } from '../application/plan/planning.ts';
-import { createEarly } from '../application/tasks/early-objects.ts';
-import { repairObjects } from '../application/tasks/hand-over.ts';
-import { deadline, type Work } from '../application/tasks/task.ts';
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding, warningText } from '../findings/finding.ts';
-import { isMoving } from '../kube/objects/image-name.ts';
-import { DEPLOYMENT, type KubeObject, NAMESPACE, type ObjectRef, objectRef, refText } from '../kube/objects/objects.ts';
-import { roleYaml } from '../kube/objects/rbac.ts';
+import { applyWithoutCanary } from '../application/direct.ts';
+import { buildCreateObjectRequest } from '../application/objects/apply.ts';
+import { listWorkloadImages } from '../application/objects/workloads.ts';
+import { addApplicationToPreflight, buildCanarySpec, overlayPlannedObjects } from '../application/plan/canary.ts';
+import { type ApplicationPlan, planApplication, toPlanWithoutCanary } from '../application/plan/plan.ts';
+import type { PlanningContext } from '../application/plan/planning.ts';
+import { buildCreateBeforeCanaryTask } from '../application/tasks/early-objects.ts';
+import { repairFieldManagers } from '../application/tasks/hand-over.ts';
+import { createApiTimeoutSignal, type TaskContext } from '../application/tasks/task.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';
+import { hasMovingTag } from '../kube/objects/image-name.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  formatObjectRef,
+  type KubeObject,
+  NAMESPACE,
+  type ObjectRef,
+} from '../kube/objects/objects.ts';
+import { formatRoleYaml } from '../kube/objects/rbac.ts';
 import type { StateStore } from '../ports/state-store.ts';
-import type { Preflight } from '../preflight/preflight.ts';
-import { changeLines } from '../rollout/model/application.ts';
+import type { PreflightResult } from '../preflight/preflight.ts';
+import { describeApplicationChanges } from '../rollout/model/application.ts';
 import type { FirstRelease } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import { refused } from '../rollout/model/rejection.ts';
+import { buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { withLease } from '../rollout/reconciler/lease.ts';
-import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { settlePendingRelease } from './pending-release.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 
-export interface ApplicationInput extends Dependencies, Pick<TurnInput, 'storeOf'> {
+export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'storeOf'> {
   readonly spec: Spec;
   readonly rolloutId: string;
   readonly store: StateStore;
@@ -46,7 +53,7 @@ const createApplicationLogger =
  * Loads the Helm chart or the manifests, and adds their digest to the spec. The digest identifies whether an open
  * rollout is the same release.
  */
-export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Spec | Released> => {
+export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Spec | JobResult> => {
   const { spec, files } = input;
   if (spec.application === undefined) return spec;
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
@@ -54,18 +61,20 @@ export const loadApplication = async (input: ApplicationInput, namespace: string
   const helmNamespace = helm?.ok ? helm.value.command.namespace : null;
   if (helmNamespace !== null && helmNamespace !== namespace) {
     const message = `\`helm\` is for the namespace ${helmNamespace}, and \`namespace\` is ${namespace}`;
-    return released(refused([finding('helm-arguments', 'helm', message, 'Remove one of them')], subject));
+    return toJobResult(
+      buildRejectionFromFindings([createFinding('helm-arguments', 'helm', message, 'Remove one of them')], subject),
+    );
   }
-  const earlyResult = helm?.ok ? await settlePendingRelease(input, helm.value, subject) : null;
+  const earlyResult = helm?.ok ? await recoverPendingHelmRelease(input, helm.value, subject) : null;
   if (earlyResult !== null || spec.command === 'rollback') return earlyResult ?? { ...spec, namespace };
   const history = helm?.ok ? await helm.value.history() : null;
-  if (history?.ok === false) return released(refused([history.problem], subject));
+  if (history?.ok === false) return toJobResult(buildRejectionFromFindings([history.problem], subject));
   // Reading the deployed revision registers its secrets for masking, because Helm's error may quote a value that
   // `--reuse-values` takes from it.
   const deployedRevision = history?.value.findLast(({ status }) => status === 'deployed');
   if (helm?.ok && deployedRevision !== undefined) await files.revision(helm.value, deployedRevision.number);
   const source = await files.source(namespace, history?.value.length === 0, subject.images);
-  if (!source.ok) return released(refused(source.problem, subject));
+  if (!source.ok) return toJobResult(buildRejectionFromFindings(source.problem, subject));
   const { digest, earlierDigest } = source.value;
   return { ...spec, namespace, application: { ...spec.application, digest, ...(earlierDigest && { earlierDigest }) } };
 };
@@ -90,7 +99,7 @@ export const findOtherDeployments = async (
   return revision?.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
-export interface DirectReady {
+export interface DirectReleasePlan {
   readonly kind: 'direct';
   readonly planned: ApplicationPlan;
 }
@@ -100,10 +109,10 @@ export interface DirectReady {
  * not released.
  */
 const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
-  imagesOf(deployment)
-    .filter(({ image }) => isMoving(image))
+  listWorkloadImages(deployment)
+    .filter(({ image }) => hasMovingTag(image))
     .map(({ image }) =>
-      finding(
+      createFinding(
         'image-mutable-tag',
         'image',
         `If ${image} was pushed again, that build was not released`,
@@ -115,22 +124,22 @@ const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
  * Plans the application's changes, and runs the pre-flight checks on its Deployment if there is anything for a canary
  * to test.
  */
-export const checkApplication = async <Input extends ApplicationInput>(
+export const runApplicationPreflight = async <Input extends ApplicationInput>(
   input: Input,
   namespace: string,
-  runPreflight: (input: Input) => Promise<Preflight>,
-): Promise<Preflight | DirectReady> => {
+  runPreflight: (input: Input) => Promise<PreflightResult>,
+): Promise<PreflightResult | DirectReleasePlan> => {
   const { spec, cluster, rolloutId, cancelled: signal } = input;
   if (spec.application === undefined && (spec.command !== 'rollback' || spec.workload !== undefined))
     return runPreflight(input);
-  const ref = objectRef(DEPLOYMENT, namespace, spec.deployment);
+  const ref = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
   const stableResult = await cluster.read(ref, signal);
   if (stableResult.kind !== 'ok' && stableResult.kind !== 'missing')
     return spec.application === undefined
       ? runPreflight(input)
-      : { kind: 'rejected', findings: [problemFinding(stableResult, refText(ref), cluster.server)] };
+      : { kind: 'rejected', findings: [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)] };
   const stable = stableResult.kind === 'ok' ? stableResult.value : null;
-  const planning: Planning = { application: input.files, spec, namespace, rolloutId, stable, signal };
+  const planning: PlanningContext = { application: input.files, spec, namespace, rolloutId, stable, signal };
   const planResult = await planApplication(
     planning,
     input.routers.flatMap(({ kinds }) => kinds),
@@ -139,24 +148,25 @@ export const checkApplication = async <Input extends ApplicationInput>(
   if (planResult.value === null) return runPreflight(input);
   const applicationPlan = {
     ...planResult.value,
-    warnings: withoutAcknowledged(planResult.value.warnings, spec.surroundings.allow),
+    warnings: withoutAllowedWarnings(planResult.value.warnings, spec.surroundings.allow),
   };
-  const specForCanary = canarySpec(planning, applicationPlan);
-  const preflightResult: Preflight =
+  const specForCanary = buildCanarySpec(planning, applicationPlan);
+  const preflightResult: PreflightResult =
     specForCanary === null
       ? { kind: 'unchanged', left: applicationPlan.warnings }
-      : await runPreflight({ ...input, spec: specForCanary, cluster: withPlannedObjects(cluster, applicationPlan) });
+      : await runPreflight({ ...input, spec: specForCanary, cluster: overlayPlannedObjects(cluster, applicationPlan) });
   if (applicationPlan.plan.via === 'helm' && spec.command !== 'plan' && preflightResult.kind !== 'rejected')
-    await repairObjects(cluster, applicationPlan.items, createApplicationLogger(input));
+    await repairFieldManagers(cluster, applicationPlan.items, createApplicationLogger(input));
   if (preflightResult.kind === 'ready' && spec.command !== 'plan')
-    changeLines(applicationPlan.plan).forEach(createApplicationLogger(input));
-  if (preflightResult.kind !== 'unchanged') return withApplication(preflightResult, planning, applicationPlan);
-  const movingTagWarnings = withoutAcknowledged(
+    describeApplicationChanges(applicationPlan.plan).forEach(createApplicationLogger(input));
+  if (preflightResult.kind !== 'unchanged')
+    return addApplicationToPreflight(preflightResult, planning, applicationPlan);
+  const movingTagWarnings = withoutAllowedWarnings(
     applicationPlan.plan.isFirst ? [] : checkMovingTags(applicationPlan.main),
     spec.surroundings.allow,
   );
   if (!applicationPlan.isDue) return { ...preflightResult, left: [...preflightResult.left, ...movingTagWarnings] };
-  const plan = withoutCanary(applicationPlan.plan, spec.deployment);
+  const plan = toPlanWithoutCanary(applicationPlan.plan, spec.deployment);
   return {
     kind: 'direct',
     planned: { ...applicationPlan, plan, warnings: [...applicationPlan.warnings, ...movingTagWarnings] },
@@ -164,46 +174,49 @@ export const checkApplication = async <Input extends ApplicationInput>(
 };
 
 /** The lock is stored in the namespace, so a first install creates the namespace before anything else. */
-const createNamespaceIfRequested = async ({ cluster, files }: ApplicationInput, context: Work): Promise<void> => {
+const createNamespaceIfRequested = async (
+  { cluster, files }: ApplicationInput,
+  context: TaskContext,
+): Promise<void> => {
   const { namespace } = context.stable;
-  const ref = objectRef(NAMESPACE, '', namespace);
+  const ref = createObjectRef(NAMESPACE, '', namespace);
   const helm = files.helm(namespace);
   const namespaceChange = context.plan.changes.find(
     (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
   );
-  if (namespaceChange !== undefined) await createEarly(context, namespaceChange).run(0);
+  if (namespaceChange !== undefined) await buildCreateBeforeCanaryTask(context, namespaceChange).run(0);
   else if (
     helm?.ok &&
     helm.value.command.has('--create-namespace') &&
-    (await cluster.read(ref, deadline())).kind === 'missing'
+    (await cluster.read(ref, createApiTimeoutSignal())).kind === 'missing'
   ) {
     const object = { apiVersion: 'v1', kind: ref.kind, metadata: { name: namespace, labels: { name: namespace } } };
-    await cluster.send(createRequest(ref, object), { dryRun: false, signal: deadline() });
+    await cluster.send(buildCreateObjectRequest(ref, object), { dryRun: false, signal: createApiTimeoutSignal() });
   }
 };
 
-export const runDirectly = async (
+export const runReleaseWithoutCanary = async (
   input: ApplicationInput,
-  { planned }: DirectReady,
+  { planned }: DirectReleasePlan,
   namespace: string,
-  acquireLock: () => Promise<{ readonly token: string } | { readonly ended: Released }>,
-): Promise<Released> => {
+  acquireLock: () => Promise<{ readonly token: string } | { readonly ended: JobResult }>,
+): Promise<JobResult> => {
   const { spec, clock, rolloutId, cancelled } = input;
   const { plan, main, permissions } = planned;
   const subject = {
     namespace,
     deployment: spec.deployment,
-    images: [...new Set([...spec.images, ...imagesOf(main)].map(({ image }) => image))],
+    images: [...new Set([...spec.images, ...listWorkloadImages(main)].map(({ image }) => image))],
   };
   const explanation = plan.isFirst
     ? 'This is the first release, so there is no stable to compare a canary with'
     : "Stable's pods do not change, so there is nothing for a canary to test";
   const startedAt = clock.now();
   const findings = [...planned.warnings];
-  const buildReleaseResult = (status: FirstRelease['status'], reason: Reason): Released => {
+  const buildReleaseResult = (status: FirstRelease['status'], reason: Reason): JobResult => {
     const isPlan = status === 'planned';
     const times = isPlan ? null : { startedAt, finishedAt: clock.now() };
-    return released({
+    return toJobResult({
       kind: 'first-release',
       status,
       reason,
@@ -211,14 +224,14 @@ export const runDirectly = async (
       rolloutId,
       times,
       findings,
-      role: isPlan ? roleYaml(permissions, namespace) : null,
+      role: isPlan ? formatRoleYaml(permissions, namespace) : null,
       application: plan,
     });
   };
   if (spec.command === 'plan')
     return buildReleaseResult('planned', { code: 'planned', text: explanation, metric: null });
-  const stable = objectRef(DEPLOYMENT, namespace, spec.deployment);
-  const context: Work = {
+  const stable = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
+  const context: TaskContext = {
     application: input.files,
     plan,
     stable,
@@ -230,15 +243,15 @@ export const runDirectly = async (
   if (plan.isFirst) await createNamespaceIfRequested(input, context);
   const lockResult = await acquireLock();
   if ('ended' in lockResult) return lockResult.ended;
-  [explanation, ...changeLines(plan)].forEach(context.log);
-  planned.warnings.map(warningText).forEach(createApplicationLogger(input, 'warning'));
+  [explanation, ...describeApplicationChanges(plan)].forEach(context.log);
+  planned.warnings.map(formatWarningText).forEach(createApplicationLogger(input, 'warning'));
   const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
-    findings.push(finding('application-left-over', plan.via, message, command.join('\n') || null));
+    findings.push(createFinding('application-left-over', plan.via, message, command.join('\n') || null));
     createApplicationLogger(input, 'warning')(note);
   };
-  const failure = await withLease(input, (lockLoss) =>
-    releaseDirectly(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
+  const failure = await runWhileHoldingLease(input, (lockLoss) =>
+    applyWithoutCanary(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
   if (failure === null) return buildReleaseResult('promoted', { code: 'completed', text: explanation, metric: null });
   const { reason, isRolledBack } = failure;

@@ -1,33 +1,33 @@
 // The entry points for the front ends. Each dispatches to the built-in reconciler, or to the external controller
 // (Flagger or Argo Rollouts) that owns the workload.
 
-import { createDriver } from '../application/driver.ts';
-import { NO_METRICS } from '../config/release/followed.ts';
-import { finishFollowed, steerFollowed } from '../external/commands.ts';
-import type { Following } from '../external/context.ts';
-import { withFollowed } from '../external/overview.ts';
-import { findOwner, withPermissionHints } from '../external/owner.ts';
-import { followRelease } from '../external/release.ts';
-import { isAllowed } from '../findings/allow.ts';
+import { createApplicationDriver } from '../application/driver.ts';
+import { NO_METRICS_WARNING_TEXT } from '../config/release/followed.ts';
+import { finishControllerRelease, sendCommandToController } from '../external/commands.ts';
+import type { FollowContext } from '../external/context.ts';
+import { withControllerReleases } from '../external/overview.ts';
+import { findManagingController, withControllerPermissionHints } from '../external/owner.ts';
+import { runControllerRelease } from '../external/release.ts';
+import { isListedInAllowInput } from '../findings/allow.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
-import type { Host, SavedRun, Sender } from '../ports/host.ts';
-import { misconfigured } from '../rollout/model/rejection.ts';
+import type { CommandSender, Host, SavedRun } from '../ports/host.ts';
+import { buildInvalidConfigRejection } from '../rollout/model/rejection.ts';
 import type { ControlSpec } from '../rollout/model/spec.ts';
-import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
 import { loadApplication } from './application.ts';
-import { pinStable, resolveMovingTags, withoutTagWarning } from './moving-tag.ts';
-import { withApplicationRole } from './permissions.ts';
-import { finish, type Release, release, settleEarlier } from './release.ts';
-import { type Control, status, steer } from './steer.ts';
-import { sweep } from './sweep.ts';
+import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } from './moving-tag.ts';
+import { withApplicationRoleAdvice } from './permissions.ts';
+import { finishRolloutInPostStep, type ReleaseInput, recoverEarlierRuns, runCanaryRelease } from './release.ts';
+import { type ControlInput, runStatusCommand, sendRolloutCommand } from './steer.ts';
+import { runSweepCommand } from './sweep.ts';
 
 /** The adapters that the front end chose to implement the ports. */
 export interface Adapters
-  extends Omit<Dependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'watch' | 'notifier'>,
-    Pick<Control, 'storeOf' | 'listOpen'>,
-    Pick<Release, 'files'> {
+  extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'watch' | 'notifier'>,
+    Pick<ControlInput, 'storeOf' | 'listOpen'>,
+    Pick<ReleaseInput, 'files'> {
   readonly controllers: readonly ExternalController[];
 }
 
@@ -37,9 +37,9 @@ const FOLLOWED_RELEASE_HOLDER = 'follows';
 const buildCommandDependencies = (
   { log, cancelled, files, identity, reporters }: Host,
   adapters: Adapters,
-): Adapters & Dependencies & Following => ({
+): Adapters & JobDependencies & FollowContext => ({
   ...adapters,
-  application: createDriver(adapters.files),
+  application: createApplicationDriver(adapters.files),
   holder: identity.holder,
   run: identity.run,
   cancelled,
@@ -63,11 +63,11 @@ const buildCommandDependencies = (
  * Runs the commands `run`, `plan` and `rollback`. A rollout that an earlier run left open is resumed or ended first,
  * even if an external controller has since taken over the workload.
  */
-export const runRelease = async (
+export const runReleaseCommand = async (
   host: Host,
   adapters: Adapters,
-  request: Pick<Release, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
-): Promise<Released> => {
+  request: Pick<ReleaseInput, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
+): Promise<JobResult> => {
   const { namespace: requestedNamespace, deployment, followed, metrics } = request.spec;
   const namespace =
     requestedNamespace ?? (await adapters.files.namespaceOf(deployment)) ?? adapters.cluster.defaultNamespace;
@@ -78,42 +78,46 @@ export const runRelease = async (
     rolloutId: host.identity.rolloutId,
     store,
   };
-  const warnIfNoMetrics = (result: Released): Released => {
+  const warnIfNoMetrics = (result: JobResult): JobResult => {
     if (
       metrics.length === 0 &&
       !request.spec.load &&
-      !isAllowed('metrics-not-configured', request.spec.surroundings.allow)
+      !isListedInAllowInput('metrics-not-configured', request.spec.surroundings.allow)
     )
-      host.log.warning(NO_METRICS);
+      host.log.warning(NO_METRICS_WARNING_TEXT);
     return result;
   };
   const resolvedTags =
     followed === undefined ? await resolveMovingTags(baseInput) : { input: baseInput, pins: [], unmoved: [] };
   if ('outcome' in resolvedTags) return warnIfNoMetrics(resolvedTags);
   const loadedSpec = await loadApplication(resolvedTags.input, namespace);
-  const addRoleAdvice = (result: Released): Promise<Released> =>
-    withApplicationRole({ ...baseInput, namespace, now: adapters.clock.now(), signal: host.cancelled }, result);
+  const addRoleAdvice = (result: JobResult): Promise<JobResult> =>
+    withApplicationRoleAdvice({ ...baseInput, namespace, now: adapters.clock.now(), signal: host.cancelled }, result);
   if ('outcome' in loadedSpec) return addRoleAdvice(loadedSpec);
   const input = { ...baseInput, ...resolvedTags.input, spec: loadedSpec };
-  const recovery = followed === undefined ? await settleEarlier(input) : undefined;
+  const recovery = followed === undefined ? await recoverEarlierRuns(input) : undefined;
   if (recovery !== undefined && 'outcome' in recovery) return warnIfNoMetrics(recovery);
-  const { owner, unread } = await findOwner(input, namespace);
+  const { owner, unread } = await findManagingController(input, namespace);
   const spec = owner === null ? null : host.files.readForController();
-  if (owner !== null && spec !== null && 'images' in spec) return followRelease({ ...input, spec }, owner);
+  if (owner !== null && spec !== null && 'images' in spec) return runControllerRelease({ ...input, spec }, owner);
   const result =
     followed === undefined
-      ? ((await pinStable(resolvedTags)) ?? withoutTagWarning(resolvedTags, await release(input, recovery)))
-      : released(misconfigured(followed.otherwise));
-  return (await withPermissionHints(input, result, unread, namespace)) ?? warnIfNoMetrics(await addRoleAdvice(result));
+      ? ((await pinStableToRunningDigest(resolvedTags)) ??
+        withoutMovingTagWarning(resolvedTags, await runCanaryRelease(input, recovery)))
+      : toJobResult(buildInvalidConfigRejection(followed.otherwise));
+  return (
+    (await withControllerPermissionHints(input, result, unread, namespace)) ??
+    warnIfNoMetrics(await addRoleAdvice(result))
+  );
 };
 
 /** Runs the commands `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */
-export const runControl = async (
+export const runControlCommand = async (
   host: Host,
   adapters: Adapters,
   spec: ControlSpec,
-  sender: Sender,
-): Promise<Released> => {
+  sender: CommandSender,
+): Promise<JobResult> => {
   const { command, engine } = spec;
   const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment ?? ''));
   const input = { ...buildCommandDependencies(host, adapters), ...sender, spec: { ...spec, namespace } };
@@ -123,22 +127,22 @@ export const runControl = async (
     spec: controllerSpec === null || 'images' in controllerSpec ? spec : controllerSpec,
   };
   if (command !== 'status' && command !== 'sweep')
-    return steer(input, command, input.run, async () =>
-      engine === 'none' ? null : steerFollowed(followedInput, command),
+    return sendRolloutCommand(input, command, input.run, async () =>
+      engine === 'none' ? null : sendCommandToController(followedInput, command),
     );
-  const nativeResult = await (command === 'status' ? status(input) : sweep(input));
-  return engine === 'none' ? nativeResult : withFollowed(followedInput, nativeResult);
+  const nativeResult = await (command === 'status' ? runStatusCommand(input) : runSweepCommand(input));
+  return engine === 'none' ? nativeResult : withControllerReleases(followedInput, nativeResult);
 };
 
 /** Finishes the rollout of a process that was killed before it could do so itself. */
-export const finishRun = (
+export const finishInterruptedRun = (
   host: Host,
   adapters: Adapters,
   savedRun: SavedRun,
   giveUpAt: Ms,
-): ReturnType<typeof finish> => {
+): ReturnType<typeof finishRolloutInPostStep> => {
   const input = { ...buildCommandDependencies(host, adapters), store: adapters.storeOf(savedRun.target) };
   return savedRun.holder === FOLLOWED_RELEASE_HOLDER
-    ? finishFollowed(input, savedRun, giveUpAt)
-    : finish(input, giveUpAt);
+    ? finishControllerRelease(input, savedRun, giveUpAt)
+    : finishRolloutInPostStep(input, giveUpAt);
 };

@@ -1,53 +1,58 @@
 // Releases a moving tag that stable already uses, such as `latest`, by its digest. Stable is first pinned to the digest
 // that it runs. Otherwise a restarted stable pod would pull the build that is still being analysed.
-import { type Finding, finding } from '../findings/finding.ts';
-import { isReady } from '../kube/objects/conditions.ts';
-import { registryDigest } from '../kube/objects/image-id.ts';
-import { isMoving, isSameImage } from '../kube/objects/image-name.ts';
-import { jsonPatch, testOf } from '../kube/objects/json-patch.ts';
-import { requestedImages } from '../kube/objects/manifest.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { isReadyConditionTrue } from '../kube/objects/conditions.ts';
+import { findRegistryDigest } from '../kube/objects/image-id.ts';
+import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
+import { buildJsonPatchRequest, buildTestOperation } from '../kube/objects/json-patch.ts';
+import { listRequestedImages } from '../kube/objects/manifest.ts';
 import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
-  listRef,
   type ObjectRef,
-  objectIn,
-  objectRef,
   POD,
-  refText,
 } from '../kube/objects/objects.ts';
-import { containerStatusesOf, podSpecOf } from '../kube/objects/pods.ts';
-import { preflight } from '../preflight/preflight.ts';
-import { type Pulling, pullDigest } from '../preflight/pull-digest.ts';
-import type { Subject } from '../rollout/model/outcome.ts';
-import { refused, rejection } from '../rollout/model/rejection.ts';
-import { releaseLock, withLease } from '../rollout/reconciler/lease.ts';
-import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
+import { getPodSpec, listContainerStatuses } from '../kube/objects/pods.ts';
+import { runPreflight } from '../preflight/preflight.ts';
+import { type DigestPullContext, resolveDigestByPulling } from '../preflight/pull-digest.ts';
+import type { ReleaseSubject } from '../rollout/model/outcome.ts';
+import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
+import { releaseLock, runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { selectorText } from '../workloads/deployment/read/selectors.ts';
+import { toLabelSelectorQuery } from '../workloads/deployment/read/selectors.ts';
 import {
-  type Container,
-  containersOf,
-  deploymentOf,
-  fenceposts,
-  isRolledOut,
+  type ContainerEntry,
+  isDeploymentRolledOut,
+  listPodSpecContainers,
+  parseDeployment,
+  resolveMaxUnavailableAndSurge,
 } from '../workloads/deployment/read/shape.ts';
-import { isPinned, type MovingTag, movingTags, withDigest } from '../workloads/deployment/version/moving-tags.ts';
-import { setImage } from '../workloads/requests.ts';
-import { lockHeld } from './recovery.ts';
-import type { Release } from './release.ts';
+import {
+  findMutableTagsToResolve,
+  isContainerPinnedToDigest,
+  type MovingTag,
+  withTagPinnedToDigest,
+} from '../workloads/deployment/version/moving-tags.ts';
+import { buildSetImageOperations } from '../workloads/requests.ts';
+import { buildLockHeldRejection } from './recovery.ts';
+import type { ReleaseInput } from './release.ts';
 
 /** Stable's containers that use a tag without a digest, and the digest that they currently run. */
 interface StablePin {
-  readonly containers: readonly Container[];
+  readonly containers: readonly ContainerEntry[];
   readonly digest: string;
 }
 
-export interface Resolved {
+export interface ResolvedTags {
   /** The release input, with digests in place of the moving tags in its spec. */
-  readonly input: Release;
+  readonly input: ReleaseInput;
   readonly pins: readonly StablePin[];
   /** The tags that still point to the build that stable runs. They are left unchanged in the spec. */
   readonly unmoved: readonly string[];
@@ -60,44 +65,44 @@ const USE_DIGEST_ADVICE =
 
 const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
-const buildStableDeploymentRef = ({ spec, cluster }: Release): ObjectRef =>
-  objectRef(DEPLOYMENT, spec.namespace ?? cluster.defaultNamespace, spec.deployment);
+const buildStableDeploymentRef = ({ spec, cluster }: ReleaseInput): ObjectRef =>
+  createObjectRef(DEPLOYMENT, spec.namespace ?? cluster.defaultNamespace, spec.deployment);
 
-const buildReleaseSubject = (input: Release): Subject => ({
+const buildReleaseSubject = (input: ReleaseInput): ReleaseSubject => ({
   namespace: buildStableDeploymentRef(input).namespace,
   deployment: input.spec.deployment,
-  images: requestedImages(input.spec),
+  images: listRequestedImages(input.spec),
 });
 
-const logTagResolution = ({ log, clock }: Release, text: string): void =>
+const logTagResolution = ({ log, clock }: ReleaseInput, text: string): void =>
   log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
 
-const buildRejectedResult = (input: Release, findings: readonly Finding[]): Released =>
-  released(
+const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult =>
+  toJobResult(
     input.cancelled.aborted
-      ? rejection(
+      ? buildRejection(
           'cancelled',
           'The workflow run was cancelled before the canary was created',
           buildReleaseSubject(input),
         )
-      : refused(findings, buildReleaseSubject(input)),
+      : buildRejectionFromFindings(findings, buildReleaseSubject(input)),
   );
 
 /** Lists the image IDs that stable's ready pods run for this tag, oldest pod first. */
 const listRunningImageIds = (pods: readonly KubeObject[], { image }: MovingTag): readonly string[] =>
   pods
-    .filter((pod) => isReady(pod) && pod.metadata.deletionTimestamp === undefined)
+    .filter((pod) => isReadyConditionTrue(pod) && pod.metadata.deletionTimestamp === undefined)
     .toSorted((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
     .flatMap((pod) => {
-      const tagContainers = containersOf({ ...podSpecOf(pod) }).filter((container) =>
+      const tagContainers = listPodSpecContainers({ ...getPodSpec(pod) }).filter((container) =>
         isSameImage(container.image, image),
       );
-      return containerStatusesOf(pod).filter((status) => tagContainers.some(({ name }) => name === status.name));
+      return listContainerStatuses(pod).filter((status) => tagContainers.some(({ name }) => name === status.name));
     })
     .map(({ imageID }) => imageID ?? '');
 
-const buildStableNotPinnedFinding = (input: Release, { image }: MovingTag, why: string, advice: string): Finding =>
-  finding(
+const buildStableNotPinnedFinding = (input: ReleaseInput, { image }: MovingTag, why: string, advice: string): Finding =>
+  createFinding(
     'image-stable-not-pinned',
     'image',
     `Stable uses ${image} without a digest, so its new pods would run the new build without analysis. It cannot be pinned: ${why}.`,
@@ -105,7 +110,7 @@ const buildStableNotPinnedFinding = (input: Release, { image }: MovingTag, why: 
   );
 
 /** Returns a finding if this run must not trigger the rolling update that pinning stable would cause. */
-const checkStableCanBePinned = (input: Release, { stable }: Pulling, tag: MovingTag): Finding | null => {
+const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullContext, tag: MovingTag): Finding | null => {
   if (input.spec.conduct.until?.kind === 'promotion')
     return buildStableNotPinnedFinding(
       input,
@@ -113,7 +118,7 @@ const checkStableCanBePinned = (input: Release, { stable }: Pulling, tag: Moving
       'with `until: promotion` the action never writes stable',
       'Commit the digest that stable runs.',
     );
-  return fenceposts(stable).unavailable < stable.replicas
+  return resolveMaxUnavailableAndSurge(stable).unavailable < stable.replicas
     ? null
     : buildStableNotPinnedFinding(
         input,
@@ -125,14 +130,14 @@ const checkStableCanBePinned = (input: Release, { stable }: Pulling, tag: Moving
 
 /** Returns null if stable needs no pin, because it is already pinned or runs the build that the tag points to. */
 const planStableDigestPin = async (
-  input: Release,
-  pullContext: Pulling,
+  input: ReleaseInput,
+  pullContext: DigestPullContext,
   tag: MovingTag,
   runningImageIds: readonly string[],
   digest: string,
 ): Promise<Result<StablePin | null, Finding>> => {
-  const containers = tag.containers.filter((container) => !isPinned(container));
-  const oldDigest = runningImageIds.map(registryDigest).find((runningDigest) => runningDigest !== digest);
+  const containers = tag.containers.filter((container) => !isContainerPinnedToDigest(container));
+  const oldDigest = runningImageIds.map(findRegistryDigest).find((runningDigest) => runningDigest !== digest);
   const [firstContainer] = containers;
   if (oldDigest === undefined || firstContainer === undefined) return ok(null);
   const manualAdvice = 'Set the digest of the running build in the Deployment.';
@@ -142,7 +147,7 @@ const planStableDigestPin = async (
   if (pinFinding !== null) return problem(pinFinding);
   // Checks that the old digest can still be pulled, because registries delete untagged images. A failed pull would
   // stall stable's rolling update.
-  const pullResult = await pullDigest(pullContext, firstContainer, `${firstContainer.image}@${oldDigest}`);
+  const pullResult = await resolveDigestByPulling(pullContext, firstContainer, `${firstContainer.image}@${oldDigest}`);
   const advice = 'Keep untagged images in the registry.';
   return pullResult.ok
     ? ok({ containers, digest: oldDigest })
@@ -150,25 +155,25 @@ const planStableDigestPin = async (
 };
 
 const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
-  finding(
+  createFinding(
     'image-mutable-tag',
     'image',
-    `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isPinned) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
+    `A plan does not resolve ${image}, and shows a digest of zeros. \`command: run\` releases the digest that the tag points to then.${containers.every(isContainerPinnedToDigest) ? '' : ' It first pins stable to its running digest, with a rolling update.'}`,
   );
 
 const resolveMovingTag = async (
-  resolvedSoFar: Resolved,
-  pullContext: Pulling,
+  resolvedSoFar: ResolvedTags,
+  pullContext: DigestPullContext,
   tag: MovingTag,
   pods: readonly KubeObject[],
-): Promise<Result<Resolved, Finding>> => {
+): Promise<Result<ResolvedTags, Finding>> => {
   const { input } = resolvedSoFar;
-  const withResolvedDigest = (digest: string): Release => ({
+  const withResolvedDigest = (digest: string): ReleaseInput => ({
     ...input,
-    spec: { ...input.spec, ...withDigest(pullContext.stable, input.spec, tag, digest) },
+    spec: { ...input.spec, ...withTagPinnedToDigest(pullContext.stable, input.spec, tag, digest) },
   });
   const [runningImageIds, [firstContainer]] = [listRunningImageIds(pods, tag), tag.containers];
-  const isUnpinned = !tag.containers.some(isPinned);
+  const isUnpinned = !tag.containers.some(isContainerPinnedToDigest);
   // Without a ready stable pod, there is no running digest to compare with. The pre-flight checks report that, unless
   // Flagger scaled the Deployment to zero.
   if (firstContainer === undefined || (isUnpinned && runningImageIds.length === 0)) return ok(resolvedSoFar);
@@ -180,10 +185,10 @@ const resolveMovingTag = async (
         sourceNotices: [...input.sourceNotices, buildUnresolvedTagFinding(tag)],
       },
     });
-  const digest = await pullDigest(pullContext, firstContainer, tag.image);
+  const digest = await resolveDigestByPulling(pullContext, firstContainer, tag.image);
   if (!digest.ok) {
     const message = `Could not resolve ${tag.image} to a digest: ${digest.problem}. Stable uses the same tag, so nothing was released.`;
-    return problem(finding('image-tag-unresolved', 'image', message, USE_DIGEST_ADVICE));
+    return problem(createFinding('image-tag-unresolved', 'image', message, USE_DIGEST_ADVICE));
   }
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
   const pin = await planStableDigestPin(input, pullContext, tag, runningImageIds, digest.value);
@@ -201,25 +206,25 @@ const resolveMovingTag = async (
  * Resolves moving tags to digests. This must run before an open rollout is compared with this release, because only the
  * digest shows whether they are the same.
  */
-export const resolveMovingTags = async (input: Release): Promise<Resolved | Released> => {
+export const resolveMovingTags = async (input: ReleaseInput): Promise<ResolvedTags | JobResult> => {
   const { spec, cluster, clock, cancelled, rolloutId } = input;
-  let resolved: Resolved = { input, pins: [], unmoved: [] };
-  if (spec.command === 'rollback' || spec.workload !== undefined || !requestedImages(spec).some(isMoving))
+  let resolved: ResolvedTags = { input, pins: [], unmoved: [] };
+  if (spec.command === 'rollback' || spec.workload !== undefined || !listRequestedImages(spec).some(hasMovingTag))
     return resolved;
   const ref = buildStableDeploymentRef(input);
   const stableResult = await cluster.read(ref, cancelled);
   // The pre-flight checks report a missing or forbidden Deployment, with a list of existing names or the required Role.
   if (stableResult.kind === 'missing' || stableResult.kind === 'forbidden') return resolved;
   if (stableResult.kind !== 'ok')
-    return buildRejectedResult(input, [problemFinding(stableResult, refText(ref), cluster.server)]);
-  const stable = deploymentOf(stableResult.value);
-  const tags = movingTags(stable, spec);
+    return buildRejectedResult(input, [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)]);
+  const stable = parseDeployment(stableResult.value);
+  const tags = findMutableTagsToResolve(stable, spec);
   if (tags.length === 0) return resolved;
   const { namespace } = ref;
-  const pods = await cluster.list(listRef(POD, namespace, selectorText(stable.selector)), cancelled);
+  const pods = await cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(stable.selector)), cancelled);
   if (pods.kind === 'forbidden') return resolved;
   if (pods.kind !== 'ok')
-    return buildRejectedResult(input, [problemFinding(pods, `pods in ${namespace}`, cluster.server)]);
+    return buildRejectedResult(input, [toApiErrorFinding(pods, `pods in ${namespace}`, cluster.server)]);
   const pullContext = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
   for (const tag of tags) {
     const tagResult = await resolveMovingTag(resolved, pullContext, tag, pods.value);
@@ -230,9 +235,9 @@ export const resolveMovingTags = async (input: Release): Promise<Resolved | Rele
 };
 
 /** Drops the warning that a tag may have been pushed again if every moving tag was resolved and has not moved. */
-export const withoutTagWarning = ({ input, unmoved }: Resolved, result: Released): Released => {
+export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;
-  const movingImages = requestedImages(input.spec).filter(isMoving);
+  const movingImages = listRequestedImages(input.spec).filter(hasMovingTag);
   if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !movingImages.every((image) => unmoved.includes(image)))
     return result;
   const findings = outcome.findings.filter(({ rule }) => rule !== 'image-mutable-tag');
@@ -241,7 +246,7 @@ export const withoutTagWarning = ({ input, unmoved }: Resolved, result: Released
 
 /** Pins stable with a single patch. If the run is killed afterwards, stable still runs the same build as before. */
 const applyStablePinsAndWait = async (
-  input: Release,
+  input: ReleaseInput,
   pins: readonly StablePin[],
   stable: KubeObject,
 ): Promise<Finding | null> => {
@@ -252,22 +257,25 @@ const applyStablePinsAndWait = async (
     `Pinning stable to the digest it runs (${pins.map(({ digest }) => digest).join(', ')}), with a rolling update`,
   );
   const changes = pins.flatMap(({ containers, digest }) =>
-    containers.flatMap((container) => setImage(container, `${container.image}@${digest}`)),
+    containers.flatMap((container) => buildSetImageOperations(container, `${container.image}@${digest}`)),
   );
-  const patch = jsonPatch(ref, [testOf('/metadata/uid', stable.metadata.uid ?? ''), ...changes]);
+  const patch = buildJsonPatchRequest(ref, [
+    buildTestOperation('/metadata/uid', stable.metadata.uid ?? ''),
+    ...changes,
+  ]);
   const patchResult = await cluster.send(patch, { dryRun: false, signal: createRequestTimeout() });
-  if (patchResult.kind !== 'ok') return problemFinding(patchResult, refText(ref), cluster.server);
-  const timeoutMs = spec.readyTimeoutMs * Math.max(1, deploymentOf(stable).replicas);
+  if (patchResult.kind !== 'ok') return toApiErrorFinding(patchResult, formatObjectRef(ref), cluster.server);
+  const timeoutMs = spec.readyTimeoutMs * Math.max(1, parseDeployment(stable).replicas);
   const giveUpAt = clock.now() + timeoutMs;
   while (!cancelled.aborted && clock.now() < giveUpAt) {
     const stableResult = await cluster.read(ref, createRequestTimeout());
-    if (stableResult.kind === 'ok' && isRolledOut(deploymentOf(stableResult.value))) return null;
+    if (stableResult.kind === 'ok' && isDeploymentRolledOut(parseDeployment(stableResult.value))) return null;
     await clock.sleepUntil(clock.now() + 1_000, cancelled).catch(() => undefined);
   }
-  return finding(
+  return createFinding(
     'image-stable-not-pinned',
-    refText(ref),
-    `${refText(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
+    formatObjectRef(ref),
+    `${formatObjectRef(ref)} was pinned to the digest it runs, but its rolling update did not finish within ${formatDuration(timeoutMs)}. The new build was not released.`,
     `Check \`kubectl -n ${ref.namespace} rollout status deployment/${ref.name}\`, then re-run the job.`,
   );
 };
@@ -276,16 +284,16 @@ const applyStablePinsAndWait = async (
  * Pins stable only after the pre-flight checks have passed, so that a rejected release restarts no pods. Returns null
  * if the release can continue.
  */
-export const pinStable = async ({ input, pins }: Resolved): Promise<Released | null> => {
+export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): Promise<JobResult | null> => {
   if (pins.length === 0) return null;
   const { store, cluster, clock, cancelled: signal } = input;
   const ref = buildStableDeploymentRef(input);
-  const preflightResult = await preflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
+  const preflightResult = await runPreflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
   if (preflightResult.kind === 'rejected' || signal.aborted)
     return buildRejectedResult(input, 'findings' in preflightResult ? preflightResult.findings : []);
-  const stable = preflightResult.kind === 'ready' ? objectIn(preflightResult.seen, ref) : null;
+  const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.seen, ref) : null;
   // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
-  const liveContainers = stable === null ? [] : deploymentOf(stable).containers;
+  const liveContainers = stable === null ? [] : parseDeployment(stable).containers;
   const pendingPins = pins.filter(({ containers }) =>
     containers.every((container) =>
       liveContainers.some(({ name, image }) => name === container.name && image === container.image),
@@ -293,15 +301,19 @@ export const pinStable = async ({ input, pins }: Resolved): Promise<Released | n
   );
   if (stable === null || pendingPins.length === 0) return null;
   const lockResult = await store.acquire(input.holder, AbortSignal.timeout(60_000));
-  if (lockResult.kind === 'held') return released(lockHeld(lockResult, buildReleaseSubject(input)));
+  if (lockResult.kind === 'held') return toJobResult(buildLockHeldRejection(lockResult, buildReleaseSubject(input)));
   if (lockResult.kind === 'failed')
-    return buildRejectedResult(input, [problemFinding(lockResult.problem, 'the Lease', cluster.server)]);
+    return buildRejectedResult(input, [toApiErrorFinding(lockResult.problem, 'the Lease', cluster.server)]);
   if (lockResult.rollout !== null) {
     await releaseLock(input, 'keep');
-    return released(
-      rejection('lock-held', 'Another rollout started in the meantime. Re-run the job', buildReleaseSubject(input)),
+    return toJobResult(
+      buildRejection(
+        'lock-held',
+        'Another rollout started in the meantime. Re-run the job',
+        buildReleaseSubject(input),
+      ),
     );
   }
-  const failure = await withLease(input, () => applyStablePinsAndWait(input, pendingPins, stable));
+  const failure = await runWhileHoldingLease(input, () => applyStablePinsAndWait(input, pendingPins, stable));
   return failure === null ? null : buildRejectedResult(input, [failure]);
 };

@@ -2,18 +2,18 @@
 // `followers`.
 
 import type { Application } from '../application/application.ts';
-import { applicationPermissions } from '../application/plan/permissions.ts';
+import { listApplicationPermissions } from '../application/plan/permissions.ts';
 import type { NeededPermissions } from '../preflight/needed-permissions.ts';
-import { withRole } from '../preflight/one-role.ts';
-import { type PreflightInput, permissionsOfRelease } from '../preflight/preflight.ts';
-import { refused } from '../rollout/model/rejection.ts';
-import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
+import { withMergedRoleAdvice } from '../preflight/one-role.ts';
+import { discoverReleasePermissions, type PreflightInput } from '../preflight/preflight.ts';
+import { buildRejectionFromFindings } from '../rollout/model/rejection.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 
 export type PermissionsInput = PreflightInput & { readonly files: Application };
 
-export const allPermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
-  const { permissions, watchdog } = await permissionsOfRelease(input);
-  const applicationRules = await applicationPermissions({ ...input, application: input.files, stable: null });
+export const listAllReleasePermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
+  const { permissions, watchdog } = await discoverReleasePermissions(input);
+  const applicationRules = await listApplicationPermissions({ ...input, application: input.files, stable: null });
   return { permissions: [...permissions, ...applicationRules], watchdog };
 };
 
@@ -21,7 +21,7 @@ export const allPermissions = async (input: PermissionsInput): Promise<NeededPer
  * Adds a Role with all required permissions to a rejection. An application is loaded before the pre-flight checks, so
  * its first forbidden request would otherwise hide the other missing permissions.
  */
-export const withApplicationRole = async (input: PermissionsInput, result: Released): Promise<Released> => {
+export const withApplicationRoleAdvice = async (input: PermissionsInput, result: JobResult): Promise<JobResult> => {
   const { outcome } = result;
   if (input.spec.application === undefined || outcome.kind !== 'rejected') return result;
   const { findings, subject } = outcome;
@@ -30,6 +30,11 @@ export const withApplicationRole = async (input: PermissionsInput, result: Relea
       severity === 'error' && (code === 'forbidden' || rule === 'rbac-autoscaler' || rule === 'helm-failed'),
   );
   return mayBeDenied
-    ? released(refused(await withRole(input, findings, await allPermissions(input)), subject))
+    ? toJobResult(
+        buildRejectionFromFindings(
+          await withMergedRoleAdvice(input, findings, await listAllReleasePermissions(input)),
+          subject,
+        ),
+      )
     : result;
 };

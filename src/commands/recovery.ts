@@ -1,30 +1,40 @@
-import { isSameRelease } from '../application/source.ts';
+import { hasSameReleaseDigest } from '../application/source.ts';
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
-import { manifestHash, requestedImages } from '../kube/objects/manifest.ts';
+import { hashManifestTemplate, listRequestedImages } from '../kube/objects/manifest.ts';
 import type { SavedRollout, StateStore } from '../ports/state-store.ts';
-import { canBeUndone, isAtDeploy } from '../rollout/machine/commands.ts';
-import { cannotEndThere, isAtGate, untilText } from '../rollout/machine/gates.ts';
-import { heldUntil } from '../rollout/machine/held-canary.ts';
-import { isIncomplete } from '../rollout/machine/phases/application.ts';
-import type { Command } from '../rollout/model/command.ts';
-import type { Outcome, Subject } from '../rollout/model/outcome.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import { canUndoPromotion, isAtUserDeployStep } from '../rollout/machine/commands.ts';
+import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../rollout/machine/gates.ts';
+import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
+import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
+import type { RolloutCommand } from '../rollout/model/command.ts';
+import type { ReleaseSubject, RunOutcome } from '../rollout/model/outcome.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import { refused, rejection } from '../rollout/model/rejection.ts';
+import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import { isRerun, isSameRun, type RunAttempt, repeats } from '../rollout/model/run-order.ts';
+import {
+  isLaterAttemptOfStep,
+  isSameWorkflowRun,
+  isWorkflowRerun,
+  type RunAttempt,
+} from '../rollout/model/run-order.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { isRollback } from '../rollout/reconciler/last-release.ts';
-import { HEARTBEAT_MS } from '../rollout/reconciler/progress-log.ts';
-import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
-import { type Held, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { runOrderFinding } from '../rules/run-order.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { isRollbackRelease } from '../rollout/reconciler/last-release.ts';
+import { HEARTBEAT_INTERVAL_MS } from '../rollout/reconciler/progress-log.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import {
+  createContextForSavedRollout,
+  type LockHeldResult,
+  type TakeoverOptions,
+  takeOverRollout,
+} from '../rollout/reconciler/takeover.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { checkWorkflowRunOrder } from '../rules/run-order.ts';
 import type { Ms } from '../util/units.ts';
-import { isRevert } from './revert.ts';
+import { isRevertToStableVersion } from './revert.ts';
 
 // These checks stop a release based on the order of workflow runs: a push that a newer one has superseded, or a re-run
 // of a rollback.
@@ -35,21 +45,25 @@ interface IncomingRun {
 }
 
 const checkRunOrder = ({ spec, run }: IncomingRun, otherRun: RunAttempt): Finding | null =>
-  spec.command === 'run' ? runOrderFinding(run, otherRun, spec.deployment) : null;
+  spec.command === 'run' ? checkWorkflowRunOrder(run, otherRun, spec.deployment) : null;
 
 /**
  * Rejects a run that is older than `otherRun`. The step must fail, so that later steps, such as a `helm upgrade` that
  * records the image, do not run for the older version.
  */
-export const overtaken = (input: IncomingRun, otherRun: RunAttempt, subject: Subject): Outcome | null => {
+export const rejectIfNewerRunExists = (
+  input: IncomingRun,
+  otherRun: RunAttempt,
+  subject: ReleaseSubject,
+): RunOutcome | null => {
   const finding = checkRunOrder(input, otherRun);
   return finding?.severity === 'error'
-    ? rejection(finding.code, `${finding.message}. ${finding.advice}`, subject)
+    ? buildRejection(finding.code, `${finding.message}. ${finding.advice}`, subject)
     : null;
 };
 
 /** Returns a warning if an older workflow run is being released on purpose. */
-export const olderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Finding | null => {
+export const buildOlderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Finding | null => {
   const finding = checkRunOrder(input, otherRun);
   return finding?.severity === 'warning'
     ? { ...finding, message: finding.message.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) }
@@ -60,20 +74,21 @@ export const olderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Findi
  * A re-run of a rollback job changes nothing, because a second rollback would restore the version that the first one
  * removed.
  */
-export const repeatedRollback = (
+export const skipRepeatedRollback = (
   { spec, run }: IncomingRun,
   lastRelease: LastRelease,
-  subject: Subject,
-): Outcome | null => {
-  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !repeats(run, lastRelease)) return null;
+  subject: ReleaseSubject,
+): RunOutcome | null => {
+  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isLaterAttemptOfStep(run, lastRelease))
+    return null;
   const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
   return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
 };
 
-export interface Recovery extends Dependencies {
+export interface RecoveryInput extends JobDependencies {
   readonly spec: Spec;
   readonly store: StateStore;
-  readonly run: Run;
+  readonly run: RunInfo;
   /** A unique id for this run's `resume` command, which distinguishes it from every other command. */
   readonly commandId: string;
 }
@@ -83,7 +98,7 @@ type RecoveryResult =
    * This run ends here, because the open rollout was the same release, could not be ended, or is controlled by another
    * run.
    */
-  | { readonly kind: 'ended'; readonly released: Released }
+  | { readonly kind: 'ended'; readonly released: JobResult }
   /** No rollout blocks this run. `warning` is set if a newer run's rollout was ended to make way for it. */
   | { readonly kind: 'free'; readonly warning?: Finding };
 
@@ -95,16 +110,16 @@ const LOCK_POLL_INTERVAL_MS = 2_000;
  * Handles a rollout that is already open, based on its state and Lease. If another run controls it, this run waits or
  * is rejected. An orphaned rollout is resumed if it is the same release, and is otherwise ended first.
  */
-export const recoverOpenRollout = async (input: Recovery, subject: Subject): Promise<RecoveryResult> => {
+export const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
   const giveUpAt = input.clock.now() + input.spec.lockWaitMs;
   let lastLogged = { holder: '', at: 0 };
   for (;;) {
     const result = await tryRecoverOpenRollout(input, subject);
     if (result.kind !== 'held') return result;
     if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
-      return toEndedRecovery(lockHeld(result.held, subject));
+      return toEndedRecovery(buildLockHeldRejection(result.held, subject));
     const logState = { holder: `${result.held.by} ${result.held.step}`, at: input.clock.now() };
-    if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_MS) {
+    if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_INTERVAL_MS) {
       logWaitingForLock(input, result.held, giveUpAt);
       lastLogged = logState;
     }
@@ -117,16 +132,16 @@ export const recoverOpenRollout = async (input: Recovery, subject: Subject): Pro
  * versions. The advice names a command that the rollout accepts.
  */
 const explainRollbackRejection = (rollout: Rollout): string =>
-  rollout.committedAt === null || (rollout.phase === 'halted' && canBeUndone(rollout)) || isAtGate(rollout)
+  rollout.committedAt === null || (rollout.phase === 'halted' && canUndoPromotion(rollout)) || isAtUntilGate(rollout)
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
-const toEndedRecovery = (outcome: Outcome): RecoveryResult => ({ kind: 'ended', released: released(outcome) });
+const toEndedRecovery = (outcome: RunOutcome): RecoveryResult => ({ kind: 'ended', released: toJobResult(outcome) });
 
 const tryRecoverOpenRollout = async (
-  input: Recovery,
-  subject: Subject,
-): Promise<RecoveryResult | { readonly kind: 'held'; readonly held: Held }> => {
+  input: RecoveryInput,
+  subject: ReleaseSubject,
+): Promise<RecoveryResult | { readonly kind: 'held'; readonly held: LockHeldResult }> => {
   const state = await input.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
   // The pre-flight checks report this missing RBAC permission together with all the others.
   if (state.kind === 'failed' && state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
@@ -134,57 +149,72 @@ const tryRecoverOpenRollout = async (
   if (state.kind === 'none' && !isLockWithoutState) return NO_OPEN_ROLLOUT;
   if (state.kind === 'failed')
     return toEndedRecovery(
-      refused([problemFinding(state.problem, 'the state of an earlier rollout', input.cluster.server)], subject),
+      buildRejectionFromFindings(
+        [toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server)],
+        subject,
+      ),
     );
   if (state.kind === 'open' && input.spec.command === 'plan') {
     const text =
-      state.saved.kind === 'rollout' && heldUntil(state.saved.rollout) !== null
+      state.saved.kind === 'rollout' && getFailedCanaryExpiry(state.saved.rollout) !== null
         ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
         : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
-    return toEndedRecovery(state.lock === null ? rejection('lock-held', text, subject) : lockHeld(state.lock, subject));
+    return toEndedRecovery(
+      state.lock === null ? buildRejection('lock-held', text, subject) : buildLockHeldRejection(state.lock, subject),
+    );
   }
   const refusal = state.kind === 'open' ? checkOpenRolloutBlocksRun(input, state.saved, subject) : null;
   if (refusal !== null) return toEndedRecovery(refusal);
   if (state.lock !== null && input.spec.lockWaitMs === 0) logWatchingLease(input, state.lock);
   const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
   const isRevertToStable =
-    openRollout !== null && !isSame(input.spec, openRollout) && (await isRevert(input, openRollout));
-  const takeover = await takeOver(input, (saved) => chooseTakeoverAction(input, saved, isRevertToStable), reconnect);
+    openRollout !== null &&
+    !isRolloutOfSameRelease(input.spec, openRollout) &&
+    (await isRevertToStableVersion(input, openRollout));
+  const takeover = await takeOverRollout(
+    input,
+    (saved) => chooseTakeoverAction(input, saved, isRevertToStable),
+    createContextForSavedRollout,
+  );
   if (takeover.kind === 'none') return NO_OPEN_ROLLOUT;
   if (takeover.kind === 'held') return { kind: 'held', held: takeover };
-  if (takeover.kind === 'declined') return toEndedRecovery(rejection('stable-not-healthy', takeover.why, subject));
-  if (takeover.kind !== 'taken') return toEndedRecovery(rejection('lock-held', takeover.why, subject));
+  if (takeover.kind === 'declined') return toEndedRecovery(buildRejection('stable-not-healthy', takeover.why, subject));
+  if (takeover.kind !== 'taken') return toEndedRecovery(buildRejection('lock-held', takeover.why, subject));
   const { namespace, deployment } = takeover.rollout.plan.target;
   input.locked({ namespace, deployment });
-  const reconcileResult = await reconcileToEnd(input, takeover.context, takeover.rollout, takeover.first);
+  const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', released: reconcileResult };
-  const warning = olderRunWarning(input, takeover.rollout.plan.run);
+  const warning = buildOlderRunWarning(input, takeover.rollout.plan.run);
   return warning === null ? NO_OPEN_ROLLOUT : { kind: 'free', warning };
 };
 
-const checkOpenRolloutBlocksRun = (input: Recovery, saved: SavedRollout, subject: Subject): Outcome | null => {
-  if (saved.kind !== 'rollout' || isSame(input.spec, saved.rollout)) return null;
-  return input.spec.command === 'rollback' && heldUntil(saved.rollout) === null
-    ? rejection('command-refused', explainRollbackRejection(saved.rollout), subject)
-    : overtaken(input, saved.rollout.plan.run, subject);
+const checkOpenRolloutBlocksRun = (
+  input: RecoveryInput,
+  saved: SavedRollout,
+  subject: ReleaseSubject,
+): RunOutcome | null => {
+  if (saved.kind !== 'rollout' || isRolloutOfSameRelease(input.spec, saved.rollout)) return null;
+  return input.spec.command === 'rollback' && getFailedCanaryExpiry(saved.rollout) === null
+    ? buildRejection('command-refused', explainRollbackRejection(saved.rollout), subject)
+    : rejectIfNewerRunExists(input, saved.rollout.plan.run, subject);
 };
 
 /**
  * A rollout of the same release is resumed, unless `on-expired` is `rollback`. A rollout of any other release is ended
  * to make way for the new one.
  */
-const chooseTakeoverAction = (input: Recovery, saved: Rollout, isRevertToStable: boolean): Opening => {
-  if (!isSame(input.spec, saved)) {
-    const text = `Replaced by a release of ${requestedImages(input.spec).join(', ') || 'an earlier version'}`;
+const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToStable: boolean): TakeoverOptions => {
+  if (!isRolloutOfSameRelease(input.spec, saved)) {
+    const text = `Replaced by a release of ${listRequestedImages(input.spec).join(', ') || 'an earlier version'}`;
     return { why: { code: 'superseded', text, metric: null, ...(isRevertToStable && { isRevert: true }) } };
   }
   const { until } = input.spec.conduct;
-  const isUntilAhead = until !== null && saved.untilReached && cannotEndThere(until, saved) === null;
-  if (until !== null && !isUntilAhead && isAtGate(saved) && !isLaterJobOfSameRun(input.run, saved.plan.run))
-    return { why: null, checks: true, pausedBy: untilText(until) };
-  if (input.spec.onExpired === 'rollback') return { why: LOST };
-  const command = saved.phase === 'left' || isAtDeploy(saved) ? buildResumeCommand(input) : null;
+  const isUntilAhead = until !== null && saved.untilReached && findUntilGateProblem(until, saved) === null;
+  if (until !== null && !isUntilAhead && isAtUntilGate(saved) && !isLaterJobOfSameRun(input.run, saved.plan.run))
+    return { why: null, checks: true, pausedBy: formatUntilGate(until) };
+  if (input.spec.onExpired === 'rollback') return { why: ORPHANED_ROLLOUT_REASON };
+  const command = saved.phase === 'left' || isAtUserDeployStep(saved) ? buildResumeCommand(input) : null;
   return { why: null, command, until: isUntilAhead ? until : null };
 };
 
@@ -192,17 +222,19 @@ const chooseTakeoverAction = (input: Recovery, saved: Rollout, isRevertToStable:
  * Only a later job of the same workflow run may continue past a gate, because only that job has passed the workflow's
  * approvals or tests.
  */
-const isLaterJobOfSameRun = (run: Run, originalRun: Run): boolean =>
-  originalRun.order === undefined ? !isRerun(run) : isSameRun(run, originalRun) && !repeats(run, originalRun);
+const isLaterJobOfSameRun = (run: RunInfo, originalRun: RunInfo): boolean =>
+  originalRun.order === undefined
+    ? !isWorkflowRerun(run)
+    : isSameWorkflowRun(run, originalRun) && !isLaterAttemptOfStep(run, originalRun);
 
-export const LOST: Reason = {
+export const ORPHANED_ROLLOUT_REASON: Reason = {
   code: 'cancelled',
   text: 'The run that started this rollout ended without finishing it',
   metric: null,
 };
 
 /** A run of the same release implicitly resumes a rollout that was left paused. */
-const buildResumeCommand = ({ run, commandId }: Recovery): Command => ({
+const buildResumeCommand = ({ run, commandId }: RecoveryInput): RolloutCommand => ({
   name: 'resume',
   rolloutId: null,
   by: run.actor,
@@ -211,7 +243,7 @@ const buildResumeCommand = ({ run, commandId }: Recovery): Command => ({
 });
 
 /** True if an open rollout is releasing exactly the version that this spec requests. */
-export const isSame = (
+export const isRolloutOfSameRelease = (
   {
     application,
     command,
@@ -224,8 +256,10 @@ export const isSame = (
   const { target } = plan;
   if (workload !== target.succeeds?.workload) return false;
   if (target.application !== undefined || application?.digest !== undefined)
-    return command === 'rollback' ? isRollback(target) : isSameRelease(application ?? {}, target.application?.digest);
-  if (manifest !== null) return target.manifest === manifestHash(manifest);
+    return command === 'rollback'
+      ? isRollbackRelease(target)
+      : hasSameReleaseDigest(application ?? {}, target.application?.digest);
+  if (manifest !== null) return target.manifest === hashManifestTemplate(manifest);
   if (target.manifest !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;
   if (command === 'rollback') return true;
@@ -245,23 +279,25 @@ export const isSame = (
  * True if this run has nothing left to do, because the recovered rollout was its own release or stopped in a state that
  * needs manual action.
  */
-const shouldRunEndAfterTakeover = (input: Recovery, takenRollout: Rollout, { outcome }: Released): boolean => {
+const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, { outcome }: JobResult): boolean => {
   if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
   const { phase } = outcome.rollout;
-  if ((phase === 'halted' && !isIncomplete(outcome.rollout)) || phase === 'left') return true;
-  return isSame(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted');
+  if ((phase === 'halted' && !isApplicationReleaseIncomplete(outcome.rollout)) || phase === 'left') return true;
+  return (
+    isRolloutOfSameRelease(input.spec, takenRollout) && (takenRollout.phase !== 'rolling-back' || phase === 'promoted')
+  );
 };
 
-const logLockMessage = ({ clock, log }: Recovery, text: string): void =>
+const logLockMessage = ({ clock, log }: RecoveryInput, text: string): void =>
   log({ at: clock.now(), group: 'Lock', level: 'info', text });
 
-const logWatchingLease = (input: Recovery, { runUrl, by }: Held): void =>
+const logWatchingLease = (input: RecoveryInput, { runUrl, by }: LockHeldResult): void =>
   logLockMessage(
     input,
     `Another rollout holds the lock (${runUrl ?? by}). This run takes over if the Lease is not renewed for 30s`,
   );
 
-const logWaitingForLock = (input: Recovery, { runUrl, by, step }: Held, giveUpAt: Ms): void =>
+const logWaitingForLock = (input: RecoveryInput, { runUrl, by, step }: LockHeldResult, giveUpAt: Ms): void =>
   logLockMessage(
     input,
     `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`})`,
@@ -270,9 +306,9 @@ const logWaitingForLock = (input: Recovery, { runUrl, by, step }: Held, giveUpAt
 /**
  * Builds the rejection for a held lock. It names the other run, its current step, and since when it has held the lock.
  */
-export const lockHeld = (lockInfo: Omit<Held, 'kind'>, subject: Subject): Outcome => {
+export const buildLockHeldRejection = (lockInfo: Omit<LockHeldResult, 'kind'>, subject: ReleaseSubject): RunOutcome => {
   const run = lockInfo.runUrl ?? lockInfo.by;
   const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
   const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
-  return rejection('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
+  return buildRejection('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
 };

@@ -1,42 +1,63 @@
 import type { Application } from '../application/application.ts';
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, warningText } from '../findings/finding.ts';
-import { savedFindings } from '../findings/saved.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { type Finding, formatWarningText } from '../findings/finding.ts';
+import { toSavedFindings } from '../findings/saved.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
-import { requestedImages } from '../kube/objects/manifest.ts';
+import { listRequestedImages } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
-import { stateName } from '../kube/objects/state-name.ts';
+import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { StateStore } from '../ports/state-store.ts';
-import { plannedFirst } from '../preflight/first-release.ts';
-import { withJobs } from '../preflight/jobs.ts';
-import { planDetails } from '../preflight/plan-details.ts';
-import { type Preflight, preflight } from '../preflight/preflight.ts';
-import { unchanged } from '../preflight/unchanged.ts';
-import { withWorkflows } from '../preflight/workflows.ts';
-import { requestOf } from '../preflight/workload-request.ts';
-import { isTerminal } from '../rollout/machine/stage.ts';
-import { startRollout } from '../rollout/machine/start.ts';
-import type { Subject } from '../rollout/model/outcome.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import { buildFirstReleasePlan } from '../preflight/first-release.ts';
+import { withCheckJobs } from '../preflight/jobs.ts';
+import { buildPlanDetails } from '../preflight/plan-details.ts';
+import { type PreflightResult, runPreflight } from '../preflight/preflight.ts';
+import { buildUnchangedOutcome } from '../preflight/unchanged.ts';
+import { withWorkflowChecks } from '../preflight/workflows.ts';
+import { buildWorkloadRequest } from '../preflight/workload-request.ts';
+import { isTerminalPhase } from '../rollout/machine/stage.ts';
+import { createInitialRollout } from '../rollout/machine/start.ts';
+import type { ReleaseSubject } from '../rollout/model/outcome.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import { refused, rejection } from '../rollout/model/rejection.ts';
+import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { contextOf, type Dependencies } from '../rollout/reconciler/context.ts';
-import { type FirstReady, firstRelease, settleFirst } from '../rollout/reconciler/first-release.ts';
+import { createReconcileContext, type JobDependencies } from '../rollout/reconciler/context.ts';
+import {
+  type PreparedFirstRelease,
+  recoverFirstRelease,
+  runFirstRelease,
+} from '../rollout/reconciler/first-release.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
-import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
-import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import {
+  createContextForSavedRollout,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../rollout/reconciler/takeover.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
-import { checkApplication, findOtherDeployments, runDirectly } from './application.ts';
-import { lockHeld, olderRunWarning, overtaken, recoverOpenRollout, repeatedRollback } from './recovery.ts';
-import { isStillTurn, stepBack, type Turn, type TurnInput, waitForTurn } from './turns.ts';
+import { findOtherDeployments, runApplicationPreflight, runReleaseWithoutCanary } from './application.ts';
+import {
+  buildLockHeldRejection,
+  buildOlderRunWarning,
+  recoverOpenRollout,
+  rejectIfNewerRunExists,
+  skipRepeatedRollback,
+} from './recovery.ts';
+import {
+  areRelatedRolloutsUnchanged,
+  backOffAfterLockCollision,
+  type Turn,
+  type TurnInput,
+  waitForRelatedRollouts,
+} from './turns.ts';
 
 /** The spec and the dependencies that one release needs. */
-export interface Release extends Dependencies, Pick<TurnInput, 'storeOf'> {
+export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'storeOf'> {
   readonly spec: Spec;
-  readonly run: Run;
+  readonly run: RunInfo;
   readonly rolloutId: string;
   /** The RBAC permissions that the metrics providers need in the cluster. */
   readonly sourcePermissions: readonly Permission[];
@@ -55,7 +76,7 @@ const API_OUTAGE_TIMEOUT_MS: Ms = 30_000;
 const API_RETRY_INTERVAL_MS: Ms = 3_000;
 
 /** Finds a transient API server error among the reasons why a release was rejected. Returns null if there is none. */
-const findTransientApiError = ({ outcome }: Released): Finding | null =>
+const findTransientApiError = ({ outcome }: JobResult): Finding | null =>
   (outcome.kind === 'rejected' ? outcome.findings : []).find(
     ({ severity, code, passes }) => severity === 'error' && code === 'cluster-unreachable' && passes !== undefined,
   ) ?? null;
@@ -64,8 +85,8 @@ const findTransientApiError = ({ outcome }: Released): Finding | null =>
  * Retries `operation` while the API server is unreachable. `command: plan` does not retry, because the user may just be
  * testing the cluster's address.
  */
-const retryDuringApiOutage = async <Value extends Released | ClearedToStart>(
-  input: Release,
+const retryDuringApiOutage = async <Value extends JobResult | ClearedToStart>(
+  input: ReleaseInput,
   operation: (isFirstAttempt: boolean) => Promise<Value>,
 ): Promise<Value> => {
   const { clock, cancelled, spec } = input;
@@ -91,63 +112,73 @@ interface ClearedToStart {
  * Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. If it returns an
  * outcome, this run is over.
  */
-export const settleEarlier = (input: Release): Promise<Released | ClearedToStart> =>
+export const recoverEarlierRuns = (input: ReleaseInput): Promise<JobResult | ClearedToStart> =>
   retryDuringApiOutage(input, () => recoverEarlierRunsOnce(input));
 
 /**
  * Runs the pre-flight checks, takes the lock, reconciles the rollout to its end, and cleans up. Expected failures are
  * returned as outcomes, not thrown.
  */
-export const release = (input: Release, clearance?: ClearedToStart): Promise<Released> =>
+export const runCanaryRelease = (input: ReleaseInput, clearance?: ClearedToStart): Promise<JobResult> =>
   retryDuringApiOutage(input, (isFirstAttempt) => attemptRelease(input, isFirstAttempt ? clearance : undefined));
 
-const recoverEarlierRunsOnce = async (input: Release): Promise<Released | ClearedToStart> => {
+const recoverEarlierRunsOnce = async (input: ReleaseInput): Promise<JobResult | ClearedToStart> => {
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = buildReleaseSubject(input, namespace);
   const recovery = await recoverOpenRollout({ ...input, commandId: input.rolloutId }, subject);
   if (recovery.kind === 'ended') return recovery.released;
   const previousRelease = await readStableLastRelease(input, namespace);
-  const skipOutcome = overtaken(input, previousRelease, subject) ?? repeatedRollback(input, previousRelease, subject);
-  if (skipOutcome !== null) return released(skipOutcome);
+  const skipOutcome =
+    rejectIfNewerRunExists(input, previousRelease, subject) ?? skipRepeatedRollback(input, previousRelease, subject);
+  if (skipOutcome !== null) return toJobResult(skipOutcome);
   const firstReleaseResult =
-    input.spec.command === 'run' ? await settleFirst(input, requestOf({ ...input, namespace }), subject) : null;
-  return firstReleaseResult ?? { warning: recovery.warning ?? olderRunWarning(input, previousRelease) };
+    input.spec.command === 'run'
+      ? await recoverFirstRelease(input, buildWorkloadRequest({ ...input, namespace }), subject)
+      : null;
+  return firstReleaseResult ?? { warning: recovery.warning ?? buildOlderRunWarning(input, previousRelease) };
 };
 
-const attemptRelease = async (input: Release, earlierClearance?: ClearedToStart): Promise<Released> => {
+const attemptRelease = async (input: ReleaseInput, earlierClearance?: ClearedToStart): Promise<JobResult> => {
   const clearance = earlierClearance ?? (await recoverEarlierRunsOnce(input));
   if ('outcome' in clearance) return clearance;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = buildReleaseSubject(input, namespace);
   const signal = input.cancelled;
-  const turn = await waitForTurn(input, await findOtherDeployments(input, namespace));
-  if (!turn.ok) return released(rejection(signal.aborted ? 'cancelled' : 'lock-held', turn.problem, subject));
+  const turn = await waitForRelatedRollouts(input, await findOtherDeployments(input, namespace));
+  if (!turn.ok) return toJobResult(buildRejection(signal.aborted ? 'cancelled' : 'lock-held', turn.problem, subject));
   // A newer push may have been released while this run was waiting.
   const latestClearance = turn.value.hasWaited ? await recoverEarlierRunsOnce(input) : clearance;
   if ('outcome' in latestClearance) return latestClearance;
-  const preflightResult = await checkApplication(input, namespace, async (checkInput) =>
-    withJobs(
+  const preflightResult = await runApplicationPreflight(input, namespace, async (checkInput) =>
+    withCheckJobs(
       checkInput,
-      await withWorkflows(checkInput, preflight({ ...checkInput, namespace, now: input.clock.now(), signal })),
+      await withWorkflowChecks(checkInput, runPreflight({ ...checkInput, namespace, now: input.clock.now(), signal })),
     ),
   );
   // Cancellation is checked first, because aborted pre-flight checks would look like an unreachable cluster.
   if (signal.aborted)
-    return released(rejection('cancelled', 'The workflow run was cancelled before anything was changed', subject));
+    return toJobResult(
+      buildRejection('cancelled', 'The workflow run was cancelled before anything was changed', subject),
+    );
   // If another run started a rollout meanwhile, its objects may have skewed the checks. Starting over reports that run
   // as the real cause.
   if (preflightResult.kind !== 'ready' && preflightResult.kind !== 'first' && (await hasAnotherRolloutStarted(input)))
     return attemptRelease(input);
-  if (preflightResult.kind === 'rejected' && !(await isStillTurn(input, turn.value))) return attemptRelease(input);
-  if (preflightResult.kind === 'rejected') return released(refused(preflightResult.findings, subject));
-  if (preflightResult.kind === 'unchanged') return released(unchanged(input.spec, subject, preflightResult.left));
+  if (preflightResult.kind === 'rejected' && !(await areRelatedRolloutsUnchanged(input, turn.value)))
+    return attemptRelease(input);
+  if (preflightResult.kind === 'rejected')
+    return toJobResult(buildRejectionFromFindings(preflightResult.findings, subject));
+  if (preflightResult.kind === 'unchanged')
+    return toJobResult(buildUnchangedOutcome(input.spec, subject, preflightResult.left));
   if (preflightResult.kind === 'direct')
-    return runDirectly(input, preflightResult, namespace, () => acquireReleaseLock(input, namespace, turn.value));
-  if (preflightResult.kind === 'first') return runFirstRelease(input, preflightResult, namespace);
+    return runReleaseWithoutCanary(input, preflightResult, namespace, () =>
+      acquireReleaseLock(input, namespace, turn.value),
+    );
+  if (preflightResult.kind === 'first') return installFirstRelease(input, preflightResult, namespace);
   if (input.spec.command === 'plan') {
     const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
-    const details = await planDetails(preflightResult, { ...input, now: input.clock.now(), signal });
-    return released({ kind: 'planned', reason, details });
+    const details = await buildPlanDetails(preflightResult, { ...input, now: input.clock.now(), signal });
+    return toJobResult({ kind: 'planned', reason, details });
   }
   const lockResult = await acquireReleaseLock(input, namespace, turn.value);
   return 'ended' in lockResult
@@ -156,7 +187,7 @@ const attemptRelease = async (input: Release, earlierClearance?: ClearedToStart)
 };
 
 const readStableLastRelease = async (
-  { cluster, workload, spec, run }: Release,
+  { cluster, workload, spec, run }: ReleaseInput,
   namespace: string,
 ): Promise<LastRelease> =>
   spec.command === 'plan' || run.order === undefined
@@ -164,42 +195,42 @@ const readStableLastRelease = async (
     : readLastRelease(cluster, workload.stable(namespace, spec.deployment));
 
 /** True if another run has opened a rollout since this run checked for one. */
-const hasAnotherRolloutStarted = async ({ store }: Release): Promise<boolean> => {
+const hasAnotherRolloutStarted = async ({ store }: ReleaseInput): Promise<boolean> => {
   const state = await store.load(AbortSignal.timeout(10_000));
   return state.kind === 'open';
 };
 
-type ReadyPreflight = Extract<Preflight, { kind: 'ready' }>;
+type ReadyPreflight = Extract<PreflightResult, { kind: 'ready' }>;
 
 /** Returns the lock's fencing token, or the result with which this run ends if it does not get the lock. */
 const acquireReleaseLock = async (
-  input: Release,
+  input: ReleaseInput,
   namespace: string,
   turn: Turn | null = null,
-): Promise<{ readonly token: string } | { readonly ended: Released }> => {
+): Promise<{ readonly token: string } | { readonly ended: JobResult }> => {
   const lockResult = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (lockResult.kind === 'held' && input.spec.lockWaitMs > 0 && !input.cancelled.aborted)
     return { ended: await attemptRelease(input) };
   if (lockResult.kind === 'held')
-    return { ended: released(lockHeld(lockResult, buildReleaseSubject(input, namespace))) };
+    return { ended: toJobResult(buildLockHeldRejection(lockResult, buildReleaseSubject(input, namespace))) };
   if (lockResult.kind === 'failed') {
-    const finding = problemFinding(
+    const finding = toApiErrorFinding(
       lockResult.problem,
-      `Lease ${namespace}/${stateName(input.spec.deployment)}`,
+      `Lease ${namespace}/${buildStateObjectName(input.spec.deployment)}`,
       input.cluster.server,
     );
-    return { ended: released(refused([finding], buildReleaseSubject(input, namespace))) };
+    return { ended: toJobResult(buildRejectionFromFindings([finding], buildReleaseSubject(input, namespace))) };
   }
   if (lockResult.rollout !== null) {
     // Another run started a rollout and died or halted during this run's checks. This run must not use that rollout's
     // plan or fencing tokens.
     await input.store.release(true, AbortSignal.timeout(20_000));
     const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
-    return { ended: released(rejection('lock-held', text, buildReleaseSubject(input, namespace))) };
+    return { ended: toJobResult(buildRejection('lock-held', text, buildReleaseSubject(input, namespace))) };
   }
-  if (turn !== null && !(await isStillTurn(input, turn))) {
+  if (turn !== null && !(await areRelatedRolloutsUnchanged(input, turn))) {
     await input.store.release(false, AbortSignal.timeout(20_000));
-    await stepBack(input, turn, namespace);
+    await backOffAfterLockCollision(input, turn, namespace);
     return { ended: await attemptRelease(input) };
   }
   input.locked({ namespace, deployment: input.spec.deployment });
@@ -207,29 +238,37 @@ const acquireReleaseLock = async (
 };
 
 const startAndReconcileRollout = async (
-  input: Release,
+  input: ReleaseInput,
   preflightResult: ReadyPreflight,
   token: string,
   warning: Finding | null,
-): Promise<Released> => {
+): Promise<JobResult> => {
   const now = input.clock.now();
-  const initialRollout = startRollout(preflightResult.plan, now);
-  const findings = withoutAcknowledged([warning ?? [], preflightResult.findings].flat(), input.spec.surroundings.allow);
+  const initialRollout = createInitialRollout(preflightResult.plan, now);
+  const findings = withoutAllowedWarnings(
+    [warning ?? [], preflightResult.findings].flat(),
+    input.spec.surroundings.allow,
+  );
   const nonErrorFindings = findings.filter(({ severity }) => severity !== 'error');
-  const warnings = nonErrorFindings.filter(({ severity }) => severity === 'warning').map(warningText);
+  const warnings = nonErrorFindings.filter(({ severity }) => severity === 'warning').map(formatWarningText);
   for (const { severity, message } of nonErrorFindings)
     if (severity === 'note') input.log({ at: now, group: 'Prepare', level: 'info', text: message });
   for (const text of warnings) input.log({ at: now, group: 'Prepare', level: 'warning', text });
-  const context = contextOf(input, input.store, preflightResult.plan, preflightResult.router, token);
-  return reconcileToEnd(input, context, { ...initialRollout, warnings, findings: savedFindings(nonErrorFindings) });
+  const context = createReconcileContext(input, input.store, preflightResult.plan, preflightResult.router, token);
+  return runRolloutToEnd(input, context, { ...initialRollout, warnings, findings: toSavedFindings(nonErrorFindings) });
 };
 
 /** The Deployment does not exist yet, so it is created directly, without a canary. */
-const runFirstRelease = async (input: Release, preflightResult: FirstReady, namespace: string): Promise<Released> => {
+const installFirstRelease = async (
+  input: ReleaseInput,
+  preflightResult: PreparedFirstRelease,
+  namespace: string,
+): Promise<JobResult> => {
   const subject = buildReleaseSubject(input, namespace);
-  if (input.spec.command === 'plan') return released(plannedFirst(preflightResult, subject, input.rolloutId));
+  if (input.spec.command === 'plan')
+    return toJobResult(buildFirstReleasePlan(preflightResult, subject, input.rolloutId));
   const lockResult = await acquireReleaseLock(input, namespace);
-  return 'ended' in lockResult ? lockResult.ended : firstRelease(input, preflightResult, subject);
+  return 'ended' in lockResult ? lockResult.ended : runFirstRelease(input, preflightResult, subject);
 };
 
 const TAKEOVER_RETRY_INTERVAL_MS = 3_000;
@@ -238,19 +277,19 @@ const TAKEOVER_RETRY_INTERVAL_MS = 3_000;
  * Finishes, in the action's post step, a rollout that the main step could not finish. Traffic may still be split, so a
  * failed takeover is retried until `giveUpAt`. Returns `nothing` if no work is left or another run is doing it.
  */
-export const finish = async (
-  input: Dependencies & { readonly store: StateStore },
+export const finishRolloutInPostStep = async (
+  input: JobDependencies & { readonly store: StateStore },
   giveUpAt: Ms,
-): Promise<Released | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
+): Promise<JobResult | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
   for (;;) {
-    const takeover = await takeOver(input, choosePostStepAction, reconnect);
+    const takeover = await takeOverRollout(input, choosePostStepAction, createContextForSavedRollout);
     if (takeover.kind === 'taken') {
       const { rollout, context, first } = takeover;
       const now = input.clock.now();
       const cancelEvents = shouldKeepCanaryOnCancel(rollout)
         ? [{ kind: 'cancel-requested', now, wayBackSent: false } as const]
         : [];
-      return reconcileToEnd(input, context, rollout, [...first, ...cancelEvents]);
+      return runRolloutToEnd(input, context, rollout, [...first, ...cancelEvents]);
     }
     if (takeover.kind !== 'failed') return { kind: 'nothing' };
     if (!takeover.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: takeover.why };
@@ -262,14 +301,14 @@ export const finish = async (
 const shouldKeepCanaryOnCancel = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
 
-const choosePostStepAction = (saved: Rollout): Opening | Declined => {
-  if (isTerminal(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
+const choosePostStepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
+  if (isTerminalPhase(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
   const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
   return { why: shouldKeepCanaryOnCancel(saved) ? null : why };
 };
 
-const buildReleaseSubject = ({ spec }: Pick<Release, 'spec'>, namespace: string): Subject => ({
+const buildReleaseSubject = ({ spec }: Pick<ReleaseInput, 'spec'>, namespace: string): ReleaseSubject => ({
   namespace,
   deployment: spec.deployment,
-  images: requestedImages(spec),
+  images: listRequestedImages(spec),
 });

@@ -1,30 +1,47 @@
-import { missingProvider } from '../analysis/providers/planned-buckets.ts';
-import type { Sender } from '../ports/host.ts';
-import type { ListOpen, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
-import { refusal, refusalText } from '../rollout/machine/commands.ts';
-import { cannotEndThere } from '../rollout/machine/gates.ts';
-import { heldUntil } from '../rollout/machine/held-canary.ts';
-import { reopen } from '../rollout/machine/reopen.ts';
-import { type Command, type CommandName, stepCommandId, wasGiven } from '../rollout/model/command.ts';
-import type { RolloutEntry, Subject } from '../rollout/model/outcome.ts';
-import { refused as refusedBy, rejection } from '../rollout/model/rejection.ts';
+import { describeMissingProviderInputs } from '../analysis/providers/planned-buckets.ts';
+import type { CommandSender } from '../ports/host.ts';
+import type { ListOpenRollouts, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
+import { findCommandRejection, formatCommandRejection } from '../rollout/machine/commands.ts';
+import { findUntilGateProblem } from '../rollout/machine/gates.ts';
+import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
+import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
+import {
+  buildStepCommandId,
+  type CommandName,
+  type RolloutCommand,
+  wasCommandSentByEarlierAttempt,
+} from '../rollout/model/command.ts';
+import type { ReleaseSubject, RolloutEntry } from '../rollout/model/outcome.ts';
+import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import { arrivalOf, isOfAnotherRun, isRerun, isSameRun, type RunAttempt, runText } from '../rollout/model/run-order.ts';
+import {
+  classifyRunOrder,
+  describeWorkflowRun,
+  isCommandForAnotherRollout,
+  isSameWorkflowRun,
+  isWorkflowRerun,
+  type RunAttempt,
+} from '../rollout/model/run-order.ts';
 import type { ControlSpec } from '../rollout/model/spec.ts';
-import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { lacksJobs } from '../rollout/reconciler/jobs.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { findMissingJobManifest } from '../rollout/reconciler/jobs.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';
-import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
-import { lackingInputs } from '../rollout/reconciler/sampling.ts';
-import { type Declined, type Opening, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { findMissingMetricInputs } from '../rollout/reconciler/sampling.ts';
+import {
+  createContextForSavedRollout,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../rollout/reconciler/takeover.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
 
 /** The spec and the dependencies that a command on open rollouts needs. */
-export interface Control extends Dependencies, Sender {
+export interface ControlInput extends JobDependencies, CommandSender {
   readonly spec: ControlSpec;
   readonly storeOf: (target: OpenRollout) => StateStore;
-  readonly listOpen: ListOpen;
+  readonly listOpen: ListOpenRollouts;
 }
 
 const STATE_LOAD_TIMEOUT_MS = 30_000;
@@ -33,21 +50,23 @@ const STATE_LOAD_TIMEOUT_MS = 30_000;
  * Implements `command: status`, which lists each open rollout's saved state and the run that controls it. It writes
  * nothing.
  */
-export const status = async (input: Control): Promise<Released> => {
-  const targetsResult = await targetsOf(input);
+export const runStatusCommand = async (input: ControlInput): Promise<JobResult> => {
+  const targetsResult = await listTargetRollouts(input);
   if ('outcome' in targetsResult) return targetsResult;
-  const entries = await Promise.all(targetsResult.targets.map((target) => entryOf(input, target)));
+  const entries = await Promise.all(targetsResult.targets.map((target) => loadRolloutEntry(input, target)));
   const rollouts = entries.filter((entry) => entry !== null);
   const countText = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
   const text = rollouts.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
-  return released({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
+  return toJobResult({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
 };
 
 /**
  * Lists the rollouts that `status` and `sweep` apply to: one Deployment's, those in a namespace, or those in all
  * namespaces.
  */
-export const targetsOf = async (input: Control): Promise<{ readonly targets: readonly OpenRollout[] } | Released> => {
+export const listTargetRollouts = async (
+  input: ControlInput,
+): Promise<{ readonly targets: readonly OpenRollout[] } | JobResult> => {
   const { deployment } = input.spec;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   if (deployment !== null) return { targets: [{ namespace, deployment }] };
@@ -57,11 +76,16 @@ export const targetsOf = async (input: Control): Promise<{ readonly targets: rea
   );
   if (listResult.kind === 'ok') return { targets: listResult.value };
   const where = namespace === '*' ? 'ConfigMaps in all namespaces' : `ConfigMaps in ${namespace}`;
-  return released(refusedBy([problemFinding(listResult, where, input.cluster.server)], buildControlSubject(input)));
+  return toJobResult(
+    buildRejectionFromFindings(
+      [toApiErrorFinding(listResult, where, input.cluster.server)],
+      buildControlSubject(input),
+    ),
+  );
 };
 
 /** Loads the status entry for one Deployment's rollout. Returns null if the Deployment has no open rollout. */
-export const entryOf = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
+export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
   const state = await input.storeOf(target).load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
   if (state.kind === 'none') return null;
   const entry = { ...target, rollout: null, lock: 'free', runUrl: null, note: null, failed: false } as const;
@@ -73,7 +97,7 @@ export const entryOf = async (input: Control, target: OpenRollout): Promise<Roll
     : { ...entryWithLock, note: `Its state is unusable: ${saved.why}`, failed: true };
 };
 
-const buildControlSubject = ({ spec, cluster }: Control): Subject => ({
+const buildControlSubject = ({ spec, cluster }: ControlInput): ReleaseSubject => ({
   namespace: spec.namespace ?? cluster.defaultNamespace,
   deployment: spec.deployment ?? '',
   images: [],
@@ -82,7 +106,7 @@ const buildControlSubject = ({ spec, cluster }: Control): Subject => ({
 // The rest of this file implements the commands `pause`, `resume`, `promote` and `abort`.
 
 interface CommandContext {
-  readonly input: Control;
+  readonly input: ControlInput;
   readonly name: CommandName;
   readonly run: RunAttempt;
   readonly target: OpenRollout;
@@ -96,13 +120,13 @@ interface CommandContext {
  * If there is no readable state, the command goes to `sendToExternalController`, which returns null unless Flagger or
  * Argo Rollouts owns the workload.
  */
-export const steer = async (
-  controlInput: Control,
+export const sendRolloutCommand = async (
+  controlInput: ControlInput,
   name: CommandName,
   run: RunAttempt,
-  sendToExternalController: () => Promise<Released | null>,
-): Promise<Released> => {
-  const input = { ...controlInput, commandId: stepCommandId(controlInput.commandId, run) };
+  sendToExternalController: () => Promise<JobResult | null>,
+): Promise<JobResult> => {
+  const input = { ...controlInput, commandId: buildStepCommandId(controlInput.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const target = { namespace, deployment: input.spec.deployment ?? '' };
   const commandContext: CommandContext = { input, name, run, target, store: input.storeOf(target) };
@@ -111,21 +135,27 @@ export const steer = async (
     const externalResult = state.problem.kind === 'forbidden' ? await sendToExternalController() : null;
     return (
       externalResult ??
-      released(
-        refusedBy([problemFinding(state.problem, 'the rollout', input.cluster.server)], buildControlSubject(input)),
+      toJobResult(
+        buildRejectionFromFindings(
+          [toApiErrorFinding(state.problem, 'the rollout', input.cluster.server)],
+          buildControlSubject(input),
+        ),
       )
     );
   }
   const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
   const isOfOtherRun = rollout !== null && isRolloutOfAnotherRun(commandContext, rollout);
-  if ((isOfOtherRun || (state.kind === 'none' && isRerun(run))) && (await wasReleaseAlreadyPromoted(commandContext)))
+  if (
+    (isOfOtherRun || (state.kind === 'none' && isWorkflowRerun(run))) &&
+    (await wasReleaseAlreadyPromoted(commandContext))
+  )
     return buildAlreadyPromotedResult(commandContext);
   if (state.kind === 'none')
     return (await sendToExternalController()) ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
-  if (rollout !== null && state.lock !== null && wasGiven(rollout, name, run))
+  if (rollout !== null && state.lock !== null && wasCommandSentByEarlierAttempt(rollout, name, run))
     return takeOverAndApplyCommand(commandContext);
   const rejectionReason = findCommandRejectionReason(commandContext, state.saved, state.lock !== null);
-  if (rejectionReason !== null) return rejectCommand(input, 'command-refused', refusalText(rejectionReason));
+  if (rejectionReason !== null) return rejectCommand(input, 'command-refused', formatCommandRejection(rejectionReason));
   const continuesRollout = rollout !== null && state.lock === null && (name === 'resume' || name === 'promote');
   const missingInputs = continuesRollout ? await input.application?.lacks(rollout) : null;
   if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
@@ -140,29 +170,33 @@ const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandCo
   if (name !== 'resume' && name !== 'promote') return false;
   const refs = input.workloads.map((workload) => workload.stable(target.namespace, target.deployment));
   const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
-  return records.some((lastRelease) => isSameRun(run, lastRelease) && lastRelease.isRollback !== true);
+  return records.some((lastRelease) => isSameWorkflowRun(run, lastRelease) && lastRelease.isRollback !== true);
 };
 
-const buildAlreadyPromotedResult = ({ input }: CommandContext): Released => {
+const buildAlreadyPromotedResult = ({ input }: CommandContext): JobResult => {
   const reason = {
     code: 'already-running',
     text: "This run's release is already promoted",
     metric: null,
   } as const;
-  return released({ kind: 'unchanged', reason, subject: buildControlSubject(input), findings: [] });
+  return toJobResult({ kind: 'unchanged', reason, subject: buildControlSubject(input), findings: [] });
 };
 
 /** A newer workflow run is allowed to abort a halted rollout, because its release would end that rollout anyway. */
 const isRolloutOfAnotherRun = ({ run, name }: CommandContext, { plan, phase }: Rollout): boolean =>
-  isOfAnotherRun(run, plan.run) && !(name === 'abort' && phase === 'halted' && arrivalOf(run, plan.run) === 'in-order');
+  isCommandForAnotherRollout(run, plan.run) &&
+  !(name === 'abort' && phase === 'halted' && classifyRunOrder(run, plan.run) === 'in-order');
 
 const explainRolloutOfAnotherRun = (commandContext: CommandContext, rollout: Rollout): string | null =>
   isRolloutOfAnotherRun(commandContext, rollout)
-    ? `this job belongs to ${runText(commandContext.run)}, and the open rollout to ${runText(rollout.plan.run)}. To ${commandContext.name} that rollout, use its own run, a manual dispatch or a comment`
+    ? `this job belongs to ${describeWorkflowRun(commandContext.run)}, and the open rollout to ${describeWorkflowRun(rollout.plan.run)}. To ${commandContext.name} that rollout, use its own run, a manual dispatch or a comment`
     : null;
 
-const rejectCommand = (input: Control, code: 'no-rollout' | 'command-refused' | 'lock-held', text: string): Released =>
-  released(rejection(code, text, buildControlSubject(input)));
+const rejectCommand = (
+  input: ControlInput,
+  code: 'no-rollout' | 'command-refused' | 'lock-held',
+  text: string,
+): JobResult => toJobResult(buildRejection(code, text, buildControlSubject(input)));
 
 const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string =>
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
@@ -194,15 +228,15 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   const rejectionReason =
     explainRolloutOfAnotherRun(commandContext, rollout) ??
     input.mayNotSteer(rollout) ??
-    (isRepeat ? null : cannotEndThere(input.spec.until, rollout));
+    (isRepeat ? null : findUntilGateProblem(input.spec.until, rollout));
   if (rejectionReason !== null) return rejectionReason;
-  if (heldUntil(rollout) !== null && name !== 'abort')
+  if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
     return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
   const continuesRollout = name === 'resume' || name === 'promote';
-  const providerName = continuesRollout ? missingProvider(rollout.plan, input.spec.sources.store) : null;
+  const providerName = continuesRollout ? describeMissingProviderInputs(rollout.plan, input.spec.sources.store) : null;
   if (providerName !== null)
     return `no run controls this rollout, so this job must take over, and its metrics need ${providerName}`;
-  const missingInputs = continuesRollout ? lackingInputs(input.source, rollout.plan.metrics) : null;
+  const missingInputs = continuesRollout ? findMissingMetricInputs(input.source, rollout.plan.metrics) : null;
   if (missingInputs !== null)
     return `no run controls this rollout, so this job must take over, and its metrics need ${missingInputs}`;
   const { load } = rollout.plan;
@@ -213,8 +247,8 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   // A rollback that halted is retried by sending `abort` again.
   if (isRepeat || isAbortOfHaltedRollback(rollout, name)) return null;
   return (
-    refusal(reopen(rollout, null, input.clock.now()), buildRolloutCommand(input, name)) ??
-    (name === 'resume' ? lacksJobs(input, rollout) : null)
+    findCommandRejection(reopenSavedRollout(rollout, null, input.clock.now()), buildRolloutCommand(input, name)) ??
+    (name === 'resume' ? findMissingJobManifest(input, rollout) : null)
   );
 };
 
@@ -226,9 +260,11 @@ const isAbortOfHaltedRollback = ({ phase, reopensAs, undoes }: Rollout, name: Co
  * since halted or been cancelled.
  */
 const isCommandAlreadySent = ({ name, run }: CommandContext, rollout: Rollout): boolean =>
-  wasGiven(rollout, name, run) && rollout.phase !== 'halted' && rollout.reason?.code !== 'cancelled';
+  wasCommandSentByEarlierAttempt(rollout, name, run) &&
+  rollout.phase !== 'halted' &&
+  rollout.reason?.code !== 'cancelled';
 
-const buildRolloutCommand = ({ by, commandId, rolloutId }: Control, name: CommandName): Command => ({
+const buildRolloutCommand = ({ by, commandId, rolloutId }: ControlInput, name: CommandName): RolloutCommand => ({
   name,
   rolloutId,
   by,
@@ -246,15 +282,18 @@ const HOLDER_RESPONSE_TIMEOUT_MS: Ms = 6_000;
 /** This timeout must cover a takeover, which watches a dead holder's Lease for 30s. */
 const COMMAND_TIMEOUT_MS: Ms = 90_000;
 
-const passCommandToLockHolder = async (commandContext: CommandContext): Promise<Released> => {
+const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
   const { input, store, name } = commandContext;
   const { raw: _raw, ...command } = buildRolloutCommand(input, name);
   const handOverResult = await store.hand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
   if (handOverResult.kind === 'missing')
     return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext.target));
   if (handOverResult.kind !== 'ok')
-    return released(
-      refusedBy([problemFinding(handOverResult, 'the command', input.cluster.server)], buildControlSubject(input)),
+    return toJobResult(
+      buildRejectionFromFindings(
+        [toApiErrorFinding(handOverResult, 'the command', input.cluster.server)],
+        buildControlSubject(input),
+      ),
     );
   const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
   while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
@@ -275,7 +314,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
  * Polls the saved state until it shows that the lock holder applied or rejected the command. Returns null if that has
  * not happened by `until`.
  */
-const waitForHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<Released | null> => {
+const waitForHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<JobResult | null> => {
   const { input, store, target } = commandContext;
   while (input.clock.now() < until && !input.cancelled.aborted) {
     const state = await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
@@ -295,14 +334,14 @@ const waitForHolderResponse = async (commandContext: CommandContext, until: Ms):
             rollout,
             'The run that controls the rollout has applied the command',
           )
-        : rejectCommand(input, 'command-refused', refusalText(commandRecord.refused));
+        : rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
     await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
   }
   return null;
 };
 
-const buildCommandAcceptedResult = ({ target }: CommandContext, rollout: Rollout | null, text: string): Released =>
-  released({
+const buildCommandAcceptedResult = ({ target }: CommandContext, rollout: Rollout | null, text: string): JobResult =>
+  toJobResult({
     kind: 'accepted',
     reason: { code: 'handed-over', text, metric: null },
     rollouts:
@@ -313,20 +352,20 @@ const buildCommandAcceptedResult = ({ target }: CommandContext, rollout: Rollout
   });
 
 /** `isPending` means that the command is already stored in the cluster, where the takeover will find it. */
-const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending = false): Promise<Released> => {
+const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending = false): Promise<JobResult> => {
   const { input, target, store } = commandContext;
   const deps = { ...input, store };
-  const takeover = await takeOver(
+  const takeover = await takeOverRollout(
     deps,
     (saved) => chooseCommandTakeoverAction(commandContext, saved, isPending),
-    reconnect,
+    createContextForSavedRollout,
   );
   if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
   if (takeover.kind === 'held')
     return rejectCommand(input, 'lock-held', `Another run controls the rollout (${takeover.runUrl ?? takeover.by})`);
   if (takeover.kind !== 'taken') return rejectCommand(input, 'command-refused', takeover.why);
   input.locked(target);
-  return reconcileToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  return runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
 };
 
 /** If no run controls the rollout, `pause` samples the metrics once and then leaves the rollout paused. */
@@ -334,10 +373,10 @@ const chooseCommandTakeoverAction = (
   commandContext: CommandContext,
   saved: Rollout,
   isPending: boolean,
-): Opening | Declined => {
+): TakeoverOptions | TakeoverRefusal => {
   const { input, name } = commandContext;
   const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
-  if (rejectionReason !== null) return { declined: refusalText(rejectionReason) };
+  if (rejectionReason !== null) return { declined: formatCommandRejection(rejectionReason) };
   if (isCommandAlreadySent(commandContext, saved)) return { why: null, checks: saved.phase === 'left' };
   const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(input, name);
   return { why: null, command, checks: name === 'pause', until: input.spec.until };

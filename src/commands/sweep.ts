@@ -1,18 +1,24 @@
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
-import { canBeUndone, refusal } from '../rollout/machine/commands.ts';
-import { heldUntil } from '../rollout/machine/held-canary.ts';
-import { failoverFor } from '../rollout/machine/phases/failover.ts';
-import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
-import { reopen } from '../rollout/machine/reopen.ts';
+import { canUndoPromotion, findCommandRejection } from '../rollout/machine/commands.ts';
+import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
+import { findNeededFailover } from '../rollout/machine/phases/failover.ts';
+import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
+import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
 import type { RolloutEntry } from '../rollout/model/outcome.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import type { ArmStatus, Rollout } from '../rollout/model/rollout.ts';
-import { workloadFor } from '../rollout/reconciler/context.ts';
-import { type Released, reconcileToEnd, released } from '../rollout/reconciler/run-to-end.ts';
-import { type Declined, type Opening, peekArms, reconnect, takeOver } from '../rollout/reconciler/takeover.ts';
+import type { Rollout, VersionStatus } from '../rollout/model/rollout.ts';
+import { findWorkloadAdapter } from '../rollout/reconciler/context.ts';
+import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import {
+  createContextForSavedRollout,
+  readVersionStatuses,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../rollout/reconciler/takeover.ts';
 import { formatTime } from '../util/format.ts';
-import { LOST } from './recovery.ts';
-import { type Control, entryOf, targetsOf } from './steer.ts';
+import { ORPHANED_ROLLOUT_REASON } from './recovery.ts';
+import { type ControlInput, listTargetRollouts, loadRolloutEntry } from './steer.ts';
 
 /**
  * Rollouts are swept concurrently because each may watch a Lease for 30s. The limit avoids reconciling a whole large
@@ -29,8 +35,8 @@ const MAX_CONCURRENT_SWEEPS = 8;
  *
  * Stored requests are never replayed. Every write is planned again from names and kinds.
  */
-export const sweep = async (input: Control): Promise<Released> => {
-  const targetsResult = await targetsOf(input);
+export const runSweepCommand = async (input: ControlInput): Promise<JobResult> => {
+  const targetsResult = await listTargetRollouts(input);
   if ('outcome' in targetsResult) return targetsResult;
   const entries: RolloutEntry[] = [];
   const queue = [...targetsResult.targets];
@@ -50,33 +56,33 @@ export const sweep = async (input: Control): Promise<Released> => {
           text: `${failedCount} of ${entries.length} rollouts could not be recovered`,
           metric: null,
         } as const);
-  return released({ kind: 'accepted', reason, rollouts: entries, failed: failedCount > 0 });
+  return toJobResult({ kind: 'accepted', reason, rollouts: entries, failed: failedCount > 0 });
 };
 
 const formatSweepSummary = (count: number): string =>
   count === 0 ? 'No rollout is in progress' : count === 1 ? 'Checked 1 rollout' : `Checked ${count} rollouts`;
 
-const recoverRolloutIfOrphaned = async (input: Control, target: OpenRollout): Promise<RolloutEntry | null> => {
+const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
   if (target.lockOnly === true) return removeLockIfStale(input, target);
-  const initialEntry = await entryOf(input, target);
+  const initialEntry = await loadRolloutEntry(input, target);
   if (initialEntry?.rollout == null) return initialEntry;
   const deps = { ...input, store: input.storeOf(target), log: createRolloutPrefixedLog(input, target) };
-  const holdEndsAt = heldUntil(initialEntry.rollout);
+  const holdEndsAt = getFailedCanaryExpiry(initialEntry.rollout);
   if (holdEndsAt !== null && input.clock.now() < holdEndsAt && !(await hasPendingAbort(deps.store)))
     return { ...initialEntry, note: `The failed canary is kept for debugging until ${formatTime(holdEndsAt)}` };
   const haltedRollout = needsManualAction(initialEntry.rollout) ? initialEntry.rollout : null;
   const haltedAction = haltedRollout === null ? null : await findHaltedRolloutAction(deps, haltedRollout);
   if (haltedRollout !== null && haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
-  const takeover = await takeOver(
+  const takeover = await takeOverRollout(
     deps,
     (saved) => (saved.finishedAt === haltedRollout?.finishedAt && haltedAction) || chooseSweepAction(saved),
-    reconnect,
+    createContextForSavedRollout,
   );
   if (takeover.kind === 'none') return null;
   if (takeover.kind === 'held')
     return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
   if (takeover.kind !== 'taken') return { ...initialEntry, lock: 'free', note: takeover.why, failed: true };
-  const { outcome } = await reconcileToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  const { outcome } = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
   const finalRollout = outcome.kind === 'finished' ? outcome.rollout : takeover.rollout;
   return {
     ...initialEntry,
@@ -88,9 +94,16 @@ const recoverRolloutIfOrphaned = async (input: Control, target: OpenRollout): Pr
 };
 
 /** A lock that has no rollout state is taken over and deleted once it stops being renewed. */
-const removeLockIfStale = async (input: Control, { namespace, deployment }: OpenRollout): Promise<RolloutEntry> => {
+const removeLockIfStale = async (
+  input: ControlInput,
+  { namespace, deployment }: OpenRollout,
+): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
-  const takeover = await takeOver(deps, () => ({ declined: 'A run has just started' }), reconnect);
+  const takeover = await takeOverRollout(
+    deps,
+    () => ({ declined: 'A run has just started' }),
+    createContextForSavedRollout,
+  );
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
   if (takeover.kind === 'held')
     return { ...entry, lock: 'held', runUrl: takeover.runUrl, note: 'A run has just started' };
@@ -102,7 +115,7 @@ const removeLockIfStale = async (input: Control, { namespace, deployment }: Open
 
 /** A sweep reconciles several rollouts concurrently, so each log line is prefixed with its Deployment. */
 const createRolloutPrefixedLog =
-  ({ log }: Control, { namespace, deployment }: OpenRollout): Control['log'] =>
+  ({ log }: ControlInput, { namespace, deployment }: OpenRollout): ControlInput['log'] =>
   (entry) =>
     log({ ...entry, group: 'Sweep', text: `${namespace}/${deployment}: ${entry.text}` });
 
@@ -132,11 +145,11 @@ const HOTFIX_REASON: Reason = {
  * True if stable is ready with a version other than the old one, the released one, or the one it had when the rollout
  * halted.
  */
-const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: ArmStatus | null): boolean => {
+const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: VersionStatus | null): boolean => {
   if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.isReleased === true) return false;
   const stableAtHalt = observation?.stable;
   return (
-    !isOldVersion(plan, stable) &&
+    !isStableOnOldVersion(plan, stable) &&
     (stableAtHalt?.version ?? stableAtHalt?.template) !== (stable.version ?? stable.template)
   );
 };
@@ -146,26 +159,31 @@ const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: ArmStatus
  * ready pods. Returns null otherwise.
  */
 const findHaltedRolloutAction = async (
-  input: Control & { readonly store: StateStore },
+  input: ControlInput & { readonly store: StateStore },
   haltedRollout: Rollout,
-): Promise<Opening | null> => {
+): Promise<TakeoverOptions | null> => {
   const pendingCommand = await input.store.pending(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
   const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
-  if (command !== null && refusal(reopen(haltedRollout, null, input.clock.now()), command) === null)
+  if (
+    command !== null &&
+    findCommandRejection(reopenSavedRollout(haltedRollout, null, input.clock.now()), command) === null
+  )
     return { why: null };
-  const workload = workloadFor(input, haltedRollout.plan);
+  const workload = findWorkloadAdapter(input, haltedRollout.plan);
   const arms =
-    workload === null || !canBeUndone(haltedRollout) ? null : await peekArms({ ...input, workload }, haltedRollout);
+    workload === null || !canUndoPromotion(haltedRollout)
+      ? null
+      : await readVersionStatuses({ ...input, workload }, haltedRollout);
   if (arms === null) return null;
   if (isStableRunningHotfix(haltedRollout, arms.stable)) return { why: HOTFIX_REASON };
-  const stage = failoverFor(haltedRollout, arms);
+  const stage = findNeededFailover(haltedRollout, arms);
   return stage === null ? null : { why: null, checks: true, failover: { stage, arms } };
 };
 
-const chooseSweepAction = (saved: Rollout): Opening | Declined => {
+const chooseSweepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
   if (needsManualAction(saved)) return { declined: HALTED_ENTRY_FIELDS.note };
   const isPaused = saved.phase === 'left' || saved.paused !== null;
-  return isPaused ? { why: null, checks: true } : { why: LOST };
+  return isPaused ? { why: null, checks: true } : { why: ORPHANED_ROLLOUT_REASON };
 };
 
 const describeSweptRollout = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {

@@ -1,21 +1,28 @@
 // Serialises runs for the same Helm release or manifest folder, even if they name different Deployments. Each run also
 // writes the other's Deployment, so it waits while that Deployment is locked. Both check again after taking their own
 // lock, and back off if they collide.
-import { annotationOf } from '../application/objects/apply.ts';
-import { RECORD } from '../application/objects/record.ts';
-import { deadline } from '../application/tasks/task.ts';
-import { DEPLOYMENT, type KubeObject, LEASE, type ObjectRef, objectRef, refKey } from '../kube/objects/objects.ts';
-import { stateName } from '../kube/objects/state-name.ts';
+import { getObjectAnnotation } from '../application/objects/apply.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../application/objects/record.ts';
+import { createApiTimeoutSignal } from '../application/tasks/task.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  type KubeObject,
+  LEASE,
+  type ObjectRef,
+  toCacheKey,
+} from '../kube/objects/objects.ts';
+import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
-import { heldUntil } from '../rollout/machine/held-canary.ts';
+import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { HEARTBEAT_MS } from '../rollout/reconciler/progress-log.ts';
-import { inBatches } from '../util/batches.ts';
-import { fieldsOf } from '../util/shape.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { HEARTBEAT_INTERVAL_MS } from '../rollout/reconciler/progress-log.ts';
+import { mapInBatches } from '../util/batches.ts';
+import { asRecord } from '../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 
-export interface TurnInput extends Pick<Dependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {
+export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {
   readonly spec: Pick<Spec, 'deployment' | 'lockWaitMs' | 'timeoutMs'>;
   readonly storeOf: (target: OpenRollout) => StateStore;
 }
@@ -55,7 +62,7 @@ export const listOtherDeployments = (
       ({ apiVersion, kind, metadata }) =>
         apiVersion === DEPLOYMENT.apiVersion && kind === DEPLOYMENT.kind && metadata.name,
     )
-    .map(({ metadata }) => objectRef(DEPLOYMENT, metadata.namespace || namespace, metadata.name))
+    .map(({ metadata }) => createObjectRef(DEPLOYMENT, metadata.namespace || namespace, metadata.name))
     .filter((ref) => ref.namespace !== namespace || ref.name !== ownName);
 
 /**
@@ -66,16 +73,19 @@ const readBlockingRollout = async (
   deployment: ObjectRef,
 ): Promise<BlockingRollout | null> => {
   const { namespace, name } = deployment;
-  const lease = await cluster.read(objectRef(LEASE, namespace, stateName(name)), deadline());
+  const lease = await cluster.read(
+    createObjectRef(LEASE, namespace, buildStateObjectName(name)),
+    createApiTimeoutSignal(),
+  );
   if (lease.kind !== 'ok') return null;
-  const isHeld = Boolean(fieldsOf(lease.value['spec'])['holderIdentity']);
+  const isHeld = Boolean(asRecord(lease.value['spec'])['holderIdentity']);
   const leaseVersion = `${lease.value.metadata.uid}/${lease.value.metadata.resourceVersion}`;
-  const state = await storeOf({ namespace, deployment: name }).load(deadline());
+  const state = await storeOf({ namespace, deployment: name }).load(createApiTimeoutSignal());
   if (state.kind !== 'open' || state.saved.kind !== 'rollout')
     return isHeld ? { deployment, leaseVersion, isHeld, hasState: false } : null;
   const { rollout } = state.saved;
   const via = rollout.plan.target.application?.via;
-  if ((via !== 'helm' && via !== 'apply') || heldUntil(rollout) !== null) return null;
+  if ((via !== 'helm' && via !== 'apply') || getFailedCanaryExpiry(rollout) !== null) return null;
   return { deployment, leaseVersion, isHeld, hasState: true };
 };
 
@@ -84,13 +94,17 @@ const findBlockingRollout = async (
   others: readonly ObjectRef[],
   deadLeases: ReadonlySet<string>,
 ): Promise<BlockingRollout | undefined> => {
-  const blockers = await inBatches(others, (deployment) => readBlockingRollout(input, deployment));
+  const blockers = await mapInBatches(others, (deployment) => readBlockingRollout(input, deployment));
   return blockers.filter((blocker) => blocker !== null).find(({ leaseVersion }) => !deadLeases.has(leaseVersion));
 };
 
 const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: readonly ObjectRef[]): Promise<string> => {
-  const results = await inBatches(others, (ref) => cluster.read(ref, deadline()));
-  return JSON.stringify(results.map((result) => (result.kind === 'ok' ? annotationOf(result.value, RECORD) : null)));
+  const results = await mapInBatches(others, (ref) => cluster.read(ref, createApiTimeoutSignal()));
+  return JSON.stringify(
+    results.map((result) =>
+      result.kind === 'ok' ? getObjectAnnotation(result.value, RELEASE_RECORD_ANNOTATION) : null,
+    ),
+  );
 };
 
 /**
@@ -98,7 +112,10 @@ const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: read
  * paused, halted or orphaned rollout needs manual action, so it is waited for only up to `lock-wait`. On failure, the
  * result explains why this run gave up.
  */
-export const waitForTurn = async (input: TurnInput, others: readonly ObjectRef[]): Promise<Result<Turn, string>> => {
+export const waitForRelatedRollouts = async (
+  input: TurnInput,
+  others: readonly ObjectRef[],
+): Promise<Result<Turn, string>> => {
   const { clock, cancelled, spec } = input;
   const startedAt = clock.now();
   const deadLeases = new Set<string>();
@@ -129,7 +146,7 @@ export const waitForTurn = async (input: TurnInput, others: readonly ObjectRef[]
         `${subject} is unfinished. Finish it, or end it with \`command: abort\` and \`deployment: ${name}\``,
       );
     }
-    if (loggedAt === null || now - loggedAt >= HEARTBEAT_MS) {
+    if (loggedAt === null || now - loggedAt >= HEARTBEAT_INTERVAL_MS) {
       input.log({ at: now, group: 'Lock', level: 'info', text: `${subject} is open. Waiting for it to end` });
       loggedAt = now;
     }
@@ -141,17 +158,20 @@ export const waitForTurn = async (input: TurnInput, others: readonly ObjectRef[]
  * True if no run for another Deployment of the application has started or finished since the snapshot. Otherwise this
  * run's plan may be out of date.
  */
-export const isStillTurn = async (input: TurnInput, { others, deadLeases, fingerprint }: Turn): Promise<boolean> =>
+export const areRelatedRolloutsUnchanged = async (
+  input: TurnInput,
+  { others, deadLeases, fingerprint }: Turn,
+): Promise<boolean> =>
   (await findBlockingRollout(input, others, deadLeases)) === undefined &&
   (await readReleaseRecordFingerprint(input, others)) === fingerprint;
 
 /** Colliding runs back off for different times, ranked by the names of their Deployments. */
-export const stepBack = async (
+export const backOffAfterLockCollision = async (
   { clock, cancelled, spec }: TurnInput,
   { others }: Turn,
   namespace: string,
 ): Promise<void> => {
-  const ownKey = refKey(objectRef(DEPLOYMENT, namespace, spec.deployment));
-  const rank = others.filter((ref) => refKey(ref) < ownKey).length;
+  const ownKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+  const rank = others.filter((ref) => toCacheKey(ref) < ownKey).length;
   await clock.sleepUntil(clock.now() + rank * POLL_INTERVAL_MS, cancelled).catch(() => undefined);
 };

@@ -1,28 +1,37 @@
 import type { Position } from '../findings/finding.ts';
 import type { ControlSpec, Until } from '../rollout/model/spec.ts';
-import { isWide } from './inputs/commands.ts';
-import { INPUTS, inputNamed } from './inputs/inputs.ts';
-import type { Parts } from './parts.ts';
-import { soundSources } from './providers/providers.ts';
-import { followedControl } from './release/followed.ts';
-import { namespaceOf } from './release-spec.ts';
-import { nameOf, type Reading, requireInput, textOf } from './text/fields.ts';
-import { under } from './text/tree.ts';
-import { nearest } from './text/words.ts';
+import { isNamespaceWideCommand } from './inputs/commands.ts';
+import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import type { ParsedInputs } from './parts.ts';
+import { readValidMetricSources } from './providers/providers.ts';
+import { buildExternalControlSpec } from './release/followed.ts';
+import { readNamespaceInput } from './release-spec.ts';
+import { type ConfigReader, readObjectNameInput, readTextInput, requireInput } from './text/fields.ts';
+import { withDefaultRule } from './text/tree.ts';
+import { findClosestName } from './text/words.ts';
 
 const ALL_NAMESPACES = '*';
 
 /** Returns true if the command covers all namespaces, as requested with `namespace: *`. */
-export const isEverywhere = (reader: Reading, command: ControlSpec['command']): boolean =>
-  isWide(command) && textOf(reader, 'namespace') === ALL_NAMESPACES;
+export const targetsAllNamespaces = (reader: ConfigReader, command: ControlSpec['command']): boolean =>
+  isNamespaceWideCommand(command) && readTextInput(reader, 'namespace') === ALL_NAMESPACES;
 
 /**
  * Builds the spec for a command that acts on existing rollouts, such as `abort` or `status`. Returns null if the target
  * Deployment is missing or invalid, which is reported.
  */
-export const controlSpec = (reader: Reading, parts: Parts, command: ControlSpec['command']): ControlSpec | null => {
-  const target = isEverywhere(reader, command) ? readAllNamespacesTarget(reader) : readCommandTarget(reader, command);
-  const sources = { ...soundSources(under('invalid-provider', reader)), ...(parts.store && { store: parts.store }) };
+export const buildControlSpec = (
+  reader: ConfigReader,
+  parts: ParsedInputs,
+  command: ControlSpec['command'],
+): ControlSpec | null => {
+  const target = targetsAllNamespaces(reader, command)
+    ? readAllNamespacesTarget(reader)
+    : readCommandTarget(reader, command);
+  const sources = {
+    ...readValidMetricSources(withDefaultRule('invalid-provider', reader)),
+    ...(parts.store && { store: parts.store }),
+  };
   const until = readResumeUntil(reader, parts, command);
   const { podLogs, failOnRollback } = parts;
   const jobs = parts.jobs?.filter(({ manifest }) => manifest !== null);
@@ -34,7 +43,7 @@ export const controlSpec = (reader: Reading, parts: Parts, command: ControlSpec[
         sources,
         until,
         podLogs,
-        ...followedControl(reader, parts),
+        ...buildExternalControlSpec(reader, parts),
         failOnRollback,
         ...(jobs && { jobs }),
         ...(parts.load && { load: parts.load }),
@@ -44,11 +53,11 @@ export const controlSpec = (reader: Reading, parts: Parts, command: ControlSpec[
 
 type CommandTarget = Pick<ControlSpec, 'deployment' | 'namespace'>;
 
-const readCommandTarget = (reader: Reading, command: ControlSpec['command']): CommandTarget | null => {
-  if (!isWide(command)) requireInput(reader, 'deployment');
-  const deployment = nameOf(reader, 'deployment', 'subdomain');
-  const namespace = namespaceOf(reader);
-  const isTargetValid = deployment !== null || (isWide(command) && reader.given('deployment') === null);
+const readCommandTarget = (reader: ConfigReader, command: ControlSpec['command']): CommandTarget | null => {
+  if (!isNamespaceWideCommand(command)) requireInput(reader, 'deployment');
+  const deployment = readObjectNameInput(reader, 'deployment', 'subdomain');
+  const namespace = readNamespaceInput(reader);
+  const isTargetValid = deployment !== null || (isNamespaceWideCommand(command) && reader.given('deployment') === null);
   return isTargetValid ? { deployment, namespace } : null;
 };
 
@@ -56,7 +65,7 @@ const readCommandTarget = (reader: Reading, command: ControlSpec['command']): Co
  * With `namespace: *`, a `deployment` in the config file is ignored, because it is meant for `run`. Only a `deployment`
  * input in the workflow is a conflict.
  */
-const readAllNamespacesTarget = (reader: Reading): CommandTarget => {
+const readAllNamespacesTarget = (reader: ConfigReader): CommandTarget => {
   const deploymentInput = reader.given('deployment');
   if (deploymentInput?.source === 'input')
     reader.report(
@@ -70,14 +79,14 @@ const readAllNamespacesTarget = (reader: Reading): CommandTarget => {
  * `resume` takes `until` only from the workflow's inputs. The config file's value is meant for `run`, and would pause
  * the resumed rollout again immediately.
  */
-const readResumeUntil = (reader: Reading, parts: Parts, command: ControlSpec['command']): Until | null =>
+const readResumeUntil = (reader: ConfigReader, parts: ParsedInputs, command: ControlSpec['command']): Until | null =>
   command === 'resume' && reader.given('until')?.source === 'input' ? parts.conduct.until : null;
 
 /** The inputs that identify the rollout and its cluster. */
 const TARGET_INPUT_NAMES = ['command', 'deployment', 'namespace', 'kubeconfig', 'context'];
 const INPUT_NAMES = INPUTS.map(({ name }) => name);
 
-export interface Texts {
+export interface ConfigSources {
   /** The names of the inputs that are set in the workflow. */
   readonly inputs: readonly string[];
   /** The path of the config file, or null if there is none. */
@@ -88,12 +97,16 @@ export interface Texts {
  * Returns true if a configuration error could make an urgent command, such as `abort`, target the wrong rollout. A
  * misspelt name is treated as its closest match, and config file keys that an input overrides are ignored.
  */
-export const concernsTarget = (at: Position, configSources: Texts, scope: 'one' | 'all' | 'everywhere'): boolean => {
+export const affectsCommandTarget = (
+  at: Position,
+  configSources: ConfigSources,
+  scope: 'one' | 'all' | 'everywhere',
+): boolean => {
   const isInputSet = (name: string): boolean => configSources.inputs.includes(name);
   const isInFile = at.file === configSources.file || at.file === 'config';
   if (affectsEnvironmentSelection(at, isInFile)) return scope === 'one' && !isInputSet('deployment');
-  if (!isInFile && inputNamed(at.file) !== null) return TARGET_INPUT_NAMES.includes(at.file);
-  const intendedName = isInFile ? guessTopLevelKey(at.path) : nearest(at.file, INPUT_NAMES);
+  if (!isInFile && findInputDefinition(at.file) !== null) return TARGET_INPUT_NAMES.includes(at.file);
+  const intendedName = isInFile ? guessTopLevelKey(at.path) : findClosestName(at.file, INPUT_NAMES);
   // An unreadable config file may have named the Deployment. That only matters to a command on one rollout, because
   // listing extra rollouts is harmless.
   const affectsWholeFile = isInFile ? at.path === '' : intendedName === 'config';
@@ -105,7 +118,7 @@ export const concernsTarget = (at: Position, configSources: Texts, scope: 'one' 
 /** Maps a key path such as `metrics[1].max` to its input, `metrics`. An unknown key maps to the closest input name. */
 const guessTopLevelKey = (path: string): string | null => {
   const topLevelKey = path.split(/[.[]/)[0] ?? '';
-  return inputNamed(topLevelKey) === null ? nearest(path, INPUT_NAMES) : topLevelKey;
+  return findInputDefinition(topLevelKey) === null ? findClosestName(path, INPUT_NAMES) : topLevelKey;
 };
 
 /**
@@ -114,9 +127,11 @@ const guessTopLevelKey = (path: string): string | null => {
  */
 const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean): boolean => {
   const name = isInFile ? (path.split('.')[0] ?? '') : file;
-  return /^envs?$/.test(name) || (inputNamed(name)?.name ?? nearest(name, INPUT_NAMES)) === 'environment';
+  return (
+    /^envs?$/.test(name) || (findInputDefinition(name)?.name ?? findClosestName(name, INPUT_NAMES)) === 'environment'
+  );
 };
 
 /** Returns true for an error in the status page's inputs. If `page` is set, such an error fails `command: status`. */
-export const concernsPage = ({ file }: Position, inputs: Texts['inputs']): boolean =>
+export const affectsStatusPage = ({ file }: Position, inputs: ConfigSources['inputs']): boolean =>
   inputs.includes('page') && ['page', 'page-history', 'cluster-name', 'clusters'].includes(file);

@@ -1,14 +1,33 @@
-import { type ConfigFinding, findingAt } from '../findings/position.ts';
-import { ENVIRONMENTS, type Environment, environmentsIn, isSameName, overlaid } from './fleet/environments.ts';
-import { isSameService, SERVICES, type Service, servicesIn, unchosen } from './fleet/services.ts';
-import { namesIn } from './fleet/settings.ts';
-import { inputInstead } from './hints/input-aliases.ts';
+import { type ConfigFinding, createConfigFinding } from '../findings/position.ts';
+import {
+  applyOverrides,
+  ENVIRONMENTS_KEY,
+  type EnvironmentOverrides,
+  isSameEnvironmentName,
+  readEnvironmentOverrides,
+} from './fleet/environments.ts';
+import {
+  checkServiceSelection,
+  isSameDeploymentName,
+  readServicesSection,
+  SERVICES_KEY,
+  type ServiceOverrides,
+} from './fleet/services.ts';
+import { parseNameList } from './fleet/settings.ts';
+import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
-import { INPUTS, inputNamed } from './inputs/inputs.ts';
-import { holdsCredentials } from './providers/prometheus-address.ts';
-import { unquoted } from './text/quotes.ts';
-import { type Entry, inputTree, type MapTree, type Parsed, type Place, parseYaml } from './text/tree.ts';
-import { listed, nearest, quote, suggestion } from './text/words.ts';
+import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import { hasUrlCredentials } from './providers/prometheus-address.ts';
+import { stripSurroundingQuotes } from './text/quotes.ts';
+import {
+  createInputTree,
+  type MapTree,
+  type ParsedYaml,
+  parseYaml,
+  type SourcePosition,
+  type YamlMapEntry,
+} from './text/tree.ts';
+import { findClosestName, formatBacktickList, quoteUserValue, suggestClosestName } from './text/words.ts';
 
 export interface ConfigFile {
   /** The config file's path relative to the workspace, which is the form that GitHub annotations need. */
@@ -18,20 +37,20 @@ export interface ConfigFile {
    * The already parsed YAML. Set when the file is validated once for each service and environment, to avoid parsing it
    * again.
    */
-  readonly parsed?: Parsed;
+  readonly parsed?: ParsedYaml;
 }
 
-export interface FileRead {
+export interface ConfigFileResult {
   /**
    * Null if the config file is not valid YAML, lacks the requested environment, or has `services` of which none is
    * selected.
    */
   readonly tree: MapTree | null;
   readonly issues: readonly ConfigFinding[];
-  readonly environments?: readonly Environment[];
-  readonly services?: readonly Service[];
+  readonly environments?: readonly EnvironmentOverrides[];
+  readonly services?: readonly ServiceOverrides[];
   /** The entry of `services` that the `deployment` input selects. */
-  readonly service?: Service | undefined;
+  readonly service?: ServiceOverrides | undefined;
 }
 
 type Inputs = Readonly<Record<string, string>>;
@@ -43,57 +62,59 @@ const INPUT_NAMES = INPUTS.map((input) => input.name);
  * Parses the config file, and applies the overrides for the environment and service that the inputs select. Keys that
  * the file may not set are reported as errors.
  */
-export const readFile = (file: ConfigFile, inputs: Inputs = {}): FileRead => {
+export const parseConfigFile = (file: ConfigFile, inputs: Inputs = {}): ConfigFileResult => {
   const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
-  const start: Place = { file: file.path, line: 1, column: 1, path: '' };
+  const start: SourcePosition = { file: file.path, line: 1, column: 1, path: '' };
   const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
   if (tree === null) return { tree: issues.length > 0 ? null : emptyMap, issues };
   if (tree.kind !== 'map') {
     const isBlank = tree.kind === 'scalar' && tree.text.trim() === '';
     if (isBlank) return { tree: emptyMap, issues };
     const message = 'The config file must be a map of input names to values, such as `deployment: checkout`';
-    return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, message)] };
+    return { tree: null, issues: [...issues, createConfigFinding('invalid-config-file', tree.place, message)] };
   }
   const fileTypeProblem = findWrongFileTypeProblem(tree);
   if (fileTypeProblem !== null)
-    return { tree: null, issues: [...issues, findingAt('invalid-config-file', tree.place, fileTypeProblem)] };
+    return { tree: null, issues: [...issues, createConfigFinding('invalid-config-file', tree.place, fileTypeProblem)] };
   const result = mergeConfigLayers(tree, file.text, inputs);
   return { ...result, issues: [...issues, ...result.issues] };
 };
 
 /** Returns the `environment` input, or the empty string if it is unset. */
-export const requestedEnvironment = (inputs: Inputs): string => unquoted(inputs['environment'] ?? '').trim();
+export const getRequestedEnvironment = (inputs: Inputs): string =>
+  stripSurroundingQuotes(inputs['environment'] ?? '').trim();
 
-const getRequestedDeployment = (inputs: Inputs, defaults: readonly Entry[]): string => {
+const getRequestedDeployment = (inputs: Inputs, defaults: readonly YamlMapEntry[]): string => {
   const fileValue = defaults.find(({ key }) => key === 'deployment')?.value;
   return inputs['deployment']?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
 };
 
 const isRunOrPlanCommand = (inputs: Inputs): boolean =>
-  /^(?:run|plan|)$/i.test(unquoted(inputs['command'] ?? '').trim());
+  /^(?:run|plan|)$/i.test(stripSurroundingQuotes(inputs['command'] ?? '').trim());
 
 /**
  * Merges the layers of the config file. Each overrides the one before: the top level, its environment, the service, and
  * the service's environment.
  */
-const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): FileRead => {
-  const environment = requestedEnvironment(inputs);
-  const { all, chosen, issues } = environmentsIn(tree, environment);
-  const services = servicesIn(
+const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): ConfigFileResult => {
+  const environment = getRequestedEnvironment(inputs);
+  const { all, chosen, issues } = readEnvironmentOverrides(tree, environment);
+  const services = readServicesSection(
     tree,
     all.map(({ name }) => name),
   );
-  const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS && key !== SERVICES);
-  const defaults = overlaid(base, chosen ?? [], text);
+  const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
+  const defaults = applyOverrides(base, chosen ?? [], text);
   const deployment = getRequestedDeployment(inputs, defaults);
-  const service = services.all.find(({ name }) => isSameService(name, deployment));
-  const serviceLayers = [service, service?.environments.find(({ name }) => isSameName(name, environment))].map(
-    (layer) => layer?.entries ?? [],
-  );
+  const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
+  const serviceLayers = [
+    service,
+    service?.environments.find(({ name }) => isSameEnvironmentName(name, environment)),
+  ].map((layer) => layer?.entries ?? []);
   const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
   const writtenEntries = [...base, ...(chosen ?? []), ...serviceLayers.flat()];
-  const selectionIssues = unchosen(services, deployment, isRunOrPlanCommand(inputs));
-  const entries = serviceLayers.reduce((lowerLayers, layer) => overlaid(lowerLayers, layer, text), defaults);
+  const selectionIssues = checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs));
+  const entries = serviceLayers.reduce((lowerLayers, layer) => applyOverrides(lowerLayers, layer, text), defaults);
   const isSelectionInvalid = chosen === null || (deployment === '' && selectionIssues.length > 0);
   return {
     tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowlist.keys.includes(key)) },
@@ -111,32 +132,37 @@ const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): FileRea
   };
 };
 
-const checkConfigKeys = (writtenEntries: readonly Entry[], allowedKeys: readonly string[]): readonly ConfigFinding[] =>
+const checkConfigKeys = (
+  writtenEntries: readonly YamlMapEntry[],
+  allowedKeys: readonly string[],
+): readonly ConfigFinding[] =>
   writtenEntries.flatMap((entry) => {
     const keyError = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
     const message = keyError ?? findDisallowedKeyProblem(entry, allowedKeys);
     return message === null
       ? []
-      : [findingAt(keyError === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
+      : [createConfigFinding(keyError === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
   });
 
-const findMisplacedSectionProblem = ({ key, value }: Entry): string | null => {
-  if (key === ENVIRONMENTS)
+const findMisplacedSectionProblem = ({ key, value }: YamlMapEntry): string | null => {
+  if (key === ENVIRONMENTS_KEY)
     return '`environments` cannot be nested. Use `<<: *anchor` to share keys between environments';
-  if (key === SERVICES)
+  if (key === SERVICES_KEY)
     return '`services` must be a top-level key. For one service in one environment, use `services.NAME.environments`';
   if (value.kind !== 'map') return null;
-  const isEnvironments = /^envs?$/.test(key) || nearest(key, [ENVIRONMENTS]) !== null;
-  const isServices = /^(?:apps|deployments)$/.test(key) || nearest(key, [SERVICES]) !== null;
+  const isEnvironments = /^envs?$/.test(key) || findClosestName(key, [ENVIRONMENTS_KEY]) !== null;
+  const isServices = /^(?:apps|deployments)$/.test(key) || findClosestName(key, [SERVICES_KEY]) !== null;
   if (!isEnvironments && !isServices) return null;
-  const problem = inputNamed(key)?.inConfigFile ? `${quote(key)} cannot be a map` : `Unknown key ${quote(key)}`;
-  return `${problem}. Did you mean \`${isEnvironments ? ENVIRONMENTS : SERVICES}\`?`;
+  const problem = findInputDefinition(key)?.inConfigFile
+    ? `${quoteUserValue(key)} cannot be a map`
+    : `Unknown key ${quoteUserValue(key)}`;
+  return `${problem}. Did you mean \`${isEnvironments ? ENVIRONMENTS_KEY : SERVICES_KEY}\`?`;
 };
 
-const findDisallowedKeyProblem = ({ key }: Entry, allowedKeys: readonly string[]): string | null =>
+const findDisallowedKeyProblem = ({ key }: YamlMapEntry, allowedKeys: readonly string[]): string | null =>
   allowedKeys.includes(key)
     ? null
-    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${listed(allowedKeys) || 'nothing'} in this file. Remove the key`;
+    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${formatBacktickList(allowedKeys) || 'nothing'} in this file. Remove the key`;
 
 /**
  * Detects that the config file is really a manifest, a workflow or a `with:` block, to report one error instead of one
@@ -157,20 +183,20 @@ const findWrongFileTypeProblem = ({ entries }: MapTree): string | null => {
  * Credentials in the config file are reported even if an input overrides the key, because the value is committed to the
  * repository.
  */
-const checkCommittedCredentials = (entries: readonly Entry[]): readonly ConfigFinding[] =>
+const checkCommittedCredentials = (entries: readonly YamlMapEntry[]): readonly ConfigFinding[] =>
   entries.flatMap(({ key, value }) => {
-    if (key !== 'prometheus' || value.kind !== 'scalar' || !holdsCredentials(value.text)) return [];
+    if (key !== 'prometheus' || value.kind !== 'scalar' || !hasUrlCredentials(value.text)) return [];
     const message =
       'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
-    return [findingAt('credentials-in-config-file', value.place, message)];
+    return [createConfigFinding('credentials-in-config-file', value.place, message)];
   });
 
-const findInvalidKeyProblem = (entry: Entry): string | null => {
-  const definition = inputNamed(entry.key);
+const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
+  const definition = findInputDefinition(entry.key);
   if (definition === null) {
     if (CREDENTIAL_KEY.test(entry.key))
-      return `${quote(entry.key)} is not allowed in the config file. Pass credentials as inputs, from secrets`;
-    return `Unknown key ${quote(entry.key)}${inputInstead(entry.key) ?? suggestion(entry.key, listKeysToSuggest(entry.key))}`;
+      return `${quoteUserValue(entry.key)} is not allowed in the config file. Pass credentials as inputs, from secrets`;
+    return `Unknown key ${quoteUserValue(entry.key)}${findInputAliasAdvice(entry.key) ?? suggestClosestName(entry.key, listKeysToSuggest(entry.key))}`;
   }
   if (!definition.inConfigFile) {
     const advice = definition.secret ? '. Pass credentials as inputs, from secrets' : '. Set it in the workflow';
@@ -196,15 +222,15 @@ const parseAllowedConfigKeys = (
   text = '',
 ): { readonly keys: readonly string[]; readonly issues: readonly ConfigFinding[] } => {
   if (['', 'all'].includes(text.trim())) return { keys: FILE_KEY_NAMES, issues: [] };
-  const tree = inputTree('config-keys', text);
-  const names = namesIn(tree).filter((name) => !['none', ENVIRONMENTS, SERVICES].includes(name));
+  const tree = createInputTree('config-keys', text);
+  const names = parseNameList(tree).filter((name) => !['none', ENVIRONMENTS_KEY, SERVICES_KEY].includes(name));
   const issues = names
     .filter((name) => !FILE_KEY_NAMES.includes(name))
     .map((name) =>
-      findingAt(
+      createConfigFinding(
         'invalid-config-key',
         tree.place,
-        `Unknown config file key ${quote(name)}${suggestion(name, FILE_KEY_NAMES)}`,
+        `Unknown config file key ${quoteUserValue(name)}${suggestClosestName(name, FILE_KEY_NAMES)}`,
       ),
     );
   return { keys: names.filter((name) => FILE_KEY_NAMES.includes(name)), issues };

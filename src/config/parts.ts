@@ -2,54 +2,61 @@
 
 import type { ProviderSpec } from '../rollout/model/providers-spec.ts';
 import {
-  type AskedMetric,
   type ClusterOptionsSpec,
   COPIED_KINDS,
+  type ConfiguredMetric,
   type CopiedKind,
   type ImageChange,
   type RouteChoice,
   type Spec,
-  type Step,
+  type StepSpec,
 } from '../rollout/model/spec.ts';
-import { readAnalysis } from './metrics/analysis.ts';
-import { readMetrics } from './metrics/metrics.ts';
-import { withPodsApart } from './metrics/pods-preset.ts';
-import { readApplication } from './release/application.ts';
+import { readAnalysisSpec } from './metrics/analysis.ts';
+import { readMetricList } from './metrics/metrics.ts';
+import { movePodsPresetToAnalysis } from './metrics/pods-preset.ts';
+import { readApplicationSpec } from './release/application.ts';
 import { readCanarySize } from './release/canary-size.ts';
-import { readChecks } from './release/checks.ts';
-import { readCohorts, readMirror } from './release/cohort.ts';
-import { readEngine } from './release/followed.ts';
-import { readImages } from './release/images.ts';
-import { readLoad } from './release/load.ts';
-import { readOthers, readRolloutPolicy } from './release/policy.ts';
-import { type Catalogue, readRoute } from './release/routes.ts';
-import { readSelectorFallback, readSteps } from './release/steps.ts';
-import { readWatchdog } from './release/watchdog.ts';
-import { MINUTE, SECOND } from './text/durations.ts';
-import { choiceOf, durationOf, flagOf, nameOf, type Reading, soundOf } from './text/fields.ts';
-import { type Part, piecesOf, under } from './text/tree.ts';
-import { quote, suggestion } from './text/words.ts';
-import { queryWarnings, withCost, withNeeds } from './vendors/queries.ts';
-import { readVendor } from './vendors/vendor.ts';
+import { readChecksInput } from './release/checks.ts';
+import { readMirrorPercentage, readPreviewAndMatchInputs } from './release/cohort.ts';
+import { readEngineInput } from './release/followed.ts';
+import { readImageInput } from './release/images.ts';
+import { readLoadSpec } from './release/load.ts';
+import { readLockInputs, readRolloutPolicy } from './release/policy.ts';
+import { type AdapterCatalog, readRouteChoice } from './release/routes.ts';
+import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
+import { readWatchdogSpec } from './release/watchdog.ts';
+import { MS_PER_MINUTE, MS_PER_SECOND } from './text/durations.ts';
+import {
+  type ConfigReader,
+  getValidInput,
+  readChoiceInput,
+  readDurationInput,
+  readFlagDefaultingToTrue,
+  readObjectNameInput,
+} from './text/fields.ts';
+import { splitOnCommasAndLines, type TextPart, withDefaultRule } from './text/tree.ts';
+import { quoteUserValue, suggestClosestName } from './text/words.ts';
+import { listVendorQueryWarnings, withProviderRequestCount, withTargetGroupLookup } from './vendors/queries.ts';
+import { readVendorConfig } from './vendors/vendor.ts';
 
 // Matches an entry of `allow`, which is either a word such as `drift`, or a kind and object name such as
 // `NetworkPolicy/deny-all`.
 const ALLOW_ENTRY = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
 
 /** Reads the `allow`, `copy` and `promote-at` inputs. */
-const readClusterOptions = (reader: Reading): ClusterOptionsSpec => ({
+const readClusterOptions = (reader: ConfigReader): ClusterOptionsSpec => ({
   allow: readListInput(reader, 'allow', (part) => {
     // An `allow` entry may also be pasted in the form that error messages use: `NetworkPolicy "deny-all"`.
     const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');
     if (ALLOW_ENTRY.test(text)) return text;
     reader.report(
       part.place,
-      `Invalid \`allow\` entry ${quote(part.text)}. Use the value shown in the pre-flight error, such as \`NetworkPolicy/deny-all\` or \`drift\``,
+      `Invalid \`allow\` entry ${quoteUserValue(part.text)}. Use the value shown in the pre-flight error, such as \`NetworkPolicy/deny-all\` or \`drift\``,
     );
     return null;
   }),
   copy: readListInput(reader, 'copy', (part) => parseCopiedKind(reader, part)),
-  promoteAt: choiceOf(reader, 'promote-at', ['100', 'last-step'], '100') === '100' ? 'all-traffic' : 'last-step',
+  promoteAt: readChoiceInput(reader, 'promote-at', ['100', 'last-step'], '100') === '100' ? 'all-traffic' : 'last-step',
 });
 
 /** The short names of policy kinds, as listed by `kubectl api-resources`. */
@@ -61,25 +68,28 @@ const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
   dr: 'destinationrule',
 };
 
-const parseCopiedKind = (reader: Reading, { text, place }: Part): CopiedKind | null => {
+const parseCopiedKind = (reader: ConfigReader, { text, place }: TextPart): CopiedKind | null => {
   const lowerCaseText = text.toLowerCase();
   const singularName = KIND_SHORT_NAMES[lowerCaseText] ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
   const kind = COPIED_KINDS.find(
     (candidate) => candidate.toLowerCase() === singularName || candidate.toLowerCase() === lowerCaseText,
   );
   if (kind === undefined)
-    reader.report(place, `Objects of kind ${quote(text)} cannot be copied${suggestion(text, COPIED_KINDS)}`);
+    reader.report(
+      place,
+      `Objects of kind ${quoteUserValue(text)} cannot be copied${suggestClosestName(text, COPIED_KINDS)}`,
+    );
   return kind ?? null;
 };
 
 /** Parses each item of a list input, in order. Duplicates and invalid items are dropped. */
 const readListInput = <Value>(
-  reader: Reading,
+  reader: ConfigReader,
   name: string,
-  parseItem: (part: Part) => Value | null,
+  parseItem: (part: TextPart) => Value | null,
 ): readonly Value[] => {
-  const tree = soundOf(reader, name);
-  const parts = tree === null ? [] : piecesOf(tree);
+  const tree = getValidInput(reader, name);
+  const parts = tree === null ? [] : splitOnCommasAndLines(tree);
   return [...new Set(parts.flatMap((part) => parseItem(part) ?? []))];
 };
 
@@ -88,23 +98,23 @@ const readListInput = <Value>(
  * provider is unknown.
  */
 const readMetricsAndProvider = (
-  reader: Reading,
-  { presets, stores = [] }: Catalogue,
-): { readonly metrics: readonly AskedMetric[] | null; readonly store: ProviderSpec | null } => {
-  const provider = readVendor(reader, stores);
+  reader: ConfigReader,
+  { presets, stores = [] }: AdapterCatalog,
+): { readonly metrics: readonly ConfiguredMetric[] | null; readonly store: ProviderSpec | null } => {
+  const provider = readVendorConfig(reader, stores);
   if (provider === null && reader.given('store') !== null) return { metrics: null, store: provider };
-  const tree = soundOf(reader, 'metrics');
-  const metrics = tree === null ? [] : readMetrics(tree, presets, reader, provider);
+  const tree = getValidInput(reader, 'metrics');
+  const metrics = tree === null ? [] : readMetricList(tree, presets, reader, provider);
   if (provider === null) return { metrics, store: provider };
   if (metrics?.every((metric) => metric.store === undefined))
     reader.warn(
       'store-unused',
       '`store` is unused, because no metric has `requests` and `failures`, or `query`, in its query language',
     );
-  for (const warning of queryWarnings(metrics ?? [], provider.kind)) reader.warn(...warning);
+  for (const warning of listVendorQueryWarnings(metrics ?? [], provider.kind)) reader.warn(...warning);
   return {
-    metrics: metrics && withCost(metrics, provider),
-    store: provider.spec && withNeeds(provider.spec, metrics ?? []),
+    metrics: metrics && withProviderRequestCount(metrics, provider),
+    store: provider.spec && withTargetGroupLookup(provider.spec, metrics ?? []),
   };
 };
 
@@ -112,60 +122,68 @@ const readMetricsAndProvider = (
  * The parsed inputs before any command's requirements are checked. A field is null if its input is unset, or is invalid
  * and was reported.
  */
-export type Parts = Omit<Spec, 'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'> & {
+export type ParsedInputs = Omit<
+  Spec,
+  'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'
+> & {
   readonly images: readonly ImageChange[] | null;
   readonly splitBy: 'router' | 'replicas';
-  readonly steps: readonly Step[] | null;
-  readonly metrics: readonly AskedMetric[] | null;
+  readonly steps: readonly StepSpec[] | null;
+  readonly metrics: readonly ConfiguredMetric[] | null;
   readonly store: ProviderSpec | null;
 };
 
-export const readParts = (reader: Reading, catalog: Catalogue): Parts => {
-  const image = soundOf(reader, 'image');
+export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): ParsedInputs => {
+  const image = getValidInput(reader, 'image');
   const route = readRouteInput(reader, catalog);
-  const cohort = readCohorts(under('invalid-traffic-match', reader));
-  const mirror = readMirror(under('invalid-mirror', reader));
+  const cohort = readPreviewAndMatchInputs(withDefaultRule('invalid-traffic-match', reader));
+  const mirror = readMirrorPercentage(withDefaultRule('invalid-mirror', reader));
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
-  const steps = readSteps(under('invalid-steps', reader), route?.kind === 'selector' ? route.kind : splitBy);
-  const images = image === null ? null : readImages(image, under('invalid-image', reader));
+  const steps = readRolloutSteps(
+    withDefaultRule('invalid-steps', reader),
+    route?.kind === 'selector' ? route.kind : splitBy,
+  );
+  const images = image === null ? null : readImageInput(image, withDefaultRule('invalid-image', reader));
   return {
     images,
-    ...readApplication(reader, images),
-    service: nameOf(reader, 'service', 'label'),
+    ...readApplicationSpec(reader, images),
+    service: readObjectNameInput(reader, 'service', 'label'),
     route,
     splitBy,
     steps,
-    ...readSelectorFallback(reader, route, steps),
+    ...resolveSelectorSwitchFallback(reader, route, steps),
     ...readCanarySize(reader, splitBy),
-    ...withPodsApart({
-      ...readMetricsAndProvider(under('invalid-metric', reader), catalog),
-      judgement: readAnalysis(under('invalid-analysis', reader)),
+    ...movePodsPresetToAnalysis({
+      ...readMetricsAndProvider(withDefaultRule('invalid-metric', reader), catalog),
+      judgement: readAnalysisSpec(withDefaultRule('invalid-analysis', reader)),
     }),
-    timeoutMs: durationOf(reader, 'timeout', 300 * MINUTE, SECOND),
-    readyTimeoutMs: durationOf(reader, 'ready-timeout', 5 * MINUTE, SECOND),
-    drainMs: durationOf(reader, 'drain', 30 * SECOND, 0),
-    noDataTimeoutMs: durationOf(reader, 'no-data-timeout', 5 * MINUTE, SECOND),
-    podLogs: choiceOf(reader, 'pod-logs', ['summary', 'comment', 'off'], 'auto'),
-    failOnRollback: flagOf(reader, 'fail-on-rollback'),
-    ...readOthers(reader),
-    ...readEngine(reader),
+    timeoutMs: readDurationInput(reader, 'timeout', 300 * MS_PER_MINUTE, MS_PER_SECOND),
+    readyTimeoutMs: readDurationInput(reader, 'ready-timeout', 5 * MS_PER_MINUTE, MS_PER_SECOND),
+    drainMs: readDurationInput(reader, 'drain', 30 * MS_PER_SECOND, 0),
+    noDataTimeoutMs: readDurationInput(reader, 'no-data-timeout', 5 * MS_PER_MINUTE, MS_PER_SECOND),
+    podLogs: readChoiceInput(reader, 'pod-logs', ['summary', 'comment', 'off'], 'auto'),
+    failOnRollback: readFlagDefaultingToTrue(reader, 'fail-on-rollback'),
+    ...readLockInputs(reader),
+    ...readEngineInput(reader),
     conduct: readRolloutPolicy(reader),
-    watchdog: readWatchdog(under('invalid-watchdog', reader)),
+    watchdog: readWatchdogSpec(withDefaultRule('invalid-watchdog', reader)),
     // The manifest is read later, once the target Deployment is known.
     manifest: null,
-    canaryDeployment: nameOf(reader, 'canary-deployment', 'subdomain'),
+    canaryDeployment: readObjectNameInput(reader, 'canary-deployment', 'subdomain'),
     surroundings: readClusterOptions(reader),
-    ...readChecks(under('invalid-check', reader)),
-    ...readLoad(under('invalid-load', reader)),
+    ...readChecksInput(withDefaultRule('invalid-check', reader)),
+    ...readLoadSpec(withDefaultRule('invalid-load', reader)),
     ...cohort,
     ...(mirror === null ? {} : { mirror }),
-    ...(choiceOf(reader, 'sticky', ['true', 'false'], 'false') === 'true' && { sticky: true }),
+    ...(readChoiceInput(reader, 'sticky', ['true', 'false'], 'false') === 'true' && { sticky: true }),
   };
 };
 
 /** Returns null if `route` is unset or `auto`, which both mean that the route is discovered. */
-const readRouteInput = (reader: Reading, catalog: Catalogue): RouteChoice | null => {
-  const tree = soundOf(reader, 'route');
+const readRouteInput = (reader: ConfigReader, catalog: AdapterCatalog): RouteChoice | null => {
+  const tree = getValidInput(reader, 'route');
   const isAuto = tree?.kind === 'scalar' && tree.text.trim().toLowerCase() === 'auto';
-  return tree === null || isAuto ? null : readRoute(tree, catalog, under('invalid-route', reader).report);
+  return tree === null || isAuto
+    ? null
+    : readRouteChoice(tree, catalog, withDefaultRule('invalid-route', reader).report);
 };

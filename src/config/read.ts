@@ -1,31 +1,31 @@
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding } from '../findings/finding.ts';
-import { asWarning, atInput, type ConfigFinding, findingAt } from '../findings/position.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { type ConfigFinding, createConfigFinding, downgradeToWarning, getInputPosition } from '../findings/position.ts';
 import type { FindConversions } from '../kube/manifests/read.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { concernsPage, concernsTarget, controlSpec, isEverywhere } from './control-spec.ts';
-import { type ConfigFile, readFile } from './file.ts';
-import { isReplaced } from './fleet/environments.ts';
-import { otherEnvironments } from './fleet/other-environments.ts';
-import { LIST_AS_TEXT } from './hints/image.ts';
-import { inputInstead } from './hints/input-aliases.ts';
-import { ALL_COMMANDS, type CommandWord, isControl, isUrgent } from './inputs/commands.ts';
-import { shapeIssues } from './inputs/config-file-shape.ts';
-import { INPUTS, inputNamed } from './inputs/inputs.ts';
-import { type Parts, readParts } from './parts.ts';
-import type { Catalogue } from './release/routes.ts';
-import { onlyStep, skipsAnalysis, withoutAnalysis } from './release/skip-analysis.ts';
-import { releaseSpec } from './release-spec.ts';
-import { withoutCredentials } from './secrets/without-credentials.ts';
-import { readSettings, type Settings } from './settings.ts';
-import { choiceOf, type Given, type Reading } from './text/fields.ts';
-import type { WorkspaceText } from './text/path.ts';
-import { inputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
-import { quote, suggestion } from './text/words.ts';
-import { asList, normalisedChoice, typedInput, YAML_INPUTS } from './typed-inputs.ts';
+import { affectsCommandTarget, affectsStatusPage, buildControlSpec, targetsAllNamespaces } from './control-spec.ts';
+import { type ConfigFile, parseConfigFile } from './file.ts';
+import { isKeyOverridden } from './fleet/environments.ts';
+import { checkOtherEnvironments } from './fleet/other-environments.ts';
+import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';
+import { findInputAliasAdvice } from './hints/input-aliases.ts';
+import { ALL_COMMANDS, type CommandChoice, isControlCommand, isUrgentCommand } from './inputs/commands.ts';
+import { checkInputTypes } from './inputs/config-file-shape.ts';
+import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import { type ParsedInputs, readAllInputs } from './parts.ts';
+import type { AdapterCatalog } from './release/routes.ts';
+import { buildSkipAnalysisStep, readSkipAnalysisInput, withoutAnalysisInputs } from './release/skip-analysis.ts';
+import { buildReleaseSpec } from './release-spec.ts';
+import { redactConfigFindings } from './secrets/without-credentials.ts';
+import { readRunSettings, type Settings } from './settings.ts';
+import { type ConfigReader, type InputValue, readChoiceInput } from './text/fields.ts';
+import type { WorkspaceFileResult } from './text/path.ts';
+import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
+import { quoteUserValue, suggestClosestName } from './text/words.ts';
+import { normaliseChoiceValue, normaliseYamlListInput, parseInputText, YAML_INPUTS } from './typed-inputs.ts';
 
 /** The user's inputs and config file as unparsed text. */
-export interface ConfigText {
+export interface RawConfigText {
   /** The inputs that are set, by kebab-case name. An empty string counts as unset. */
   readonly inputs: Readonly<Record<string, string>>;
   /** The keys in the step's `with:` that action.yml does not declare. */
@@ -37,7 +37,7 @@ export interface ConfigText {
   /** The error if an expected config file could not be read. `file` is null in that case. */
   readonly fileIssue?: ConfigFinding | null;
   /** Reads a file that an input refers to. If this is unset, every file counts as missing. */
-  readonly workspaceFile?: (path: string) => WorkspaceText;
+  readonly workspaceFile?: (path: string) => WorkspaceFileResult;
   /**
    * Returns true for a file outside the workspace that the job may still read, such as one in the runner's temporary
    * folder. If this is unset, no such file is allowed.
@@ -54,7 +54,7 @@ export interface ConfigText {
  * The result of parsing the configuration. Settings are always included, with defaults for invalid values, because they
  * are needed to report a rejection too.
  */
-export type ConfigRead = (
+export type ConfigResult = (
   | { readonly spec: Spec }
   | { readonly control: ControlSpec }
   | { readonly issues: readonly ConfigFinding[] }
@@ -64,19 +64,23 @@ export type ConfigRead = (
  * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For an urgent
  * command such as `abort`, errors in inputs that it does not use become warnings. Never throws.
  */
-export const readSpec = (text: ConfigText, catalog: Catalogue): ConfigRead => {
-  const result = withoutCredentials(
+export const parseConfigToSpec = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
+  const result = redactConfigFindings(
     withOtherEnvironmentIssues(parseSelectedConfig(text, catalog), text, catalog),
     text,
   );
-  return { ...result, warnings: withoutAcknowledged(result.warnings, result.allow) };
+  return { ...result, warnings: withoutAllowedWarnings(result.warnings, result.allow) };
 };
 
-const getConfigIssues = (result: ConfigRead): readonly ConfigFinding[] => ('issues' in result ? result.issues : []);
+const getConfigIssues = (result: ConfigResult): readonly ConfigFinding[] => ('issues' in result ? result.issues : []);
 
-const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalog: Catalogue): ConfigRead => {
+const withOtherEnvironmentIssues = (
+  result: ConfigResult,
+  text: RawConfigText,
+  catalog: AdapterCatalog,
+): ConfigResult => {
   const command = 'spec' in result ? result.spec.command : 'control' in result ? result.control.command : 'run';
-  const otherEnvironmentFindings = otherEnvironments(
+  const otherEnvironmentFindings = checkOtherEnvironments(
     text,
     { command, known: getConfigIssues(result) },
     (inputs, file) =>
@@ -97,18 +101,18 @@ const withOtherEnvironmentIssues = (result: ConfigRead, text: ConfigText, catalo
   };
 };
 
-const parseSelectedConfig = (text: ConfigText, catalog: Catalogue): ConfigRead => {
+const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const issues: ConfigFinding[] = [];
   const warnings: Finding[] = [];
   const baseReader = createConfigReader(text, issues, (rule, message) =>
-    warnings.push(asWarning(finding(rule, '', message))),
+    warnings.push(downgradeToWarning(createFinding(rule, '', message))),
   );
   if (text.spareFile !== undefined)
     baseReader.warn(
       'config-file-shadowed',
       `\`${text.spareFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
     );
-  const commandWord = choiceOf(
+  const commandWord = readChoiceInput(
     baseReader,
     'command',
     ALL_COMMANDS,
@@ -116,68 +120,69 @@ const parseSelectedConfig = (text: ConfigText, catalog: Catalogue): ConfigRead =
   );
   // `migrate` is parsed like `status`, because it also only needs to know the cluster and namespace to read.
   const command = commandWord === 'migrate' ? 'status' : commandWord;
-  const isRelease = command !== null && !isControl(command);
-  const isAnalysisSkipped = skipsAnalysis(baseReader) && isRelease;
-  const commandReader: Reading =
+  const isRelease = command !== null && !isControlCommand(command);
+  const isAnalysisSkipped = readSkipAnalysisInput(baseReader) && isRelease;
+  const commandReader: ConfigReader =
     command === 'rollback'
-      ? { ...baseReader, reportBlind: (...args) => warnings.push(asWarning(findingAt(...args))) }
+      ? { ...baseReader, reportBlind: (...args) => warnings.push(downgradeToWarning(createConfigFinding(...args))) }
       : baseReader;
-  const reader = isAnalysisSkipped ? withoutAnalysis(commandReader) : commandReader;
+  const reader = isAnalysisSkipped ? withoutAnalysisInputs(commandReader) : commandReader;
   if (isAnalysisSkipped && command !== 'rollback')
     baseReader.warn(
       'analysis-skipped',
       '`skip-analysis` is set, so the new version gets all traffic without canary analysis',
     );
   // Warnings about a new release are suppressed for commands that act on an existing rollout.
-  const parts = readParts(
+  const parts = readAllInputs(
     isRelease ? reader : { ...reader, warn: () => undefined, reportBlind: () => undefined },
     catalog,
   );
-  const commonFields = { settings: readSettings(reader), allow: parts.surroundings.allow, warnings };
+  const commonFields = { settings: readRunSettings(reader), allow: parts.surroundings.allow, warnings };
   if (isRelease) {
-    const spec = releaseSpec(reader, isAnalysisSkipped ? withSingleStep(parts) : parts, command);
+    const spec = buildReleaseSpec(reader, isAnalysisSkipped ? withSingleStep(parts) : parts, command);
     return spec === null || issues.length > 0
       ? { issues: sortByPosition(issues), ...commonFields }
       : { spec, ...commonFields };
   }
   // An unknown command is parsed as `status`, which requires the fewest inputs, so that other format errors are
   // reported too.
-  const control = controlSpec(reader, parts, command ?? 'status');
+  const control = buildControlSpec(reader, parts, command ?? 'status');
   const { fatal, harmless } = splitIssuesByFatality(sortByPosition(issues), text, reader, command);
   if (control === null || command === null || fatal.length > 0)
     return { issues: fatal.length > 0 ? fatal : harmless, ...commonFields };
   const ignoredErrors = harmless.map((issue) =>
-    asWarning({ ...issue, message: `${issue.message} (ignored by \`${commandWord}\`)` }),
+    downgradeToWarning({ ...issue, message: `${issue.message} (ignored by \`${commandWord}\`)` }),
   );
   return { control, ...commonFields, warnings: [...warnings, ...ignoredErrors] };
 };
 
-const withSingleStep = (parts: Parts): Parts => ({
+const withSingleStep = (parts: ParsedInputs): ParsedInputs => ({
   ...parts,
   skipsAnalysis: true,
-  steps: [onlyStep(parts.splitBy === 'replicas' || parts.surroundings.promoteAt === 'last-step')],
+  steps: [buildSkipAnalysisStep(parts.splitBy === 'replicas' || parts.surroundings.promoteAt === 'last-step')],
 });
 
 const splitIssuesByFatality = (
   issues: readonly ConfigFinding[],
-  text: ConfigText,
-  reader: Reading,
-  command: CommandWord | null,
+  text: RawConfigText,
+  reader: ConfigReader,
+  command: CommandChoice | null,
 ) => {
-  if (command === null || !isControl(command) || !isUrgent(command)) return { fatal: issues, harmless: [] };
+  if (command === null || !isControlCommand(command) || !isUrgentCommand(command))
+    return { fatal: issues, harmless: [] };
   const inputs = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
-  const scope = isEverywhere(reader, command) ? 'everywhere' : command === 'status' ? 'all' : 'one';
+  const scope = targetsAllNamespaces(reader, command) ? 'everywhere' : command === 'status' ? 'all' : 'one';
   const isFatal = ({ at }: ConfigFinding): boolean =>
-    (command === 'status' && concernsPage(at, inputs)) ||
-    concernsTarget(at, { inputs, file: text.file?.path ?? null }, scope);
+    (command === 'status' && affectsStatusPage(at, inputs)) ||
+    affectsCommandTarget(at, { inputs, file: text.file?.path ?? null }, scope);
   return { fatal: issues.filter(isFatal), harmless: issues.filter((issue) => !isFatal(issue)) };
 };
 
 /**
  * Parses the inputs and config file into YAML trees, reports format errors, and returns a reader for the merged values.
  */
-const createConfigReader = (text: ConfigText, issues: ConfigFinding[], warn: Reading['warn']): Reading => {
-  const file = text.file === null ? null : readFile(text.file, text.inputs);
+const createConfigReader = (text: RawConfigText, issues: ConfigFinding[], warn: ConfigReader['warn']): ConfigReader => {
+  const file = text.file === null ? null : parseConfigFile(text.file, text.inputs);
   const fileIssue = text.fileIssue ?? null;
   if (fileIssue !== null) issues.push(fileIssue);
   issues.push(...(file?.issues ?? []), ...checkUnknownInputs(text));
@@ -185,7 +190,7 @@ const createConfigReader = (text: ConfigText, issues: ConfigFinding[], warn: Rea
   const values = mergeInputsOverFile(inputs, file?.tree ?? null);
   const typeErrorPaths = new Set<string>();
   for (const [name, { tree, source }] of values) {
-    const typeIssues = source === 'file' || YAML_INPUTS.includes(name) ? shapeIssues(name, tree) : [];
+    const typeIssues = source === 'file' || YAML_INPUTS.includes(name) ? checkInputTypes(name, tree) : [];
     issues.push(...typeIssues.filter((issue) => !issues.some((other) => isSamePosition(issue, other))));
     for (const issue of typeIssues) typeErrorPaths.add(issue.at.path);
   }
@@ -196,8 +201,8 @@ const createConfigReader = (text: ConfigText, issues: ConfigFinding[], warn: Rea
       fileIssue !== null ||
       (file !== null && file.tree === null) ||
       inputs.get(name) === null,
-    report: (place, message, rule = 'invalid-input') => issues.push(findingAt(rule, place, message)),
-    reportBlind: (...args) => issues.push(findingAt(...args)),
+    report: (place, message, rule = 'invalid-input') => issues.push(createConfigFinding(rule, place, message)),
+    reportBlind: (...args) => issues.push(createConfigFinding(...args)),
     warn,
     workspaceFile: text.workspaceFile ?? (() => ({ kind: 'missing' })),
     isOfJob: text.isOfJob ?? (() => false),
@@ -209,42 +214,45 @@ const createConfigReader = (text: ConfigText, issues: ConfigFinding[], warn: Rea
 
 const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean => a.where === b.where && a.at.path === b.at.path;
 
-const checkUnknownInputs = (text: ConfigText): readonly ConfigFinding[] => {
+const checkUnknownInputs = (text: RawConfigText): readonly ConfigFinding[] => {
   const setNames = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
   const names = INPUTS.map((input) => input.name);
-  const unknownNames = [...text.unknownInputs, ...setNames.filter((name) => inputNamed(name) === null)];
+  const unknownNames = [...text.unknownInputs, ...setNames.filter((name) => findInputDefinition(name) === null)];
   return unknownNames.map((name) =>
-    findingAt(
+    createConfigFinding(
       'unknown-input',
-      atInput(name),
-      `Unknown input ${quote(name)}${inputInstead(name) ?? suggestion(name, names)}`,
+      getInputPosition(name),
+      `Unknown input ${quoteUserValue(name)}${findInputAliasAdvice(name) ?? suggestClosestName(name, names)}`,
     ),
   );
 };
 
 const isBlank = (text: string | undefined): boolean => text === undefined || text.trim() === '';
 
-const parseInputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]): ReadonlyMap<string, Tree | null> => {
+const parseInputTrees = (
+  inputs: RawConfigText['inputs'],
+  issues: ConfigFinding[],
+): ReadonlyMap<string, Tree | null> => {
   const trees = new Map<string, Tree | null>();
   for (const [name, text] of Object.entries(inputs)) {
-    const definition = inputNamed(name);
+    const definition = findInputDefinition(name);
     if (definition === null || isBlank(text)) continue;
     // Rejects an input whose value is the text `Array` or `Object`, which GitHub produces for an expression without
     // `toJSON`. `image` is exempt, because it may contain other text and has its own message for this mistake.
-    if (name !== 'image' && LIST_AS_TEXT.test(text.trim())) {
-      const message = `${quote(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
-      issues.push(findingAt('invalid-type', atInput(name), message));
+    if (name !== 'image' && STRINGIFIED_ARRAY_OR_OBJECT.test(text.trim())) {
+      const message = `${quoteUserValue(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
+      issues.push(createConfigFinding('invalid-type', getInputPosition(name), message));
       trees.set(name, null);
       continue;
     }
-    if (!YAML_INPUTS.includes(name)) trees.set(name, typedInput(name, text));
+    if (!YAML_INPUTS.includes(name)) trees.set(name, parseInputText(name, text));
     else {
       const parsedYaml = parseYaml(name, text, name);
       issues.push(...parsedYaml.issues);
-      const blankTree = inputTree(name, '');
+      const blankTree = createInputTree(name, '');
       const nullTree = { ...blankTree, value: null, place: { ...blankTree.place, path: name } };
       const tree = parsedYaml.tree ?? (parsedYaml.issues.length > 0 ? null : nullTree);
-      trees.set(name, tree === null ? null : asList(name, tree));
+      trees.set(name, tree === null ? null : normaliseYamlListInput(name, tree));
     }
   }
   return trees;
@@ -257,12 +265,15 @@ const parseInputTrees = (inputs: ConfigText['inputs'], issues: ConfigFinding[]):
 const mergeInputsOverFile = (
   inputs: ReadonlyMap<string, Tree | null>,
   file: MapTree | null,
-): ReadonlyMap<string, Given> => {
-  const values = new Map<string, Given>();
+): ReadonlyMap<string, InputValue> => {
+  const values = new Map<string, InputValue>();
   for (const entry of file?.entries ?? []) {
-    const isOverridden = isReplaced(entry.key, [...inputs.keys()]);
+    const isOverridden = isKeyOverridden(entry.key, [...inputs.keys()]);
     if (!isOverridden)
-      values.set(entry.key, { tree: asList(entry.key, normalisedChoice(entry.key, entry.value)), source: 'file' });
+      values.set(entry.key, {
+        tree: normaliseYamlListInput(entry.key, normaliseChoiceValue(entry.key, entry.value)),
+        source: 'file',
+      });
   }
   for (const [name, tree] of inputs) if (tree !== null) values.set(name, { tree, source: 'input' });
   return values;
@@ -280,10 +291,10 @@ const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFindin
  * Some errors do not apply if Flagger or Argo Rollouts runs the release, such as `until` at one of its weights, or a
  * Rollout as `deployment`. Defers these errors until the cluster has been read.
  */
-export const unlessFollowed = (
-  rejection: Extract<ConfigRead, { issues: unknown }>,
-  controllerResult: ConfigRead,
-): ConfigRead => {
+export const deferControllerDependentErrors = (
+  rejection: Extract<ConfigResult, { issues: unknown }>,
+  controllerResult: ConfigResult,
+): ConfigResult => {
   if ('control' in controllerResult) return controllerResult.control.engine === 'none' ? rejection : controllerResult;
   if (!('spec' in controllerResult)) return rejection;
   const { followed, engine } = controllerResult.spec;

@@ -1,22 +1,22 @@
 // Builds the spec for a release, and rejects inputs that conflict with each other or with the kind of release.
 
-import { atInput } from '../findings/position.ts';
+import { getInputPosition } from '../findings/position.ts';
 import type { ImageChange, RouteChoice, Spec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { belowWeb } from './endpoints/web.ts';
-import { warnOfRare, warnOfTolerance } from './metrics/metrics.ts';
-import { withNameChecks } from './metrics/query-checks.ts';
-import { selectsByVersion } from './metrics/syntax.ts';
-import type { Parts } from './parts.ts';
-import { readSources, reportWithoutSource } from './providers/providers.ts';
-import { hasOwnVersion, reportApplicationConflicts } from './release/application.ts';
-import { NO_METRICS_WARNING, readFollowed } from './release/followed.ts';
-import { deploymentsHint, onlyDeployment, readManifest } from './release/manifest.ts';
-import { reportUnreachable, warnOfLateApproval } from './release/policy.ts';
-import { formatPercent, reportTooLong } from './release/steps.ts';
-import { nameOf, type Reading, releasedKind, requireInput } from './text/fields.ts';
-import { under } from './text/tree.ts';
-import { listed, quote } from './text/words.ts';
+import { relativiseMetricUrls } from './endpoints/web.ts';
+import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from './metrics/metrics.ts';
+import { applyVersionSelectorChecks } from './metrics/query-checks.ts';
+import { hasPerVersionPlaceholder } from './metrics/syntax.ts';
+import type { ParsedInputs } from './parts.ts';
+import { readMetricSources, reportMissingMetricSource } from './providers/providers.ts';
+import { reportApplicationConflicts, usesHelmOrApply } from './release/application.ts';
+import { NO_METRICS_WARNING, readExternalControllerSettings } from './release/followed.ts';
+import { explainUninferableDeployment, inferDeploymentFromManifest, readManifestInput } from './release/manifest.ts';
+import { reportUnreachableUntilWeight, warnOfApprovalExceedingTimeout } from './release/policy.ts';
+import { formatWeightInput, reportStepsExceedingTimeout } from './release/steps.ts';
+import { type ConfigReader, readNonDeploymentKind, readObjectNameInput, requireInput } from './text/fields.ts';
+import { withDefaultRule } from './text/tree.ts';
+import { formatBacktickList, quoteUserValue } from './text/words.ts';
 
 /** The short kind of a Knative Service, as written in both the `deployment` and `route` inputs. */
 const KNATIVE_SERVICE_KIND = 'ksvc';
@@ -30,9 +30,13 @@ const DEPLOYMENT_ONLY_INPUTS = {
   load: 'its pods scale to zero without users',
 } as const;
 
-const locateInput = (reader: Reading, name: string) => reader.given(name)?.tree.place ?? atInput(name);
+const locateInput = (reader: ConfigReader, name: string) => reader.given(name)?.tree.place ?? getInputPosition(name);
 
-const reportDeploymentOnlyInputs = (reader: Reading, { conduct, surroundings }: Parts, workloadTitle: string): void => {
+const reportDeploymentOnlyInputs = (
+  reader: ConfigReader,
+  { conduct, surroundings }: ParsedInputs,
+  workloadTitle: string,
+): void => {
   for (const [name, reason] of Object.entries(DEPLOYMENT_ONLY_INPUTS))
     if (reader.given(name) !== null)
       reader.report(
@@ -61,12 +65,12 @@ const isWorkloadItsOwnRoute = (route: RouteChoice | null, name: string | null): 
  * an empty object for a Deployment.
  */
 const resolveKnativeRoute = (
-  reader: Reading,
-  parts: Parts,
+  reader: ConfigReader,
+  parts: ParsedInputs,
   command: Spec['command'],
   name: string | null,
 ): Partial<Pick<Spec, 'workload' | 'route'>> => {
-  const workloadKind = releasedKind(reader);
+  const workloadKind = readNonDeploymentKind(reader);
   const { route } = parts;
   const place = locateInput(reader, 'route');
   if (workloadKind?.workload === undefined) {
@@ -86,7 +90,7 @@ const resolveKnativeRoute = (
   if (!isWorkloadItsOwnRoute(route, name))
     reader.report(
       place,
-      `A ${workloadKind.title} splits its own traffic. Remove \`route\`, or set it to ${quote(`${KNATIVE_SERVICE_KIND}/${name}`)}`,
+      `A ${workloadKind.title} splits its own traffic. Remove \`route\`, or set it to ${quoteUserValue(`${KNATIVE_SERVICE_KIND}/${name}`)}`,
     );
   return {
     workload: workloadKind.workload,
@@ -98,7 +102,11 @@ const resolveKnativeRoute = (
  * Reports a `canary-deployment` that equals `deployment`, or that is combined with `manifest`, which would also define
  * the canary's pods.
  */
-const reportCanaryDeploymentConflicts = (reader: Reading, deployment: string | null, canary: string | null): void => {
+const reportCanaryDeploymentConflicts = (
+  reader: ConfigReader,
+  deployment: string | null,
+  canary: string | null,
+): void => {
   const input = reader.given('canary-deployment');
   if (input === null || canary === null) return;
   const { place } = input.tree;
@@ -115,17 +123,17 @@ const reportCanaryDeploymentConflicts = (reader: Reading, deployment: string | n
  * With `promote-at: last-step`, stable serves traffic throughout. Reports settings that need all traffic on the canary.
  */
 const reportPromoteAtLastStepConflicts = (
-  reader: Reading,
-  { steps, splitBy, conduct, surroundings }: Pick<Parts, 'steps' | 'splitBy' | 'conduct' | 'surroundings'>,
+  reader: ConfigReader,
+  { steps, splitBy, conduct, surroundings }: Pick<ParsedInputs, 'steps' | 'splitBy' | 'conduct' | 'surroundings'>,
 ): void => {
   // With `route: replicas`, stable is always updated in place, so `promote-at: last-step` adds no conflicts.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
-  const getPosition = (name: string) => reader.given(name)?.tree.place ?? atInput(name);
+  const getPosition = (name: string) => reader.given(name)?.tree.place ?? getInputPosition(name);
   if (conduct.until?.kind === 'promotion')
     reader.report(
       getPosition('until'),
-      `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${listed(weights.map(formatPercent))}, or remove \`promote-at\``,
+      `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${formatBacktickList(weights.map(formatWeightInput))}, or remove \`promote-at\``,
     );
   if (weights.at(-1) === ALL_TRAFFIC)
     reader.report(
@@ -145,46 +153,50 @@ const DROPPED_OUTPUT_HINT =
  * Builds the spec for `run`, `plan` or `rollback`, and checks the constraints between inputs. Returns null if a
  * required input is missing or invalid, which is reported.
  */
-export const releaseSpec = (reader: Reading, parts: Parts, command: Spec['command']): Spec | null => {
+export const buildReleaseSpec = (reader: ConfigReader, parts: ParsedInputs, command: Spec['command']): Spec | null => {
   const { splitBy, images: inputImages, steps, metrics: parsedMetrics, store, ...rest } = parts;
   const usesManifest = command !== 'rollback' && reader.given('manifest') !== null;
-  const needsImage = !usesManifest && !hasOwnVersion(reader);
+  const needsImage = !usesManifest && !usesHelmOrApply(reader);
   if (command !== 'rollback' && needsImage) requireInput(reader, 'image', DROPPED_OUTPUT_HINT);
   const images =
     command === 'rollback'
-      ? rejectVersionInputsForRollback(under('conflicting-inputs', reader))
+      ? rejectVersionInputsForRollback(withDefaultRule('conflicting-inputs', reader))
       : !needsImage && reader.given('image') === null
         ? []
         : inputImages;
-  const manifestDeployment = command === 'rollback' ? null : onlyDeployment(reader, images ?? []);
+  const manifestDeployment = command === 'rollback' ? null : inferDeploymentFromManifest(reader, images ?? []);
   const hint =
     manifestDeployment === null && usesManifest && reader.given('deployment') === null
-      ? deploymentsHint(reader, images ?? [])
+      ? explainUninferableDeployment(reader, images ?? [])
       : '';
   if (manifestDeployment === null && hint !== null) requireInput(reader, 'deployment', hint);
-  const deployment = manifestDeployment ?? nameOf(reader, 'deployment', 'subdomain');
-  const namespace = namespaceOf(reader);
-  const imagePlace = reader.given('image')?.tree.place ?? atInput('image');
+  const deployment = manifestDeployment ?? readObjectNameInput(reader, 'deployment', 'subdomain');
+  const namespace = readNamespaceInput(reader);
+  const imagePlace = reader.given('image')?.tree.place ?? getInputPosition('image');
   const manifestTarget = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
-  const manifest = usesManifest ? readManifest(under('invalid-manifest', reader), manifestTarget) : null;
-  const sources = { ...readSources(under('invalid-provider', reader)), ...(store && { store }) };
+  const manifest = usesManifest ? readManifestInput(withDefaultRule('invalid-manifest', reader), manifestTarget) : null;
+  const sources = { ...readMetricSources(withDefaultRule('invalid-provider', reader)), ...(store && { store }) };
   const metrics =
     parsedMetrics &&
-    withNameChecks(belowWeb(under('invalid-provider', reader), parsedMetrics, sources.web), deployment, reader.warn);
+    applyVersionSelectorChecks(
+      relativiseMetricUrls(withDefaultRule('invalid-provider', reader), parsedMetrics, sources.web),
+      deployment,
+      reader.warn,
+    );
   warnOfNoMetrics(reader);
   if (parts.judgement.pods === undefined || metrics?.length !== 0)
-    reportWithoutSource(under('metrics-provider-missing', reader), metrics);
-  reportIneffectiveAnalysisInputs(under('conflicting-inputs', reader), parts);
+    reportMissingMetricSource(withDefaultRule('metrics-provider-missing', reader), metrics);
+  reportIneffectiveAnalysisInputs(withDefaultRule('conflicting-inputs', reader), parts);
   // Metrics that select the same series for both versions are accepted with `scrape`, because direct scraping separates
   // canary from stable anyway.
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSelfComparingMetrics(reader, metrics ?? []);
-  if (reader.follows !== true) reportStepRelatedConflicts(under('conflicting-inputs', reader), parts);
-  reportCanaryDeploymentConflicts(under('conflicting-inputs', reader), deployment, parts.canaryDeployment);
-  reportApplicationConflicts(under('conflicting-inputs', reader), parts.conduct);
-  reportPromoteAtLastStepConflicts(under('conflicting-inputs', reader), parts);
+  if (reader.follows !== true) reportStepRelatedConflicts(withDefaultRule('conflicting-inputs', reader), parts);
+  reportCanaryDeploymentConflicts(withDefaultRule('conflicting-inputs', reader), deployment, parts.canaryDeployment);
+  reportApplicationConflicts(withDefaultRule('conflicting-inputs', reader), parts.conduct);
+  reportPromoteAtLastStepConflicts(withDefaultRule('conflicting-inputs', reader), parts);
   const workloadFields = {
-    ...resolveKnativeRoute(under('conflicting-inputs', reader), parts, command, deployment),
-    ...readFollowed(reader, manifest),
+    ...resolveKnativeRoute(withDefaultRule('conflicting-inputs', reader), parts, command, deployment),
+    ...readExternalControllerSettings(reader, manifest),
   };
   if (images === null || deployment === null || steps === null || metrics === null) return null;
   if (usesManifest && manifest === null) return null;
@@ -195,7 +207,7 @@ export const releaseSpec = (reader: Reading, parts: Parts, command: Spec['comman
  * `rollback` does not take `image` or `manifest`. Either is an error as an input of this job, but only a warning in the
  * shared config file.
  */
-const rejectVersionInputsForRollback = (reader: Reading): readonly ImageChange[] => {
+const rejectVersionInputsForRollback = (reader: ConfigReader): readonly ImageChange[] => {
   for (const [name, noun] of [
     ['image', 'image'],
     ['manifest', 'file'],
@@ -216,14 +228,14 @@ const rejectVersionInputsForRollback = (reader: Reading): readonly ImageChange[]
 };
 
 /** Reads `namespace` for a command on one Deployment, which does not accept `*`. */
-export const namespaceOf = (reader: Reading): string | null => {
+export const readNamespaceInput = (reader: ConfigReader): string | null => {
   const tree = reader.given('namespace')?.tree;
-  if (tree?.kind !== 'scalar' || tree.text.trim() !== '*') return nameOf(reader, 'namespace', 'label');
+  if (tree?.kind !== 'scalar' || tree.text.trim() !== '*') return readObjectNameInput(reader, 'namespace', 'label');
   reader.report(tree.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
   return null;
 };
 
-const warnOfNoMetrics = (reader: Reading): void => {
+const warnOfNoMetrics = (reader: ConfigReader): void => {
   if (reader.given('metrics') === null && !reader.unread('metrics') && reader.given('load') === null)
     reader.warn('metrics-not-configured', NO_METRICS_WARNING.message);
 };
@@ -232,7 +244,7 @@ const warnOfNoMetrics = (reader: Reading): void => {
  * Reports `require-evidence` without a metric that it applies to, and warns that `mode: dry-run` cannot trigger a
  * rollback.
  */
-const reportIneffectiveAnalysisInputs = (reader: Reading, { metrics, judgement }: Parts): void => {
+const reportIneffectiveAnalysisInputs = (reader: ConfigReader, { metrics, judgement }: ParsedInputs): void => {
   if (metrics === null || (reader.given('metrics') === null && reader.unread('metrics'))) return;
   const comparedMetrics = metrics.filter(({ kind }) => kind !== 'measured');
   const place = reader.given('require-evidence')?.tree.place;
@@ -251,32 +263,37 @@ const reportIneffectiveAnalysisInputs = (reader: Reading, { metrics, judgement }
  * Reports if every deciding metric reads the same counters for canary and stable, because any version would then pass.
  * A `ceiling` does not help, because it only applies while stable is below it.
  */
-const reportSelfComparingMetrics = (reader: Reading, metrics: NonNullable<Parts['metrics']>): void => {
+const reportSelfComparingMetrics = (reader: ConfigReader, metrics: NonNullable<ParsedInputs['metrics']>): void => {
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
   const comparesWithItself = (metric: (typeof metrics)[number]): boolean =>
     (metric.kind === 'counted' || metric.kind === 'latency') &&
     [metric.store, metric.endpoint].every((source) => source == null) &&
-    !(metric.kind === 'counted' ? [metric.requests, metric.failures] : [metric.histogram]).some(selectsByVersion);
+    !(metric.kind === 'counted' ? [metric.requests, metric.failures] : [metric.histogram]).some(
+      hasPerVersionPlaceholder,
+    );
   const [firstMetric] = decidingMetrics;
   if (firstMetric === undefined || !decidingMetrics.every(comparesWithItself)) return;
   reader.reportBlind(
     'metric-compares-with-itself',
-    reader.given('metrics')?.tree.place ?? atInput('metrics'),
-    `No metric can detect a bad version. Metric ${quote(firstMetric.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
+    reader.given('metrics')?.tree.place ?? getInputPosition('metrics'),
+    `No metric can detect a bad version. Metric ${quoteUserValue(firstMetric.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
   );
 };
 
-const reportStepRelatedConflicts = (reader: Reading, { steps, metrics, splitBy, timeoutMs, conduct }: Parts): void => {
+const reportStepRelatedConflicts = (
+  reader: ConfigReader,
+  { steps, metrics, splitBy, timeoutMs, conduct }: ParsedInputs,
+): void => {
   if (steps === null) return;
-  reportTooLong(steps, timeoutMs, reader);
-  if (conduct.onFailure === 'hold' && (splitBy === 'replicas' || releasedKind(reader)?.workload !== undefined))
+  reportStepsExceedingTimeout(steps, timeoutMs, reader);
+  if (conduct.onFailure === 'hold' && (splitBy === 'replicas' || readNonDeploymentKind(reader)?.workload !== undefined))
     reader.report(
       locateInput(reader, 'on-failure'),
       '`on-failure: hold` needs a Deployment behind a route that can send its pods no traffic. Remove `on-failure`',
     );
-  warnOfRare(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reader.warn);
-  warnOfTolerance(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reader.warn);
-  warnOfLateApproval(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
-  const place = reader.given('until')?.tree.place ?? atInput('until');
-  if (conduct.until !== null) reportUnreachable(conduct.until, steps, { place, report: reader.report });
+  warnOfInfrequentMeasurements(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reader.warn);
+  warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reader.warn);
+  warnOfApprovalExceedingTimeout(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
+  const place = reader.given('until')?.tree.place ?? getInputPosition('until');
+  if (conduct.until !== null) reportUnreachableUntilWeight(conduct.until, steps, { place, report: reader.report });
 };

@@ -1,13 +1,13 @@
 import { CLUSTER_NAME_RULE, isClusterName } from '../rollout/model/cluster-name.ts';
-import type { ReceiverSettings } from '../rollout/model/notification.ts';
-import { type FleetSettings, readFleet } from './fleet/settings.ts';
-import { RECEIVER_INPUTS, type ReceiverInput } from './inputs/receiver-inputs.ts';
-import { type Header, readHeaders } from './providers/prometheus-headers.ts';
-import { warnOfSources } from './providers/providers.ts';
-import { choiceOf, type Reading, scalarOf, textOf } from './text/fields.ts';
-import { unquoted } from './text/quotes.ts';
-import { type Place, under } from './text/tree.ts';
-import { quote } from './text/words.ts';
+import type { NotifierSettings } from '../rollout/model/notification.ts';
+import { type FleetSettings, readFleetSettings } from './fleet/settings.ts';
+import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/receiver-inputs.ts';
+import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';
+import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';
+import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from './text/fields.ts';
+import { stripSurroundingQuotes } from './text/quotes.ts';
+import { type SourcePosition, withDefaultRule } from './text/tree.ts';
+import { quoteUserValue } from './text/words.ts';
 
 /**
  * Parses a list of Slack mentions. It also accepts Slack's own syntax, such as `@here`, `<@U123>` and
@@ -28,7 +28,7 @@ const parseSlackMentions = (text: string): string | null => {
  * secret.
  */
 const NOTIFIER_VALUE_PARSERS: Readonly<
-  Record<Exclude<ReceiverInput['form'], 'headers'>, readonly [read: (text: string) => string | null, expected: string]>
+  Record<Exclude<NotifierInput['form'], 'headers'>, readonly [read: (text: string) => string | null, expected: string]>
 > = {
   address: [
     (text) => (/^https?:\/\/[^\s/]\S*$/i.test(text) && URL.canParse(text) ? text : null),
@@ -52,13 +52,17 @@ const NOTIFIER_VALUE_PARSERS: Readonly<
 };
 
 const isSecretNotifierInput = (name: string): boolean =>
-  RECEIVER_INPUTS.some((input) => input.name === name && input.secret);
+  NOTIFIER_INPUTS.some((input) => input.name === name && input.secret);
 
 /**
  * Checks that a notification input has the other inputs that it needs. A missing secret is only a warning, because runs
  * without secrets, such as Dependabot's, must still release.
  */
-const checkNotifierDependencies = (reader: Reading, { name, needs }: ReceiverInput, place: Place): void => {
+const checkNotifierDependencies = (
+  reader: ConfigReader,
+  { name, needs }: NotifierInput,
+  place: SourcePosition,
+): void => {
   if (needs.length === 0 || needs.some((other) => reader.given(other) !== null)) return;
   const requiredNames = needs.map((other) => `\`${other}\``).join(' or ');
   const hint = requiredNames.includes('channel')
@@ -73,13 +77,13 @@ const checkNotifierDependencies = (reader: Reading, { name, needs }: ReceiverInp
 };
 
 const readNotifierValue = (
-  reader: Reading,
-  { form, mistaken }: ReceiverInput,
+  reader: ConfigReader,
+  { form, mistaken }: NotifierInput,
   rawText: string,
-  place: Place,
+  place: SourcePosition,
 ): string | null => {
   if (form === 'headers') return null;
-  const text = unquoted(rawText.trim()).replace(/^bearer\s+/i, '');
+  const text = stripSurroundingQuotes(rawText.trim()).replace(/^bearer\s+/i, '');
   const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[form];
   const knownMistake = mistaken.find(([pattern]) => pattern.test(text))?.[1];
   const value = knownMistake === undefined ? parseValue(text) : null;
@@ -88,15 +92,15 @@ const readNotifierValue = (
 };
 
 /** Returns the `receivers` field of the settings, or an empty object if no notifications are configured. */
-const readNotifierSettings = (reader: Reading): { readonly receivers?: ReceiverSettings } => {
+const readNotifierSettings = (reader: ConfigReader): { readonly receivers?: NotifierSettings } => {
   const values: Record<string, string> = {};
   const headers: Record<string, readonly Header[]> = {};
-  for (const definition of RECEIVER_INPUTS) {
-    const tree = scalarOf(reader, definition.name);
+  for (const definition of NOTIFIER_INPUTS) {
+    const tree = getScalarInput(reader, definition.name);
     if (tree === null) continue;
     const value = readNotifierValue(reader, definition, tree.text, tree.place);
     if (value !== null) values[definition.name] = value;
-    if (definition.form === 'headers') headers[definition.name] = readHeaders(tree, reader.report) ?? [];
+    if (definition.form === 'headers') headers[definition.name] = readHeadersInput(tree, reader.report) ?? [];
     if (value !== null || definition.form === 'headers') checkNotifierDependencies(reader, definition, tree.place);
   }
   return Object.keys(values).length === 0 ? {} : { receivers: { values, headers } };
@@ -113,38 +117,38 @@ export interface Settings extends FleetSettings {
   /** If the token is null, the pull request comment and the commit status are skipped with one warning. */
   readonly githubToken: string | null;
   /** The notification settings. Unset if no notification target is configured. */
-  readonly receivers?: ReceiverSettings;
-  readonly comment: Switch;
-  readonly commitStatus: Switch;
+  readonly receivers?: NotifierSettings;
+  readonly comment: AutoSwitch;
+  readonly commitStatus: AutoSwitch;
   /** The cluster's display name in reports. Unset if the user did not set `cluster-name`. */
   readonly clusterName?: string;
 }
 
-export type Switch = 'auto' | 'true' | 'false';
+export type AutoSwitch = 'auto' | 'true' | 'false';
 
 const AUTO_SWITCH_VALUES = ['auto', 'true', 'false'] as const;
 
-export const readSettings = (reader: Reading): Settings => {
-  warnOfSources(reader);
+export const readRunSettings = (reader: ConfigReader): Settings => {
+  warnOfSuspectUrlsAndHeaders(reader);
   const clusterName = readClusterName(reader);
   return {
-    kubeconfig: textOf(reader, 'kubeconfig'),
-    context: textOf(reader, 'context'),
-    githubToken: textOf(reader, 'github-token'),
-    ...readNotifierSettings(under('invalid-notifier', reader)),
-    comment: choiceOf(reader, 'comment', AUTO_SWITCH_VALUES, 'auto'),
-    commitStatus: choiceOf(reader, 'commit-status', AUTO_SWITCH_VALUES, 'auto'),
+    kubeconfig: readTextInput(reader, 'kubeconfig'),
+    context: readTextInput(reader, 'context'),
+    githubToken: readTextInput(reader, 'github-token'),
+    ...readNotifierSettings(withDefaultRule('invalid-notifier', reader)),
+    comment: readChoiceInput(reader, 'comment', AUTO_SWITCH_VALUES, 'auto'),
+    commitStatus: readChoiceInput(reader, 'commit-status', AUTO_SWITCH_VALUES, 'auto'),
     ...(clusterName === null ? {} : { clusterName }),
-    ...readFleet(reader, clusterName),
+    ...readFleetSettings(reader, clusterName),
   };
 };
 
 /** Returns null if `cluster-name` is unset or invalid. An invalid name is reported. */
-const readClusterName = (reader: Reading): string | null => {
-  const tree = scalarOf(reader, 'cluster-name');
+const readClusterName = (reader: ConfigReader): string | null => {
+  const tree = getScalarInput(reader, 'cluster-name');
   const name = tree?.text.trim() ?? '';
   if (tree === null || name === '') return null;
   if (isClusterName(name)) return name;
-  reader.report(tree.place, `Invalid cluster name ${quote(name)}. Use ${CLUSTER_NAME_RULE}`);
+  reader.report(tree.place, `Invalid cluster name ${quoteUserValue(name)}. Use ${CLUSTER_NAME_RULE}`);
   return null;
 };

@@ -1,20 +1,20 @@
 // Normalises the different ways to write an input: surrounding quotes, list syntax, shorthands and boolean synonyms.
-import { fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
-import { intendedNumber } from './hints/numbers.ts';
-import { inputNamed } from './inputs/inputs.ts';
-import { unquoted } from './text/quotes.ts';
+import { asArray, asRecord, asString, isRecord } from '../util/shape.ts';
+import { parseThresholdInQueryUnit } from './hints/numbers.ts';
+import { findInputDefinition } from './inputs/inputs.ts';
+import { stripSurroundingQuotes } from './text/quotes.ts';
 import {
-  type Entry,
-  inputTree,
+  createInputTree,
   type ListTree,
   type MapTree,
-  type Place,
-  parseWithin,
+  mapTreePositions,
+  parseEmbeddedYaml,
   parseYaml,
-  piecesOf,
-  relocated,
   type ScalarTree,
+  type SourcePosition,
+  splitOnCommasAndLines,
   type Tree,
+  type YamlMapEntry,
 } from './text/tree.ts';
 
 /**
@@ -30,12 +30,12 @@ import {
  */
 const extractImagesFromJson = (text: string): readonly string[] | null => {
   const content = parseJsonOrNull(text);
-  if (!isFields(content)) return null;
+  if (!isRecord(content)) return null;
   const topLevelImages = extractImagesFromBuildMetadata(content);
   if (topLevelImages !== null) return topLevelImages;
   const members = Object.entries(content).map(([name, value]) => ({
     name,
-    images: textOf(value) ?? extractImagesFromBuildMetadata(value),
+    images: asString(value) ?? extractImagesFromBuildMetadata(value),
   }));
   const imageLines = members.flatMap(({ name, images }) => {
     // The name of a single bake target is not used as a container name, because it may just be `default`.
@@ -56,12 +56,12 @@ const parseJsonOrNull = (text: string): unknown => {
 };
 
 const extractImagesFromBuildMetadata = (value: unknown): readonly string[] | null => {
-  const { tags, 'image.name': names, 'containerimage.digest': digest } = fieldsOf(value);
-  const pushedTags = listOf(tags).flatMap((tag) => textOf(tag) ?? []);
+  const { tags, 'image.name': names, 'containerimage.digest': digest } = asRecord(value);
+  const pushedTags = asArray(tags).flatMap((tag) => asString(tag) ?? []);
   if (pushedTags.length > 0) return pushedTags;
-  const digestSuffix = textOf(digest) === null ? '' : `@${textOf(digest)}`;
+  const digestSuffix = asString(digest) === null ? '' : `@${asString(digest)}`;
   return (
-    textOf(names)
+    asString(names)
       ?.split(',')
       .map((name) => `${name.trim()}${digestSuffix}`) ?? null
   );
@@ -78,15 +78,20 @@ const LIST_SYNTAX = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
  * Parses an input's text into a tree, stripping surrounding quotes and parsing list syntax. Secrets, `helm` and CA
  * inputs are kept exactly as written.
  */
-export const typedInput = (name: string, text: string): Tree => {
-  if (inputNamed(name)?.secret === true || name === 'helm' || name.endsWith('-ca')) return inputTree(name, text);
-  const unquotedText = unquoted(text);
+export const parseInputText = (name: string, text: string): Tree => {
+  if (findInputDefinition(name)?.secret === true || name === 'helm' || name.endsWith('-ca'))
+    return createInputTree(name, text);
+  const unquotedText = stripSurroundingQuotes(text);
   const images = name === 'image' && unquotedText.trim().startsWith('{') ? extractImagesFromJson(unquotedText) : null;
   if (images !== null)
-    return { kind: 'list', items: images.map((image) => inputTree(name, image)), place: inputTree(name, text).place };
+    return {
+      kind: 'list',
+      items: images.map((image) => createInputTree(name, image)),
+      place: createInputTree(name, text).place,
+    };
   const list =
     LIST_INPUTS.includes(name) && LIST_SYNTAX.test(unquotedText) ? parseScalarList(name, unquotedText) : null;
-  return list ?? normalisedChoice(name, inputTree(name, unquotedText));
+  return list ?? normaliseChoiceValue(name, createInputTree(name, unquotedText));
 };
 
 /**
@@ -99,12 +104,12 @@ export const YAML_INPUTS = ['metrics', 'steps', 'checks', 'load'];
  * Converts other unambiguous forms of a YAML input to a list of maps: a single entry without `- `, a repeated input
  * name, or bare words and numbers.
  */
-export const asList = (name: string, tree: Tree): Tree => {
+export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
   if (!YAML_INPUTS.includes(name)) return tree;
-  const parsedTree = (tree.kind === 'scalar' ? parseWithin(tree) : null) ?? tree;
+  const parsedTree = (tree.kind === 'scalar' ? parseEmbeddedYaml(tree) : null) ?? tree;
   const [firstEntry, ...otherEntries] = parsedTree.kind === 'map' ? parsedTree.entries : [];
   if (firstEntry?.key === name && otherEntries.length === 0)
-    return asList(name, relocated(firstEntry.value, createRepeatedKeyStripper(name)));
+    return normaliseYamlListInput(name, mapTreePositions(firstEntry.value, createRepeatedKeyStripper(name)));
   const expandShorthand = (item: Tree): readonly Tree[] =>
     item.kind === 'scalar' ? (SHORTHAND_EXPANDERS[name]?.(item) ?? [item]) : [item];
   const items =
@@ -122,12 +127,12 @@ export const asList = (name: string, tree: Tree): Tree => {
 
 const createRepeatedKeyStripper =
   (name: string) =>
-  (place: Place): Place => ({ ...place, path: place.path.replace(`${name}.${name}`, name) });
+  (place: SourcePosition): SourcePosition => ({ ...place, path: place.path.replace(`${name}.${name}`, name) });
 
 const toFirstListItem = (name: string, tree: MapTree): Tree =>
-  relocated(tree, (place) => ({ ...place, path: `${name}[0]${place.path.slice(name.length)}` }));
+  mapTreePositions(tree, (place) => ({ ...place, path: `${name}[0]${place.path.slice(name.length)}` }));
 
-const buildSingleEntryMap = (key: string, tree: ScalarTree, value: string | number, place: Place): MapTree => {
+const buildSingleEntryMap = (key: string, tree: ScalarTree, value: string | number, place: SourcePosition): MapTree => {
   const scalar = { ...tree, value, text: String(value), place };
   return { kind: 'map', entries: [{ key, place, value: scalar }], place };
 };
@@ -138,7 +143,7 @@ const expandPresetShorthand = (tree: ScalarTree): readonly MapTree[] | null =>
 
 /** Expands bare numbers, as in `steps: 10, 50` or `- 10`, to steps with that weight and the default interval. */
 const expandWeightShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
-  const parts = piecesOf(tree);
+  const parts = splitOnCommasAndLines(tree);
   return parts.length > 0 && parts.every(({ text }) => /^\d+(?:\.\d+)?%?$/.test(text))
     ? parts.map(({ text, place }) => buildSingleEntryMap('weight', tree, text, place))
     : null;
@@ -173,11 +178,11 @@ const coerceSloToPercentage = (tree: Tree): Tree => {
   return { ...tree, value: text, text };
 };
 
-const coerceFieldValue = ({ key, value: tree }: Entry, item: MapTree): Tree => {
+const coerceFieldValue = ({ key, value: tree }: YamlMapEntry, item: MapTree): Tree => {
   if (key === 'slo') return coerceSloToPercentage(tree);
   if (tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
   const text = tree.value.trim();
-  const number = NUMERIC_KEYS.includes(key) ? intendedNumber(key, text, item) : null;
+  const number = NUMERIC_KEYS.includes(key) ? parseThresholdInQueryUnit(key, text, item) : null;
   if (number !== null) return { ...tree, value: number, text };
   const flag = BOOLEAN_KEYS.includes(key) ? findMatchingChoice(text.toLowerCase(), ['true', 'false']) : null;
   return flag === null ? tree : { ...tree, value: flag === 'true', text: flag };
@@ -195,8 +200,8 @@ const parseScalarList = (name: string, text: string): ListTree | null => {
  * Normalises the value of a choice input. It ignores case and separators, and accepts YAML 1.1's words for `true` and
  * `false`.
  */
-export const normalisedChoice = (name: string, tree: Tree): Tree => {
-  const choices = inputNamed(name)?.allowed ?? null;
+export const normaliseChoiceValue = (name: string, tree: Tree): Tree => {
+  const choices = findInputDefinition(name)?.allowed ?? null;
   if (choices === null || tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
   const value = findMatchingChoice(tree.text.trim().toLowerCase(), choices);
   return value === null ? tree : { ...tree, value, text: value };
@@ -230,7 +235,7 @@ const HEAD_AS_GET_WARNING = '`HEAD` checks are sent as `GET`. Remove the method'
 /** Matches a path with a port, such as `:8080/healthz`, as copied from a probe or a port-forward URL. */
 const PORT_AND_PATH = /^(?:https?:\/\/localhost)?:([\w-]+)(\/.*)$/i;
 
-const buildStringEntry = (key: string, tree: ScalarTree, text: string): Entry => ({
+const buildStringEntry = (key: string, tree: ScalarTree, text: string): YamlMapEntry => ({
   key,
   place: tree.place,
   value: { ...tree, value: text, text },
@@ -282,7 +287,7 @@ const expandLoadShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
  * Converts a container probe's `httpGet` to the keys of a check. An HTTPS scheme becomes part of the port, as in
  * `https:8443`, and unknown schemes are left for validation to reject.
  */
-const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly Entry[] => {
+const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly YamlMapEntry[] => {
   const [scheme, port] = ['scheme', 'port'].map((name) => entries.find(({ key }) => key === name)?.value);
   const schemeName = scheme?.kind === 'scalar' ? scheme.text.toLowerCase() : null;
   const entriesWithoutScheme = entries.filter(({ key }) => key !== 'scheme');
@@ -295,7 +300,7 @@ const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly Entry[] 
 
 /** Normalises two alternative forms of a check: a container probe's `httpGet: {path, port}`, and `/healthz: 200`. */
 const normaliseCheckEntry = (check: MapTree): MapTree => {
-  const entries = check.entries.flatMap((entry): readonly Entry[] => {
+  const entries = check.entries.flatMap((entry): readonly YamlMapEntry[] => {
     const { key, value, place } = entry;
     if (key === 'httpGet' && value.kind === 'map') return convertHttpProbeToCheckEntries(value);
     if (!key.startsWith('/') || value.kind !== 'scalar') return [entry];

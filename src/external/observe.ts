@@ -1,56 +1,56 @@
 import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
-  objectIn,
-  objectRef,
   POD,
   type ReadRef,
-  refKey,
+  toCacheKey,
 } from '../kube/objects/objects.ts';
 import type { CallProblem, CallResult } from '../ports/cluster.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { ArmStatus, Observation } from '../rollout/model/observation.ts';
+import type { Observation, VersionStatus } from '../rollout/model/observation.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import { healthOf } from '../rollout/model/pod-health.ts';
-import { weightOnly } from '../rollout/model/traffic.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
-import type { Arm, Ms } from '../util/units.ts';
-import { namesOf } from '../workloads/deployment/pods.ts';
-import { areStarting, worstPod } from '../workloads/deployment/read/pod-problem.ts';
-import { livesOf } from '../workloads/deployment/read/restarts.ts';
-import { NO_PODS, selectorText } from '../workloads/deployment/read/selectors.ts';
-import { deploymentOf } from '../workloads/deployment/read/shape.ts';
-import { templateHash } from '../workloads/deployment/read/template.ts';
-import { deadline, type Following, type PollResult, untilCancel } from './context.ts';
-import { imagesIn } from './controllers/shared.ts';
+import { readPodHealth } from '../rollout/model/pod-health.ts';
+import { toWeightOnlyTraffic } from '../rollout/model/traffic.ts';
+import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { buildRegexFromPodNames } from '../workloads/deployment/pods.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from '../workloads/deployment/read/pod-problem.ts';
+import { buildRestartFingerprintsByPod } from '../workloads/deployment/read/restarts.ts';
+import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../workloads/deployment/read/selectors.ts';
+import { parseDeployment } from '../workloads/deployment/read/shape.ts';
+import { hashPodTemplate } from '../workloads/deployment/read/template.ts';
+import { type ControllerPoll, createApiCallTimeout, createCancellableTimeout, type FollowContext } from './context.ts';
+import { listPodTemplateImages } from './controllers/shared.ts';
 
-type PollContext = Pick<Following, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
+type PollContext = Pick<FollowContext, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
 
 /** Creates a snapshot that holds only the controller's object, without its related objects. */
-const createInitialSnapshot = (controller: ExternalController, object: KubeObject): PollResult => {
-  const ref = objectRef(controller.kind, object.metadata.namespace ?? '', object.metadata.name);
-  return { controller, ref, object, seen: { objects: new Map([[refKey(ref), object]]), lists: new Map() }, at: 0 };
+const createInitialSnapshot = (controller: ExternalController, object: KubeObject): ControllerPoll => {
+  const ref = createObjectRef(controller.kind, object.metadata.namespace ?? '', object.metadata.name);
+  return { controller, ref, object, seen: { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() }, at: 0 };
 };
 
-export const holderIn = (snapshot: PollResult): KubeObject | null =>
-  objectIn(snapshot.seen, snapshot.controller.holder(snapshot));
+export const findPodTemplateObject = (snapshot: ControllerPoll): KubeObject | null =>
+  getCachedObject(snapshot.seen, snapshot.controller.holder(snapshot));
 
-export interface Listed {
-  readonly snapshots: readonly PollResult[];
+export interface ControllerListing {
+  readonly snapshots: readonly ControllerPoll[];
   /** The controller kinds that the cluster serves, but that could not be listed. */
   readonly unread: readonly { readonly controller: ExternalController; readonly problem: CallProblem }[];
 }
 
 /** Lists the Flagger Canaries and Argo Rollouts in a namespace. An empty `namespace` means all namespaces. */
-export const listControllers = async (
+export const listControllerObjects = async (
   { controllers, cluster }: PollContext,
   namespace: string,
-  signal: () => AbortSignal = deadline,
-): Promise<Listed> => {
+  signal: () => AbortSignal = createApiCallTimeout,
+): Promise<ControllerListing> => {
   const controllersByKind = [
     ...new Map(controllers.map((controller) => [controller.kind.plural, controller])).values(),
   ];
@@ -64,7 +64,7 @@ export const listControllers = async (
   const responses = await Promise.all(
     installedControllers.map(async (controller) => ({
       controller,
-      answer: await cluster.list(listRef(controller.kind, namespace), signal()),
+      answer: await cluster.list(createListRef(controller.kind, namespace), signal()),
     })),
   );
   const findOwningController = (listedController: ExternalController, object: KubeObject): ExternalController =>
@@ -87,12 +87,12 @@ export const listControllers = async (
  * Finds the Canary or Rollout that releases the Deployment with this name, or else the one that has this name itself. A
  * Deployment that merely shares its name with such an object is not managed by it, unless the user named the kind.
  */
-export const controllerFor = async (
+export const findControllerObjectByName = async (
   { cluster }: PollContext,
-  snapshots: readonly PollResult[],
+  snapshots: readonly ControllerPoll[],
   name: string,
   isKindNamed = false,
-): Promise<PollResult | null> => {
+): Promise<ControllerPoll | null> => {
   const matchByDeployment = snapshots.find((snapshot) => {
     const holder = snapshot.controller.holder(snapshot);
     return holder.kind === DEPLOYMENT.kind && holder.name === name;
@@ -100,27 +100,37 @@ export const controllerFor = async (
   const matchByName = snapshots.find(({ ref }) => ref.name === name);
   if (isKindNamed) return matchByName ?? matchByDeployment ?? null;
   if (matchByDeployment !== undefined || matchByName === undefined) return matchByDeployment ?? null;
-  const deploymentResponse = await cluster.read(objectRef(DEPLOYMENT, matchByName.ref.namespace, name), deadline());
+  const deploymentResponse = await cluster.read(
+    createObjectRef(DEPLOYMENT, matchByName.ref.namespace, name),
+    createApiCallTimeout(),
+  );
   return deploymentResponse.kind === 'missing' || deploymentResponse.kind === 'forbidden' ? matchByName : null;
 };
 
 /** While the controller's object is unchanged, its related objects are re-read at this interval. */
 const FULL_READ_INTERVAL_MS: Ms = 15_000;
 
-const readRelatedObjects = async (input: PollContext, snapshot: PollResult): Promise<CallResult<PollResult>> => {
+const readRelatedObjects = async (
+  input: PollContext,
+  snapshot: ControllerPoll,
+): Promise<CallResult<ControllerPoll>> => {
   const { controller, seen } = snapshot;
-  const isUncached = (ref: ReadRef): boolean => !seen.objects.has(refKey(ref)) && !seen.lists.has(refKey(ref));
+  const isUncached = (ref: ReadRef): boolean => !seen.objects.has(toCacheKey(ref)) && !seen.lists.has(toCacheKey(ref));
   const refs = [controller.holder(snapshot), ...controller.reads(snapshot), ...listPodReads(snapshot)].filter(
     isUncached,
   );
   if (refs.length === 0) {
-    const details = await readAll(input.cluster, controller.details(snapshot), untilCancel(input));
+    const details = await readObjectsIntoCache(
+      input.cluster,
+      controller.details(snapshot),
+      createCancellableTimeout(input),
+    );
     return {
       kind: 'ok',
       value: details.kind === 'read' ? { ...snapshot, seen: mergeCaches(seen, details.seen) } : snapshot,
     };
   }
-  const readResult = await readAll(input.cluster, refs, untilCancel(input));
+  const readResult = await readObjectsIntoCache(input.cluster, refs, createCancellableTimeout(input));
   return readResult.kind === 'failed'
     ? readResult.problem
     : readRelatedObjects(input, { ...snapshot, seen: mergeCaches(seen, readResult.seen) });
@@ -129,9 +139,12 @@ const readRelatedObjects = async (input: PollContext, snapshot: PollResult): Pro
 /**
  * Reads the controller's object first, so that the objects that its status refers to are never older than the status.
  */
-export const poll = async (input: PollContext, previous: PollResult): Promise<CallResult<PollResult>> => {
+export const pollController = async (
+  input: PollContext,
+  previous: ControllerPoll,
+): Promise<CallResult<ControllerPoll>> => {
   const at = input.clock.now();
-  const response = await input.cluster.read(previous.ref, untilCancel(input));
+  const response = await input.cluster.read(previous.ref, createCancellableTimeout(input));
   if (response.kind !== 'ok') return response;
   const isUnchanged = response.value.metadata.resourceVersion === previous.object.metadata.resourceVersion;
   if (isUnchanged && at - previous.at < FULL_READ_INTERVAL_MS) return { kind: 'ok', value: previous };
@@ -139,52 +152,56 @@ export const poll = async (input: PollContext, previous: PollResult): Promise<Ca
 };
 
 /** Marks the snapshot as stale, so that the next poll re-reads all related objects. */
-export const outdated = (snapshot: PollResult): PollResult => ({ ...snapshot, at: 0 });
+export const markSnapshotStale = (snapshot: ControllerPoll): ControllerPoll => ({ ...snapshot, at: 0 });
 
-const VERSION_ROLES: readonly Arm[] = ['stable', 'canary'];
+const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
 
-export const ownerIn = (snapshot: PollResult, version: Arm): KubeObject | null =>
+export const findVersionPodOwner = (snapshot: ControllerPoll, version: VersionRole): KubeObject | null =>
   snapshot.controller.arms(snapshot)[version].owner;
 
-const getPodListRef = (snapshot: PollResult, version: Arm): ListRef => {
-  const owner = ownerIn(snapshot, version);
-  return listRef(POD, snapshot.ref.namespace, owner === null ? NO_PODS : selectorText(deploymentOf(owner).selector));
+const getPodListRef = (snapshot: ControllerPoll, version: VersionRole): ListRef => {
+  const owner = findVersionPodOwner(snapshot, version);
+  return createListRef(
+    POD,
+    snapshot.ref.namespace,
+    owner === null ? MATCH_NO_PODS_SELECTOR : toLabelSelectorQuery(parseDeployment(owner).selector),
+  );
 };
 
-const listPodReads = (snapshot: PollResult): readonly ListRef[] =>
-  VERSION_ROLES.filter((version) => ownerIn(snapshot, version) !== null).map((version) =>
+const listPodReads = (snapshot: ControllerPoll): readonly ListRef[] =>
+  VERSION_ROLES.filter((version) => findVersionPodOwner(snapshot, version) !== null).map((version) =>
     getPodListRef(snapshot, version),
   );
 
 /** Terminating pods are excluded, because they may belong to the previous revision. */
-export const podsIn = (snapshot: PollResult, version: Arm): readonly KubeObject[] =>
-  listIn(snapshot.seen, getPodListRef(snapshot, version)).filter(
+export const listControllerVersionPods = (snapshot: ControllerPoll, version: VersionRole): readonly KubeObject[] =>
+  getCachedList(snapshot.seen, getPodListRef(snapshot, version)).filter(
     ({ metadata }) => metadata.deletionTimestamp === undefined,
   );
 
-const buildVersionStatus = (snapshot: PollResult, version: Arm): ArmStatus | null => {
-  const owner = ownerIn(snapshot, version);
+const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): VersionStatus | null => {
+  const owner = findVersionPodOwner(snapshot, version);
   if (owner === null) return null;
-  const { uid, replicas, status, template } = deploymentOf(owner);
-  const pods = podsIn(snapshot, version);
+  const { uid, replicas, status, template } = parseDeployment(owner);
+  const pods = listControllerVersionPods(snapshot, version);
   return {
     uid,
     replicas,
     ready: status.ready,
     endpoints: null,
     rolledOut: status.ready === replicas,
-    template: templateHash(template),
-    images: imagesIn(owner),
+    template: hashPodTemplate(template),
+    images: listPodTemplateImages(owner),
     imageIds: [],
-    problem: areStarting(pods) ? null : worstPod(pods),
-    lives: livesOf(pods),
+    problem: arePodsOnlyStarting(pods) ? null : describeWorstPodProblem(pods),
+    lives: buildRestartFingerprintsByPod(pods),
   };
 };
 
 /** The observation has no traffic data, because the controller manages the route and the action does not read it. */
-export const observationOf = (snapshot: PollResult): Observation => ({
+export const buildControllerObservation = (snapshot: ControllerPoll): Observation => ({
   at: snapshot.at,
-  asked: weightOnly(0),
+  asked: toWeightOnlyTraffic(0),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
@@ -194,18 +211,24 @@ export const observationOf = (snapshot: PollResult): Observation => ({
   restored: false,
   stable: buildVersionStatus(snapshot, 'stable'),
   canary: buildVersionStatus(snapshot, 'canary'),
-  health: { stable: healthOf(podsIn(snapshot, 'stable')), canary: healthOf(podsIn(snapshot, 'canary')) },
+  health: {
+    stable: readPodHealth(listControllerVersionPods(snapshot, 'stable')),
+    canary: readPodHealth(listControllerVersionPods(snapshot, 'canary')),
+  },
 });
 
 /** Adapts a `Workload` for metric queries, so that stable and canary refer to the external controller's pods. */
-export const asWorkload = (base: Workload, snapshot: PollResult): Workload => {
-  const [stable, canary] = [podsIn(snapshot, 'stable'), podsIn(snapshot, 'canary')];
+export const createControllerWorkload = (base: Workload, snapshot: ControllerPoll): Workload => {
+  const [stable, canary] = [
+    listControllerVersionPods(snapshot, 'stable'),
+    listControllerVersionPods(snapshot, 'canary'),
+  ];
   return {
     ...base,
-    observe: () => observationOf(snapshot),
-    pods: (_seen, _target, version) => podsIn(snapshot, version),
+    observe: () => buildControllerObservation(snapshot),
+    pods: (_seen, _target, version) => listControllerVersionPods(snapshot, version),
     podsOf: (_seen, _target, version) => getPodListRef(snapshot, version),
-    podsExpression: () => ({ stable: namesOf(stable), canary: namesOf(canary) }),
+    podsExpression: () => ({ stable: buildRegexFromPodNames(stable), canary: buildRegexFromPodNames(canary) }),
   };
 };
 
@@ -216,7 +239,7 @@ const sanitizeNameForQuery = (name: string): string => name.replace(/[^a-z0-9.-]
  * Sets the target's Deployment, Service and route names to the controller's, so that query placeholders resolve to
  * them.
  */
-export const namedByController = (target: Target, snapshot: PollResult): Target => {
+export const withControllerObjectNames = (target: Target, snapshot: ControllerPoll): Target => {
   const { stable, canary } = snapshot.controller.arms(snapshot);
   return {
     ...target,

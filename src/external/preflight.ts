@@ -1,74 +1,84 @@
-import { allowing, withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding, hasErrors } from '../findings/finding.ts';
-import { addAt, jsonPatch, testOf } from '../kube/objects/json-patch.ts';
-import { writtenTemplate } from '../kube/objects/manifest.ts';
-import { type KubeObject, type Permission, type Request, refText } from '../kube/objects/objects.ts';
-import { type Owner, ownerOf, ownerText } from '../kube/objects/owner.ts';
-import { roleYaml } from '../kube/objects/rbac.ts';
-import { writtenPaths } from '../kube/objects/written-paths.ts';
-import { checkComparable } from '../preflight/other-resources.ts';
-import { checkRbac } from '../preflight/rbac.ts';
-import { checkTemplate } from '../preflight/validate-references.ts';
-import { NOTE, type Note, REVISION } from '../rollout/model/external-note.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
+import { downgradeAllowedErrors, withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
+import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../kube/objects/json-patch.ts';
+import { getManifestPodTemplate } from '../kube/objects/manifest.ts';
+import { formatObjectRef, type KubeObject, type Permission, type WriteRequest } from '../kube/objects/objects.ts';
+import { describeManagingTool, findManagingTool, type ManagingTool } from '../kube/objects/owner.ts';
+import { formatRoleYaml } from '../kube/objects/rbac.ts';
+import { listPathsDifferingFromManifest } from '../kube/objects/written-paths.ts';
+import { checkChangedManifestObjects } from '../preflight/other-resources.ts';
+import { checkRbacPermissions } from '../preflight/rbac.ts';
+import { checkPodTemplate } from '../preflight/validate-references.ts';
+import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../rollout/model/external-note.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { type Fields, fieldsOf } from '../util/shape.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { asRecord, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { deploymentOf, items, toJson, without } from '../workloads/deployment/read/shape.ts';
-import { isSameVersion } from '../workloads/deployment/read/template.ts';
-import { chooseImages, type ImageChoice } from '../workloads/deployment/version/images.ts';
-import { manifestFindings, withRestart } from '../workloads/deployment/version/manifest.ts';
-import { deadline, type PollResult } from './context.ts';
-import { carries, imagesIn, markIn, reasonOf } from './controllers/shared.ts';
-import { holderIn, ownerIn, poll } from './observe.ts';
-import { type FollowedRelease, permissionsOf, unreachedUntil, withAnalysis } from './prepare.ts';
-import * as notes from './release-note.ts';
-import { bareNote, planOf, revisionIn } from './track.ts';
-import { commandsInForce } from './write.ts';
+import { asRecordArray, omitKeys, parseDeployment, toJson } from '../workloads/deployment/read/shape.ts';
+import { areTemplatesSameVersion } from '../workloads/deployment/read/template.ts';
+import { assignImagesToContainers, type ImageChoice } from '../workloads/deployment/version/images.ts';
+import { checkManifestAgainstCluster, withStableRestartMarkers } from '../workloads/deployment/version/manifest.ts';
+import { type ControllerPoll, createApiCallTimeout } from './context.ts';
+import {
+  createReason,
+  getRevisionAnnotation,
+  hasRevisionTemplate,
+  listPodTemplateImages,
+} from './controllers/shared.ts';
+import { findPodTemplateObject, findVersionPodOwner, pollController } from './observe.ts';
+import {
+  type ControllerReleaseInput,
+  explainUnreachableUntil,
+  listControllerPermissions,
+  prepareMetricAnalysis,
+} from './prepare.ts';
+import { readReleaseNote } from './release-note.ts';
+import { buildControllerPlan, createDefaultReleaseNote, readCurrentRevision } from './track.ts';
+import { listActiveCommands } from './write.ts';
 
 /** The result of the pre-flight checks for a release that an external controller runs. */
-export interface Checked {
-  readonly snapshot: PollResult;
+export interface ControllerPreflight {
+  readonly snapshot: ControllerPoll;
   readonly version: ReleaseVersion;
   /** True if the pod template already has the requested version. */
   readonly isThere: boolean;
-  readonly note: Note;
+  readonly note: ReleaseNote;
   readonly permissions: readonly Permission[];
   readonly findings: readonly Finding[];
 }
 
 const checkControllerCompatibility = (
-  { spec }: FollowedRelease,
-  snapshot: PollResult,
+  { spec }: ControllerReleaseInput,
+  snapshot: ControllerPoll,
   { holder, images }: ReleaseVersion,
 ): readonly Finding[] => {
-  const untilProblem = unreachedUntil(snapshot, spec.conduct.until);
-  const previousNote = notes.read(snapshot.object);
+  const untilProblem = explainUnreachableUntil(snapshot, spec.conduct.until);
+  const previousNote = readReleaseNote(snapshot.object);
   // A pause that this action set ends with the release that it was for. The action never lifts a pause that a user or
   // another tool set.
-  const isPausedByAction = previousNote !== null && commandsInForce(previousNote).includes('pause');
-  const isPaused = snapshot.controller.read(snapshot, revisionIn(snapshot)).wait === 'paused';
+  const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');
+  const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
   return [
     ...(untilProblem === null
       ? []
-      : [finding('controller-until-weight', 'until', untilProblem, 'Use one of those weights, or `promotion`')]),
+      : [createFinding('controller-until-weight', 'until', untilProblem, 'Use one of those weights, or `promotion`')]),
     ...(spec.judgement.pods === undefined
       ? []
       : [
-          finding(
+          createFinding(
             'controller-pods-preset',
             'metrics',
-            `${snapshot.controller.title} already monitors the pods of ${refText(snapshot.ref)}, so \`preset: pods\` is not supported`,
+            `${snapshot.controller.title} already monitors the pods of ${formatObjectRef(snapshot.ref)}, so \`preset: pods\` is not supported`,
             'Remove `preset: pods`',
           ),
         ]),
-    ...(isPaused && !isPausedByAction && !carries(holder, { images, mark: null })
+    ...(isPaused && !isPausedByAction && !hasRevisionTemplate(holder, { images, mark: null })
       ? [
-          finding(
+          createFinding(
             'controller-paused',
-            refText(snapshot.ref),
-            `${refText(snapshot.ref)} is paused or suspended, so nothing would be released`,
+            formatObjectRef(snapshot.ref),
+            `${formatObjectRef(snapshot.ref)} is paused or suspended, so nothing would be released`,
             'Resume it, then re-run the job',
           ),
         ]
@@ -80,23 +90,28 @@ const checkControllerCompatibility = (
  * Dry-runs the pod template write, which shows whether it is accepted and how the API server completes the template.
  */
 const dryRunTemplateWrite = async (
-  input: FollowedRelease,
-  snapshot: PollResult,
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
   version: ReleaseVersion,
-): Promise<Pick<Checked, 'isThere' | 'findings'>> => {
+): Promise<Pick<ControllerPreflight, 'isThere' | 'findings'>> => {
   const { cluster, spec } = input;
   const { holder, images, owner, template } = version;
-  const liveTemplate = deploymentOf(holder).template;
+  const liveTemplate = parseDeployment(holder).template;
   if (owner !== null) {
-    const isTemplateApplied = carries(holder, { images, mark: null });
-    const isAlreadyStable = isTemplateApplied && carries(ownerIn(snapshot, 'stable'), { images, mark: null });
-    if (!isAlreadyStable || spec.manifest === null || writtenPaths(liveTemplate, template, '').length === 0)
+    const isTemplateApplied = hasRevisionTemplate(holder, { images, mark: null });
+    const isAlreadyStable =
+      isTemplateApplied && hasRevisionTemplate(findVersionPodOwner(snapshot, 'stable'), { images, mark: null });
+    if (
+      !isAlreadyStable ||
+      spec.manifest === null ||
+      listPathsDifferingFromManifest(liveTemplate, template, '').length === 0
+    )
       return { isThere: isTemplateApplied, findings: [] };
-    const message = `${ownerText(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
+    const message = `${describeManagingTool(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
     return {
       isThere: isTemplateApplied,
       findings: [
-        finding(
+        createFinding(
           'controller-manifest-same-images',
           spec.manifest.file,
           message,
@@ -105,25 +120,27 @@ const dryRunTemplateWrite = async (
       ],
     };
   }
-  const write = templateWrite(snapshot, version, markIn(holder));
-  const response = await cluster.send(write, { dryRun: true, signal: deadline() });
+  const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(holder));
+  const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
   if (response.kind !== 'ok')
-    return { isThere: false, findings: [problemFinding(response, refText(write.ref), cluster.server)] };
-  const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: deadline() };
+    return { isThere: false, findings: [toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server)] };
+  const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiCallTimeout() };
   return {
-    isThere: isSameVersion(deploymentOf(response.value).template, liveTemplate),
-    findings: spec.manifest === null ? [] : await checkTemplate(request, toJson(template)),
+    isThere: areTemplatesSameVersion(parseDeployment(response.value).template, liveTemplate),
+    findings: spec.manifest === null ? [] : await checkPodTemplate(request, toJson(template)),
   };
 };
 
 const explainReadFailure = async (
-  input: FollowedRelease,
-  snapshot: PollResult,
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
   failure: Finding,
 ): Promise<readonly Finding[]> => {
-  const permissions = permissionsOf(snapshot, { starts: true, steers: true });
+  const permissions = listControllerPermissions(snapshot, { starts: true, steers: true });
   const rbacFindings =
-    failure.code === 'forbidden' ? await checkRbac(input.cluster, permissions, snapshot.ref.namespace, deadline()) : [];
+    failure.code === 'forbidden'
+      ? await checkRbacPermissions(input.cluster, permissions, snapshot.ref.namespace, createApiCallTimeout())
+      : [];
   return rbacFindings.length === 0 ? [failure] : rbacFindings;
 };
 
@@ -131,46 +148,49 @@ const explainReadFailure = async (
  * Runs the pre-flight checks for an external controller's release, without writing. Fails with the findings that reject
  * it. If the version is already promoted, `left` reports the differences that remain.
  */
-export const check = async (
-  input: FollowedRelease,
-  initialSnapshot: PollResult,
+export const runControllerPreflight = async (
+  input: ControllerReleaseInput,
+  initialSnapshot: ControllerPoll,
 ): Promise<
-  Result<Checked | { readonly snapshot: PollResult; readonly left: readonly Finding[] }, readonly Finding[]>
+  Result<
+    ControllerPreflight | { readonly snapshot: ControllerPoll; readonly left: readonly Finding[] },
+    readonly Finding[]
+  >
 > => {
   const { spec, cluster } = input;
-  const pollResponse = await poll(input, initialSnapshot);
+  const pollResponse = await pollController(input, initialSnapshot);
   if (pollResponse.kind !== 'ok')
     return problem(
       await explainReadFailure(
         input,
         initialSnapshot,
-        problemFinding(pollResponse, refText(initialSnapshot.ref), cluster.server),
+        toApiErrorFinding(pollResponse, formatObjectRef(initialSnapshot.ref), cluster.server),
       ),
     );
   const snapshot = pollResponse.value;
-  const [holder, obstacles] = [holderIn(snapshot), snapshot.controller.obstacles(snapshot)];
-  const missingTargetFinding = finding(
+  const [holder, obstacles] = [findPodTemplateObject(snapshot), snapshot.controller.obstacles(snapshot)];
+  const missingTargetFinding = createFinding(
     'controller-target-missing',
-    refText(snapshot.ref),
-    `${refText(snapshot.controller.holder(snapshot))} does not exist`,
+    formatObjectRef(snapshot.ref),
+    `${formatObjectRef(snapshot.controller.holder(snapshot))} does not exist`,
   );
   if (holder === null) return problem(hasErrors(obstacles) ? obstacles : [missingTargetFinding]);
-  const version = versionOf(spec, snapshot, holder);
+  const version = resolveReleaseVersion(spec, snapshot, holder);
   const startsRelease = version.owner === null;
   const permissions = [
-    ...permissionsOf(snapshot, { starts: startsRelease, steers: startsRelease || spec.metrics.length > 0 }),
+    ...listControllerPermissions(snapshot, { starts: startsRelease, steers: startsRelease || spec.metrics.length > 0 }),
     ...input.sourcePermissions,
   ];
-  const rbacFindings = await checkRbac(cluster, permissions, snapshot.ref.namespace, deadline());
+  const rbacFindings = await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiCallTimeout());
   const earlyFindings = [
     ...obstacles,
     ...version.findings,
     ...checkControllerCompatibility(input, snapshot, version),
     ...rbacFindings,
   ];
-  if (hasErrors(earlyFindings)) return problem(withoutAcknowledged(earlyFindings, spec.surroundings.allow));
+  if (hasErrors(earlyFindings)) return problem(withoutAllowedWarnings(earlyFindings, spec.surroundings.allow));
   const { isThere: isTemplateApplied, findings: writeFindings } = await dryRunTemplateWrite(input, snapshot, version);
-  const revision = { ...revisionIn(snapshot), images: version.images };
+  const revision = { ...readCurrentRevision(snapshot), images: version.images };
   if (
     isTemplateApplied &&
     !hasErrors(writeFindings) &&
@@ -180,17 +200,17 @@ export const check = async (
       snapshot,
       left: [
         ...version.findings,
-        ...(await checkComparable(cluster, snapshot.ref.namespace, spec.manifest, deadline())),
+        ...(await checkChangedManifestObjects(cluster, snapshot.ref.namespace, spec.manifest, createApiCallTimeout())),
       ],
     });
-  const analysis = await withAnalysis(input, snapshot, {
-    ...bareNote(snapshot, spec.deployment),
+  const analysis = await prepareMetricAnalysis(input, snapshot, {
+    ...createDefaultReleaseNote(snapshot, spec.deployment),
     id: input.rolloutId,
     run: input.run,
     revision,
   });
-  const findings = withoutAcknowledged(
-    [...earlyFindings, ...allowing(writeFindings, spec.surroundings.allow), ...analysis.findings],
+  const findings = withoutAllowedWarnings(
+    [...earlyFindings, ...downgradeAllowedErrors(writeFindings, spec.surroundings.allow), ...analysis.findings],
     spec.surroundings.allow,
   );
   return hasErrors(findings)
@@ -199,24 +219,34 @@ export const check = async (
 };
 
 /** Builds the outcome of `command: plan` for a release that an external controller runs. */
-export const planned = ({ snapshot, note, version, permissions, findings }: Checked): Outcome => {
-  const plan = planOf(snapshot, note);
-  const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION}`];
-  const templateChange = { object: refText(snapshot.controller.holder(snapshot)), action: 'patch', fields } as const;
-  const noteChange = {
-    object: refText(snapshot.ref),
+export const buildControllerPlanOutcome = ({
+  snapshot,
+  note,
+  version,
+  permissions,
+  findings,
+}: ControllerPreflight): RunOutcome => {
+  const plan = buildControllerPlan(snapshot, note);
+  const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION_ANNOTATION}`];
+  const templateChange = {
+    object: formatObjectRef(snapshot.controller.holder(snapshot)),
     action: 'patch',
-    fields: [`metadata.annotations.${NOTE}`],
+    fields,
+  } as const;
+  const noteChange = {
+    object: formatObjectRef(snapshot.ref),
+    action: 'patch',
+    fields: [`metadata.annotations.${RELEASE_NOTE_ANNOTATION}`],
   } as const;
   return {
     kind: 'planned',
-    reason: reasonOf('planned', 'The plan was created. Nothing was changed'),
+    reason: createReason('planned', 'The plan was created. Nothing was changed'),
     details: {
       plan,
       findings,
       durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
       touches: version.owner === null ? [templateChange, noteChange] : [noteChange],
-      role: roleYaml(permissions, snapshot.ref.namespace),
+      role: formatRoleYaml(permissions, snapshot.ref.namespace),
       watchdogRole: null,
       peak: null,
       foresight: null,
@@ -227,66 +257,70 @@ export const planned = ({ snapshot, note, version, permissions, findings }: Chec
 /** The version to release, together with the object that holds its pod template. */
 interface ReleaseVersion extends ImageChoice {
   readonly holder: KubeObject;
-  readonly template: Fields;
+  readonly template: UnknownRecord;
   /** The GitOps tool that would revert the pod template, or null if the action may write it. */
-  readonly owner: Owner | null;
+  readonly owner: ManagingTool | null;
 }
 
-const withContainerImages = (template: Fields, images: ImageChoice['images']): Fields => {
-  const spec = fieldsOf(template['spec']);
-  const withNewImage = (containerSpec: Fields): Fields => ({
+const withContainerImages = (template: UnknownRecord, images: ImageChoice['images']): UnknownRecord => {
+  const spec = asRecord(template['spec']);
+  const withNewImage = (containerSpec: UnknownRecord): UnknownRecord => ({
     ...containerSpec,
     image: images.find(({ container }) => container === containerSpec['name'])?.image ?? containerSpec['image'],
   });
   const lists = ['containers', 'initContainers'].filter((list) => list in spec);
   return {
     ...template,
-    spec: { ...spec, ...Object.fromEntries(lists.map((list) => [list, items(spec[list]).map(withNewImage)])) },
+    spec: { ...spec, ...Object.fromEntries(lists.map((list) => [list, asRecordArray(spec[list]).map(withNewImage)])) },
   };
 };
 
-export const versionOf = ({ images, manifest }: Spec, snapshot: PollResult, holder: KubeObject): ReleaseVersion => {
-  const liveState = deploymentOf(holder);
+export const resolveReleaseVersion = (
+  { images, manifest }: Spec,
+  snapshot: ControllerPoll,
+  holder: KubeObject,
+): ReleaseVersion => {
+  const liveState = parseDeployment(holder);
   const ref = snapshot.controller.holder(snapshot);
-  const managingTool = ownerOf(holder, [['spec', 'template']]);
+  const managingTool = findManagingTool(holder, [['spec', 'template']]);
   // Plain Helm is ignored, because it reverts nothing before its next upgrade.
   const owner = managingTool?.tool === 'helm' ? null : managingTool;
   if (manifest === null) {
-    const imageChoice = chooseImages({ ...liveState, title: ref.kind }, images);
+    const imageChoice = assignImagesToContainers({ ...liveState, title: ref.kind }, images);
     return { ...imageChoice, holder, owner, template: withContainerImages(liveState.template, imageChoice.images) };
   }
-  const template = withRestart(writtenTemplate(manifest), liveState);
+  const template = withStableRestartMarkers(getManifestPodTemplate(manifest), liveState);
   const where = `${manifest.file}:${manifest.places.deployment.line}`;
   const findings =
     manifest.deployment['kind'] === ref.kind
-      ? manifestFindings(manifest, liveState, ref.namespace)
+      ? checkManifestAgainstCluster(manifest, liveState, ref.namespace)
       : [
-          finding(
+          createFinding(
             'controller-manifest-kind',
             where,
-            `The pod template is defined in ${refText(ref)}`,
+            `The pod template is defined in ${formatObjectRef(ref)}`,
             `Use a manifest that contains that ${ref.kind}`,
           ),
         ];
-  return { holder, owner, template, findings, images: imagesIn({ ...holder, spec: { template } }) };
+  return { holder, owner, template, findings, images: listPodTemplateImages({ ...holder, spec: { template } }) };
 };
 
 /**
  * Writes the pod template and the revision annotation in one patch, which fails if the template has changed since it
  * was read.
  */
-export const templateWrite = (
-  snapshot: PollResult,
+export const buildPodTemplatePatch = (
+  snapshot: ControllerPoll,
   { holder, template }: ReleaseVersion,
   revisionAnnotation: string | null,
-): Request => {
-  const metadata = fieldsOf(template['metadata']);
-  const otherAnnotations = without(fieldsOf(metadata['annotations']), new Set([REVISION]));
+): WriteRequest => {
+  const metadata = asRecord(template['metadata']);
+  const otherAnnotations = omitKeys(asRecord(metadata['annotations']), new Set([REVISION_ANNOTATION]));
   const allAnnotations =
-    revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION]: revisionAnnotation };
+    revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION_ANNOTATION]: revisionAnnotation };
   const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
-  return jsonPatch(snapshot.controller.holder(snapshot), [
-    testOf('/spec/template', toJson(deploymentOf(holder).template)),
-    addAt('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
+  return buildJsonPatchRequest(snapshot.controller.holder(snapshot), [
+    buildTestOperation('/spec/template', toJson(parseDeployment(holder).template)),
+    buildAddOperation('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
   ]);
 };

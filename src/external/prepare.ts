@@ -1,19 +1,19 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { DEPLOYMENT, type Permission, refText } from '../kube/objects/objects.ts';
-import { checkMetrics } from '../preflight/validate-metrics.ts';
-import { makePlan } from '../rollout/machine/make-plan.ts';
-import type { Note } from '../rollout/model/external-note.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { DEPLOYMENT, formatObjectRef, type Permission } from '../kube/objects/objects.ts';
+import { validateMetrics } from '../preflight/validate-metrics.ts';
+import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
+import type { ReleaseNote } from '../rollout/model/external-note.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { MetricSpec, Spec } from '../rollout/model/spec.ts';
 import { formatWeight } from '../util/format.ts';
-import type { Following, PollResult } from './context.ts';
-import { isCompared } from './machine/analysis.ts';
-import { asWorkload, namedByController } from './observe.ts';
-import { planOf } from './track.ts';
+import type { ControllerPoll, FollowContext } from './context.ts';
+import { hasSplitTraffic } from './machine/analysis.ts';
+import { createControllerWorkload, withControllerObjectNames } from './observe.ts';
+import { buildControllerPlan } from './track.ts';
 
 /** The inputs and dependencies for starting and following one release through an external controller. */
-export interface FollowedRelease extends Following {
+export interface ControllerReleaseInput extends FollowContext {
   readonly spec: Spec;
   readonly rolloutId: string;
   readonly sourcePermissions: readonly Permission[];
@@ -23,8 +23,8 @@ export interface FollowedRelease extends Following {
  * Lists the RBAC permissions to follow a release. `starts` adds those to write the pod template, and `steers` those to
  * send commands such as abort.
  */
-export const permissionsOf = (
-  snapshot: PollResult,
+export const listControllerPermissions = (
+  snapshot: ControllerPoll,
   needs: { readonly starts: boolean; readonly steers: boolean },
 ): readonly Permission[] => {
   const controllerPermissions = snapshot.controller.permissions.map((permission) =>
@@ -50,15 +50,15 @@ export const permissionsOf = (
 };
 
 /** Explains why the `until` weight is never reached in the controller's steps. Returns null if it is. */
-export const unreachedUntil = (snapshot: PollResult, until: Spec['conduct']['until']): string | null => {
+export const explainUnreachableUntil = (snapshot: ControllerPoll, until: Spec['conduct']['until']): string | null => {
   const weights = snapshot.controller.steps(snapshot).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
-  return `${formatWeight(until.weight)} is not a weight of ${refText(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
+  return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
 /** Under an external controller, canary and stable may share a Deployment name or a Service. */
 const canQuerySeparateVersions = (query: string, target: Target): boolean =>
-  placeholdersIn(query).some(
+  findPlaceholders(query).some(
     ({ name }) =>
       name === 'pods' ||
       name === 'arm' ||
@@ -66,40 +66,44 @@ const canQuerySeparateVersions = (query: string, target: Target): boolean =>
       (name === 'deployment' && target.canaryDeployment !== target.deployment),
   );
 
-const checkMetricSeparatesVersions = (metric: MetricSpec, target: Target, snapshot: PollResult): readonly Finding[] => {
+const checkMetricSeparatesVersions = (
+  metric: MetricSpec,
+  target: Target,
+  snapshot: ControllerPoll,
+): readonly Finding[] => {
   const query =
     metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
-  const selectsByName = placeholdersIn(query).some(({ name }) => name === 'deployment' || name === 'service');
+  const selectsByName = findPlaceholders(query).some(({ name }) => name === 'deployment' || name === 'service');
   if (!selectsByName || canQuerySeparateVersions(query, target)) return [];
-  const message = `The query would count canary and stable together, because they share that name under ${refText(snapshot.ref)}`;
-  return [finding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
+  const message = `The query would count canary and stable together, because they share that name under ${formatObjectRef(snapshot.ref)}`;
+  return [createFinding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
 };
 
 /** Validates the action's own metrics against stable, and adds their analysis settings to the `ReleaseNote`. */
-export const withAnalysis = async (
-  input: FollowedRelease,
-  snapshot: PollResult,
-  note: Note,
-): Promise<{ readonly note: Note; readonly findings: readonly Finding[] }> => {
-  const basePlan = planOf(snapshot, note);
-  const steps = basePlan.steps.filter(isCompared);
+export const prepareMetricAnalysis = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+): Promise<{ readonly note: ReleaseNote; readonly findings: readonly Finding[] }> => {
+  const basePlan = buildControllerPlan(snapshot, note);
+  const steps = basePlan.steps.filter(hasSplitTraffic);
   if (steps.length === 0 && input.spec.metrics.length > 0) {
-    const message = `${refText(snapshot.ref)} has no weight between 0% and 100%, so there is no traffic to compare`;
-    return { note, findings: [finding('controller-no-split', 'metrics', message, 'Remove `metrics`')] };
+    const message = `${formatObjectRef(snapshot.ref)} has no weight between 0% and 100%, so there is no traffic to compare`;
+    return { note, findings: [createFinding('controller-no-split', 'metrics', message, 'Remove `metrics`')] };
   }
   const spec = steps.length === 0 ? input.spec : { ...input.spec, steps };
-  const target = namedByController(basePlan.target, snapshot);
+  const target = withControllerObjectNames(basePlan.target, snapshot);
   const presets = input.presets.map((preset) => ({
     ...preset,
     variants: preset.variants.filter(({ requests }) => canQuerySeparateVersions(requests, target)),
   }));
-  const request = { ...input, spec, presets, workload: asWorkload(input.workload, snapshot) };
-  const metricsResult = await checkMetrics(
+  const request = { ...input, spec, presets, workload: createControllerWorkload(input.workload, snapshot) };
+  const metricsResult = await validateMetrics(
     { ...request, now: input.clock.now(), signal: input.cancelled },
     target,
     snapshot.seen,
   );
-  const planResult = makePlan(spec, {
+  const planResult = buildRolloutPlan(spec, {
     ...basePlan,
     ...metricsResult,
     settleMs: 0,

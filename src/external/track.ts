@@ -1,26 +1,32 @@
-import { MIN_FAILURES, ODDS } from '../analysis/verdict.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../analysis/verdict.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
-import type { Request } from '../kube/objects/objects.ts';
-import { foldLives } from '../rollout/machine/metrics.ts';
-import { withObservation } from '../rollout/machine/pods.ts';
-import { newStage } from '../rollout/machine/stage.ts';
-import { startRollout } from '../rollout/machine/start.ts';
+import type { WriteRequest } from '../kube/objects/objects.ts';
+import { recordPodRestarts } from '../rollout/machine/metrics.ts';
+import { recordObservedPods } from '../rollout/machine/pods.ts';
+import { createStageState } from '../rollout/machine/stage.ts';
+import { createInitialRollout } from '../rollout/machine/start.ts';
 import { type CommandName, ROLLOUT_COMMANDS } from '../rollout/model/command.ts';
-import { type ControllerStatus, isOver, UNNOTICED } from '../rollout/model/external.ts';
-import { isSameRelease, memosOf, type Note, type Revision, withWishes } from '../rollout/model/external-note.ts';
-import type { Plan, Run } from '../rollout/model/plan.ts';
+import { type ExternalReleaseStatus, isControllerReleaseOver, UNNOTICED_STATUS } from '../rollout/model/external.ts';
+import {
+  type FollowedRevision,
+  isNoteForRevision,
+  pickNotifierState,
+  type ReleaseNote,
+  withMergedCommands,
+} from '../rollout/model/external-note.ts';
+import type { Plan, RunInfo } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import { type Ms, problem, type Result } from '../util/units.ts';
-import type { Following, PollResult, Track } from './context.ts';
-import { carries, imagesIn, markIn } from './controllers/shared.ts';
-import { foldStatus } from './machine/fold.ts';
-import { holderIn, observationOf, ownerIn } from './observe.ts';
-import * as notes from './release-note.ts';
+import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
+import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './controllers/shared.ts';
+import { applyControllerStatus } from './machine/fold.ts';
+import { buildControllerObservation, findPodTemplateObject, findVersionPodOwner } from './observe.ts';
+import { readReleaseNote } from './release-note.ts';
 
 /** Returns the revision that the pod template currently has. */
-export const revisionIn = (snapshot: PollResult): Revision => ({
-  images: imagesIn(holderIn(snapshot)),
-  mark: markIn(holderIn(snapshot)),
+export const readCurrentRevision = (snapshot: ControllerPoll): FollowedRevision => ({
+  images: listPodTemplateImages(findPodTemplateObject(snapshot)),
+  mark: getRevisionAnnotation(findPodTemplateObject(snapshot)),
   baseline: snapshot.controller.baseline(snapshot),
   wasThere: true,
 });
@@ -28,10 +34,10 @@ export const revisionIn = (snapshot: PollResult): Revision => ({
 const MINUTE: Ms = 60_000;
 
 /** The settings for a release that this action did not start, and therefore does not analyse. */
-const NO_ANALYSIS_SETTINGS: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
+const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
   metrics: [],
   judgement: {
-    ...{ ...ODDS.balanced, minFailures: MIN_FAILURES, minRequests: 0 },
+    ...{ ...ODDS_THRESHOLDS.balanced, minFailures: MIN_FAILURES_FOR_ROLLBACK, minRequests: 0 },
     ...{ requireEvidence: null, ignoreFirstMs: 0, mode: 'decide', metrics: {} },
   },
   timings: {
@@ -41,16 +47,16 @@ const NO_ANALYSIS_SETTINGS: Pick<Note, 'metrics' | 'judgement' | 'timings' | 'co
   conduct: { until: null, holdMs: 0, onCancel: 'keep', approval: { approvers: [], selfApproval: true, timeoutMs: 0 } },
 };
 
-const UNKNOWN_RUN: Run = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
+const UNKNOWN_RUN: RunInfo = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
 /** Creates a `ReleaseNote` for the controller's current release, with no workflow run and no metrics. */
-export const bareNote = (snapshot: PollResult, deployment: string): Note => ({
+export const createDefaultReleaseNote = (snapshot: ControllerPoll, deployment: string): ReleaseNote => ({
   ...NO_ANALYSIS_SETTINGS,
   id: snapshot.ref.name,
   deployment,
   run: UNKNOWN_RUN,
-  revision: revisionIn(snapshot),
-  fromImages: imagesIn(ownerIn(snapshot, 'stable')),
+  revision: readCurrentRevision(snapshot),
+  fromImages: listPodTemplateImages(findVersionPodOwner(snapshot, 'stable')),
   startedAt: snapshot.at,
   leftAt: null,
   steps: [],
@@ -61,7 +67,7 @@ export const bareNote = (snapshot: PollResult, deployment: string): Note => ({
 });
 
 /** The steps are re-read from the controller's object each time, because users may edit them during a release. */
-export const planOf = (snapshot: PollResult, note: Note): Plan => {
+export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote): Plan => {
   const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
   const { controller, ref } = snapshot;
   return {
@@ -83,15 +89,16 @@ export const planOf = (snapshot: PollResult, note: Note): Plan => {
   };
 };
 
-export const statusIn = ({ rollout }: Track): ControllerStatus => rollout.followed?.standing ?? UNNOTICED;
+export const getControllerStatus = ({ rollout }: TrackedRelease): ExternalReleaseStatus =>
+  rollout.followed?.standing ?? UNNOTICED_STATUS;
 
 /** Returns the API requests that carry out a command, or the reason why it cannot be carried out. */
-export const requestsFor = (
-  { snapshot, note }: Pick<Track, 'snapshot' | 'note'>,
-  status: ControllerStatus,
+export const buildControllerCommandRequests = (
+  { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
+  status: ExternalReleaseStatus,
   name: CommandName,
-): Result<readonly Request[], string> => {
-  if (isOver(status)) return problem('the release has ended');
+): Result<readonly WriteRequest[], string> => {
+  if (isControllerReleaseOver(status)) return problem('the release has ended');
   if (name !== 'abort' && (note.stop !== null || status.phase === 'returning'))
     return problem('the release is already rolling back');
   if (name === 'pause' && status.wait === 'paused') return problem('the release is already paused');
@@ -105,11 +112,11 @@ export const requestsFor = (
  * `helm upgrade --force` and `kubectl replace` drop the revision annotation but keep the image. The images then
  * identify the release, unless stable already had them.
  */
-const readReleaseStatus = (snapshot: PollResult, { revision, fromImages }: Note): ControllerStatus => {
+const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: ReleaseNote): ExternalReleaseStatus => {
   const reportedStatus = snapshot.controller.read(snapshot, revision);
   const revisionByImages = { ...revision, mark: null, wasThere: true };
-  const isAnnotationMissing = [holderIn(snapshot), ownerIn(snapshot, 'stable')].some(
-    (object) => markIn(object) === null && carries(object, revisionByImages),
+  const isAnnotationMissing = [findPodTemplateObject(snapshot), findVersionPodOwner(snapshot, 'stable')].some(
+    (object) => getRevisionAnnotation(object) === null && hasRevisionTemplate(object, revisionByImages),
   );
   const hasNewImage = revision.images.some(
     ({ container, image }) =>
@@ -126,8 +133,8 @@ const readReleaseStatus = (snapshot: PollResult, { revision, fromImages }: Note)
  * Once the steps are over, the plan uses the steps that actually ran, because Flagger's status shows its default
  * iterations only while they run.
  */
-const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ControllerStatus): Plan => {
-  const areStepsOver = isOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
+const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalReleaseStatus): Plan => {
+  const areStepsOver = isControllerReleaseOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
   if (!areStepsOver || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
   const executedSteps = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
   return { ...plan, steps: executedSteps.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
@@ -137,54 +144,70 @@ const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ControllerSta
  * Updates the tracked release with the latest poll, and with commands that other jobs recorded in the release
  * annotation.
  */
-export const advanced = ({ clock }: Following, previous: Track, snapshot: PollResult = previous.snapshot): Track => {
-  const savedNote = notes.read(snapshot.object);
-  const isNoteForThisRelease = savedNote !== null && isSameRelease(savedNote, previous.note.revision);
-  const note = isNoteForThisRelease ? withWishes(previous.note, savedNote) : previous.note;
-  const observation = observationOf(snapshot);
+export const updateTrackedRelease = (
+  { clock }: FollowContext,
+  previous: TrackedRelease,
+  snapshot: ControllerPoll = previous.snapshot,
+): TrackedRelease => {
+  const savedNote = readReleaseNote(snapshot.object);
+  const isNoteForThisRelease = savedNote !== null && isNoteForRevision(savedNote, previous.note.revision);
+  const note = isNoteForThisRelease ? withMergedCommands(previous.note, savedNote) : previous.note;
+  const observation = buildControllerObservation(snapshot);
   const reportedStatus = readReleaseStatus(snapshot, note);
   const podProblem =
-    reportedStatus.phase === 'unnoticed' || isOver(reportedStatus) ? null : observation.canary?.problem;
+    reportedStatus.phase === 'unnoticed' || isControllerReleaseOver(reportedStatus)
+      ? null
+      : observation.canary?.problem;
   const status = {
     ...reportedStatus,
-    wait: isOver(reportedStatus) ? null : reportedStatus.wait,
+    wait: isControllerReleaseOver(reportedStatus) ? null : reportedStatus.wait,
     doing: podProblem ?? reportedStatus.doing,
   };
-  const commands = ROLLOUT_COMMANDS.filter((name) => requestsFor({ snapshot, note }, status, name).ok);
-  const metrics = foldLives(previous.rollout.metrics, observation);
+  const commands = ROLLOUT_COMMANDS.filter(
+    (name) => buildControllerCommandRequests({ snapshot, note }, status, name).ok,
+  );
+  const metrics = recordPodRestarts(previous.rollout.metrics, observation);
   // Pod health is recorded only during the steps, because before and after them the controller's canary may run another
   // version.
   const observedRollout =
-    previous.rollout.phase === 'progressing' ? withObservation(previous.rollout, observation) : previous.rollout;
+    previous.rollout.phase === 'progressing' ? recordObservedPods(previous.rollout, observation) : previous.rollout;
   const updatedRollout = {
     ...observedRollout,
-    plan: withExecutedSteps(planOf(snapshot, note), observedRollout, status),
+    plan: withExecutedSteps(buildControllerPlan(snapshot, note), observedRollout, status),
     observation,
     metrics,
   };
-  return { snapshot, note, rollout: foldStatus(updatedRollout, { standing: status, commands }, note, clock.now()) };
+  return {
+    snapshot,
+    note,
+    rollout: applyControllerStatus(updatedRollout, { standing: status, commands }, note, clock.now()),
+  };
 };
 
 /**
  * Restores a release from its release annotation, as the last job left it. The controller's current status is not
  * applied yet.
  */
-export const trackOf = ({ clock }: Following, snapshot: PollResult, note: Note): Track => {
+export const restoreTrackedRelease = (
+  { clock }: FollowContext,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+): TrackedRelease => {
   const { steps, startedAt, leftAt } = note;
   const now = clock.now();
   const rollout = {
-    ...startRollout(planOf(snapshot, note), startedAt),
+    ...createInitialRollout(buildControllerPlan(snapshot, note), startedAt),
     steps,
-    ...memosOf(note),
+    ...pickNotifierState(note),
     step: steps.length - 1,
-    stage: newStage('bake', now, now),
+    stage: createStageState('bake', now, now),
     lookedAt: leftAt ?? startedAt,
     unwatched: leftAt === null ? [] : [{ from: leftAt, to: now }],
   };
   return { snapshot, note, rollout };
 };
 
-export const warned = (release: Track, ...warnings: readonly string[]): Track => ({
+export const withReleaseWarnings = (release: TrackedRelease, ...warnings: readonly string[]): TrackedRelease => ({
   ...release,
   rollout: { ...release.rollout, warnings: [...new Set([...release.rollout.warnings, ...warnings])] },
 });

@@ -1,6 +1,6 @@
 import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
-import type { Cause } from '../rollout/model/signals.ts';
-import { type Advice, adviceParts } from '../util/advice.ts';
+import type { PresetFailureCause } from '../rollout/model/signals.ts';
+import { type AdviceParts, splitAdvice } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 
 /**
@@ -72,7 +72,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
   'internal-error': 'Please report it, with the log of this job',
 };
 
-const NEXT_STEP_BY_CAUSE: Readonly<Record<Cause, string | null>> = {
+const NEXT_STEP_BY_CAUSE: Readonly<Record<PresetFailureCause, string | null>> = {
   'client-errors':
     'Fix the new version and release it. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
   unanswered: "Look for a deadlock or an exhausted connection pool in the canary's logs, and release the fixed version",
@@ -106,29 +106,35 @@ const NEXT_STEP_BY_LOAD_METRIC: ReadonlyMap<string, string> = new Map([
  * Returns the advice to show after a rollback. Advice for the specific cause or metric takes precedence over advice for
  * the reason code.
  */
-export const nextStepAfter = ({ code, cause, metric }: Reason): string | null =>
-  (cause && NEXT_STEP_BY_CAUSE[cause]) ?? NEXT_STEP_BY_LOAD_METRIC.get(`${code} ${metric}`) ?? nextStep(code);
+export const getNextStepAfterRollback = ({ code, cause, metric }: Reason): string | null =>
+  (cause && NEXT_STEP_BY_CAUSE[cause]) ??
+  NEXT_STEP_BY_LOAD_METRIC.get(`${code} ${metric}`) ??
+  getNextStepForReason(code);
 
 /** Every rollback report links to this documentation page. */
-export const ROLLED_BACK_PAGE = 'docs/operate/rolled-back.md';
+export const ROLLBACK_DOCS_PAGE = 'docs/operate/rolled-back.md';
 
-export const nextStep = (code: ReasonCode): string | null => NEXT_STEPS[code];
+export const getNextStepForReason = (code: ReasonCode): string | null => NEXT_STEPS[code];
 
 /**
  * Returns a finding's own advice. An error without advice falls back to the default for its reason code, but a warning
  * does not.
  */
-export const adviceOf = ({ severity, code, advice }: Pick<Finding, 'severity' | 'code' | 'advice'>): Advice => {
-  const findingAdvice = adviceParts(advice ?? '');
+export const getFindingAdvice = ({
+  severity,
+  code,
+  advice,
+}: Pick<Finding, 'severity' | 'code' | 'advice'>): AdviceParts => {
+  const findingAdvice = splitAdvice(advice ?? '');
   const hasAdvice = findingAdvice.text !== '' || findingAdvice.toPaste !== '';
-  return hasAdvice || severity !== 'error' ? findingAdvice : { text: nextStep(code) ?? '', toPaste: '' };
+  return hasAdvice || severity !== 'error' ? findingAdvice : { text: getNextStepForReason(code) ?? '', toPaste: '' };
 };
 
 /**
  * Formats advice as one line. If the advice includes a snippet to paste, the line points to the job summary instead of
  * including it.
  */
-export const adviceLine = ({ text, toPaste }: Advice): string => {
+export const formatAdviceLine = ({ text, toPaste }: AdviceParts): string => {
   const line = text.replace(/[:.]$/, '');
   if (toPaste === '') return line;
   if (line === '') return 'See the job summary for the snippet to paste';

@@ -1,22 +1,22 @@
 // Applies the `allow` input. It accepts rule ids, and the values that error messages suggest, such as
 // `NetworkPolicy/deny-all` or `drift`.
 
-import { RULES } from './catalog/index.ts';
-import { type Finding, finding } from './finding.ts';
+import { RULE_CATALOG } from './catalog/index.ts';
+import { createFinding, type Finding } from './finding.ts';
 import { METRIC_ALLOWANCES } from './metric-allowances.ts';
-import { sentence } from './sentence.ts';
+import { toSentence } from './sentence.ts';
 
 const findAllowEntry = (name: string | undefined, allow: readonly string[]): string | undefined =>
   allow.find((entry) => entry.toLowerCase() === name?.toLowerCase());
 
-export const isAllowed = (name: string | undefined, allow: readonly string[]): boolean =>
+export const isListedInAllowInput = (name: string | undefined, allow: readonly string[]): boolean =>
   findAllowEntry(name, allow) !== undefined;
 
 /**
  * Downgrades the errors listed in `allow` to warnings, and notes that in their message. An error without an `allow`
  * value cannot be downgraded, even by its rule id.
  */
-export const allowing = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
+export const downgradeAllowedErrors = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
   findings.map((candidate) => {
     if (candidate.severity !== 'error' || candidate.allow === undefined) return candidate;
     const allowedBy = findAllowEntry(candidate.allow, allow) ?? findAllowEntry(candidate.rule, allow);
@@ -30,7 +30,7 @@ export const allowing = (findings: readonly Finding[], allow: readonly string[])
     const allowHint = `To continue with a warning, set \`allow: ${candidate.allow}\`.`;
     return {
       ...candidate,
-      advice: candidate.advice === null ? allowHint : `${sentence(candidate.advice)} ${allowHint}`,
+      advice: candidate.advice === null ? allowHint : `${toSentence(candidate.advice)} ${allowHint}`,
     };
   });
 
@@ -38,7 +38,7 @@ export const allowing = (findings: readonly Finding[], allow: readonly string[])
  * Removes warnings whose rule id is listed in `allow`. An error that the same `allow` entry downgraded to a warning
  * stays visible.
  */
-export const withoutAcknowledged = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
+export const withoutAllowedWarnings = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
   findings.filter(({ severity, rule, allowedBy }) => {
     const entry = findAllowEntry(rule, allow);
     return severity === 'error' || entry === undefined || entry === allowedBy;
@@ -48,13 +48,13 @@ export const withoutAcknowledged = (findings: readonly Finding[], allow: readonl
  * Warns about `allow` entries that match no finding, so that typos are noticed. Rule ids and the `allow` values for
  * metrics are exempt, because they may be needed in some runs only.
  */
-export const unusedAllowances = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
+export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
   const knownNames = [
-    ...Object.keys(RULES),
+    ...Object.keys(RULE_CATALOG),
     ...Object.values(METRIC_ALLOWANCES),
     ...findings.flatMap((candidate) => candidate.allow ?? []),
   ];
   return allow
-    .filter((entry) => !isAllowed(entry, knownNames))
-    .map((entry) => finding('allow-unused', 'allow', `\`${entry}\` does not match any finding in this run.`));
+    .filter((entry) => !isListedInAllowInput(entry, knownNames))
+    .map((entry) => createFinding('allow-unused', 'allow', `\`${entry}\` does not match any finding in this run.`));
 };

@@ -1,7 +1,7 @@
 import type { ReasonCode } from '../rollout/model/reason.ts';
-import { adviceParts } from '../util/advice.ts';
-import { RULES, type RuleId } from './catalog/index.ts';
-import type { Rule, Severity } from './catalog/rule.ts';
+import { splitAdvice } from '../util/advice.ts';
+import { RULE_CATALOG, type RuleId } from './catalog/index.ts';
+import type { FindingDefinition, Severity } from './catalog/rule.ts';
 
 /** A position in the user's inputs or config file. Line and column start at 1, and are null for a single-line input. */
 export interface Position {
@@ -67,14 +67,14 @@ export interface Finding {
 }
 
 /** Creates a finding with the severity and reason code from the rule catalog, unless `overrides` replaces them. */
-export const finding = (
+export const createFinding = (
   rule: RuleId,
   where: string,
   message: string,
   advice: string | null = null,
   overrides: Partial<Omit<Finding, 'rule' | 'where' | 'message' | 'advice'>> = {},
 ): Finding => {
-  const { severity, code }: Rule = RULES[rule];
+  const { severity, code }: FindingDefinition = RULE_CATALOG[rule];
   return { rule, severity, code, where, message, advice, ...overrides };
 };
 
@@ -85,14 +85,14 @@ export const hasErrors = (findings: readonly Finding[]): boolean =>
 export const withRuleId = (message: string, rule: string): string => `${message} [${rule}]`;
 
 /** Formats a finding as `message [rule-id] → next step`. */
-export const findingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, nextStep: string): string =>
+export const formatFindingLine = ({ message, rule }: Pick<Finding, 'message' | 'rule'>, nextStep: string): string =>
   nextStep === '' ? withRuleId(message, rule) : `${withRuleId(message.replace(/\.$/, ''), rule)} → ${nextStep}`;
 
 /**
  * Formats a warning as it is saved with the rollout. The advice follows on the same line, and any snippet to paste
  * follows on its own lines.
  */
-export const warningText = (warning: Finding): string => {
-  const { text, toPaste } = adviceParts(warning.advice ?? '');
-  return `${findingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
+export const formatWarningText = (warning: Finding): string => {
+  const { text, toPaste } = splitAdvice(warning.advice ?? '');
+  return `${formatFindingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
 };

@@ -1,25 +1,25 @@
 // Creates and formats findings that point to a position in the inputs or the config file.
 import type { RuleId } from './catalog/index.ts';
-import { type Finding, finding, type Position, withRuleId } from './finding.ts';
+import { createFinding, type Finding, type Position, withRuleId } from './finding.ts';
 
 export type ConfigFinding = Finding & { readonly rule: RuleId; readonly at: Position };
 
 export const hasPosition = (candidate: Finding): candidate is ConfigFinding => candidate.at !== undefined;
 
 /** Formats a position as `.github/canary.yml:14:9`, or as just the input's name if it has no line. */
-export const positionText = ({ file, line, column }: Position): string =>
+export const formatPosition = ({ file, line, column }: Position): string =>
   [file, ...(line === null ? [] : [line, ...(column === null ? [] : [column])])].join(':');
 
-export const findingAt = (rule: RuleId, at: Position, message: string): ConfigFinding => ({
-  ...finding(rule, positionText(at), message),
+export const createConfigFinding = (rule: RuleId, at: Position, message: string): ConfigFinding => ({
+  ...createFinding(rule, formatPosition(at), message),
   rule,
   at,
 });
 
 /** Returns a position without line or column, for a finding about a whole input or a missing input. */
-export const atInput = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
+export const getInputPosition = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
 
-export const asWarning = (error: Finding): Finding => ({ ...error, severity: 'warning' });
+export const downgradeToWarning = (error: Finding): Finding => ({ ...error, severity: 'warning' });
 
 // A line break or escape sequence in a message could start a new log line, which the GitHub runner may interpret as a
 // workflow command.
@@ -30,5 +30,5 @@ const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
  * position. The line starts with a path or an input's name, so the caller must guard against a leading `::`, which
  * marks a workflow command.
  */
-export const renderFinding = ({ at, message, rule }: Finding): string =>
-  withRuleId(at === undefined ? message : `${positionText(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '), rule);
+export const formatFindingWithPosition = ({ at, message, rule }: Finding): string =>
+  withRuleId(at === undefined ? message : `${formatPosition(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '), rule);

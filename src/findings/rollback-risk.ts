@@ -1,6 +1,6 @@
 import type { Finding, RollbackCause, RollbackRisk } from './finding.ts';
 
-export const predictingRollback = (finding: Finding, cause: RollbackCause, isCertain = false): Finding => ({
+export const withRollbackRisk = (finding: Finding, cause: RollbackCause, isCertain = false): Finding => ({
   ...finding,
   rollbackRisk: { cause, isCertain },
 });
@@ -9,7 +9,7 @@ export const predictingRollback = (finding: Finding, cause: RollbackCause, isCer
  * Returns the rollback that a finding predicts, or null. Metric warnings have no `rollbackRisk` field, so their risk is
  * derived from `cannotSucceed` and the reason code.
  */
-export const rollbackRiskOf = (finding: Finding): RollbackRisk | null => {
+export const getRollbackRisk = (finding: Finding): RollbackRisk | null => {
   if (finding.rollbackRisk) return finding.rollbackRisk;
   if (finding.code === 'metric-failed') return { cause: 'metric', isCertain: finding.cannotSucceed === true };
   if (finding.cannotSucceed !== true) return null;

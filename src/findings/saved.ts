@@ -4,7 +4,7 @@ import type { Finding } from './finding.ts';
 type SavedFinding = Record<'rule' | 'where' | 'message', string> & { readonly severity?: 'note' };
 
 /** Reduces pre-flight warnings and notes to the fields that a rollout saves for the `result` output and the report. */
-export const savedFindings = (findings: readonly Finding[]): readonly SavedFinding[] =>
+export const toSavedFindings = (findings: readonly Finding[]): readonly SavedFinding[] =>
   findings.map(({ rule = '', where, message, severity }) => ({
     rule,
     where,

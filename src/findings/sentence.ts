@@ -8,7 +8,7 @@ const FIRST_LETTER_OF_PLAIN_WORD = /^[a-z](?=[a-z']*[ ,])/;
  * Capitalises a message fragment from a router, a preset or the API client, and adds a full stop. Multi-line text ends
  * in a snippet, so it gets no full stop.
  */
-export const sentence = (clause: string): string => {
+export const toSentence = (clause: string): string => {
   const text = clause.replace(FIRST_LETTER_OF_PLAIN_WORD, (letter) => letter.toUpperCase());
   return /[.?!]$|\n/.test(text) ? text : `${text}.`;
 };

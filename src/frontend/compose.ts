@@ -1,70 +1,70 @@
 import { randomBytes } from 'node:crypto';
 import { systemClock } from '../adapters/clock.ts';
-import { createHttp } from '../adapters/http/http.ts';
-import { proxyFor } from '../adapters/http/proxy.ts';
-import { createTools } from '../adapters/tools.ts';
-import { type Application, openApplication } from '../application/application.ts';
-import { withHiddenLogs } from '../application/secrets.ts';
+import { createHttpClient } from '../adapters/http/http.ts';
+import { findProxyForUrl } from '../adapters/http/proxy.ts';
+import { createLocalTools } from '../adapters/tools.ts';
+import { type Application, createApplication } from '../application/application.ts';
+import { withMaskedPodLogs } from '../application/secrets.ts';
 import type { Adapters } from '../commands/dispatch.ts';
-import { readWorkflowFile } from '../config/release/workflow-file.ts';
-import { hiderOf } from '../config/secrets/without-credentials.ts';
+import { parseWorkflowFile } from '../config/release/workflow-file.ts';
+import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
 import type { Settings } from '../config/settings.ts';
 import { isDnsSubdomain } from '../config/text/names.ts';
-import { CONTROLLERS } from '../external/controllers/index.ts';
-import { createClient, type GitHubClient, isEnterpriseServer } from '../github/client.ts';
-import { type RunContext, runOf } from '../github/context.ts';
-import { createOutbox, type Outbox } from '../github/outbox.ts';
-import { buildReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
-import { createWaits, type Waits } from '../github/time-budget.ts';
-import { createWorkflows, ownRef } from '../github/workflows.ts';
-import { type ConnectedCluster, connect } from '../kube/client/cluster.ts';
+import { EXTERNAL_CONTROLLERS } from '../external/controllers/index.ts';
+import { createGitHubClient, type GitHubClient, isGitHubEnterpriseServer } from '../github/client.ts';
+import { type RunContext, toPlanRun } from '../github/context.ts';
+import { createGitHubOutbox, type GitHubOutbox } from '../github/outbox.ts';
+import { buildGitHubReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
+import { createGitHubTimeouts, type GitHubTimeouts } from '../github/time-budget.ts';
+import { createWorkflowsClient, readDispatchableRef } from '../github/workflows.ts';
+import { type ConnectedCluster, createClusterClient } from '../kube/client/cluster.ts';
 import { withGuardedDeletes } from '../kube/client/deletes.ts';
-import { shortHash } from '../kube/objects/fencing-tokens.ts';
-import { openReceivers } from '../notifiers/notify.ts';
+import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
+import { createNotificationReporter } from '../notifiers/notify.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Host } from '../ports/host.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { createAuthenticators } from '../providers/auth/index.ts';
-import { createSources } from '../providers/index.ts';
+import { createMetricsProvider } from '../providers/index.ts';
 import { createLoadSender } from '../providers/load/sender.ts';
 import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
-import { withEndpoints } from '../providers/web/index.ts';
+import { withEndpointMetrics } from '../providers/web/index.ts';
 import { createJournal, type Journal } from '../rollout/model/journal.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { createClusterId } from '../rollout/reconciler/cluster-id.ts';
-import type { Dependencies } from '../rollout/reconciler/context.ts';
-import { type FanOut, fanOut } from '../rollout/reconciler/reporting.ts';
-import { listOpen } from '../rollout/state/open-rollouts.ts';
+import { createClusterIdLookup } from '../rollout/reconciler/cluster-id.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { createReporterGroup, type ReporterGroup } from '../rollout/reconciler/reporting.ts';
+import { listOpenRollouts } from '../rollout/state/open-rollouts.ts';
 import { createStateStore } from '../rollout/state/state-store.ts';
-import { jobWatchdog } from '../rollout/watchdog/index.ts';
+import { createJobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
-import { REFUSED_ROUTES } from '../routers/refused.ts';
-import { CLUSTER_RULES } from '../rules/index.ts';
+import { UNSUPPORTED_ROUTERS } from '../routers/refused.ts';
+import { CLUSTER_CHECKS } from '../rules/index.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
 import { knativeWorkload } from '../workloads/knative/knative.ts';
-import { askedIn, configureAs } from './configure.ts';
-import { type EarlyWarnings, earlyWarnings } from './early-warnings.ts';
-import { readJobFile } from './files/job-file.ts';
+import { getParsedSpec, loadConfigurationForMode } from './configure.ts';
+import { createEarlyWarningLog, type EarlyWarningLog } from './early-warnings.ts';
+import { readCredentialFile } from './files/job-file.ts';
 import type { FrontEndLog, Invocation } from './invocation.ts';
-import { writePage } from './page/write.ts';
-import { createRecordReporter } from './records/deployment-records.ts';
+import { writeStatusPage } from './page/write.ts';
+import { createDeploymentRecordReporter } from './records/deployment-records.ts';
 
 interface ClusterLabel {
   readonly cluster?: string;
 }
 
-export interface Reporting {
-  readonly early: EarlyWarnings;
+export interface ReportingContext {
+  readonly early: EarlyWarningLog;
   readonly journal: Journal;
   readonly reporters: Reporters;
-  readonly reports: FanOut;
-  readonly outbox: Outbox;
+  readonly reports: ReporterGroup;
+  readonly outbox: GitHubOutbox;
   /** The reporter for Slack and other notification targets, or null if none is configured. */
   readonly notifier: ReturnType<typeof createRunNotifier>;
   readonly github: GitHubClient | null;
@@ -72,11 +72,11 @@ export interface Reporting {
    * The time limits for GitHub API calls. Code that blocks the job on GitHub runs inside `during`, which applies
    * shorter limits.
    */
-  readonly waits: Waits;
+  readonly waits: GitHubTimeouts;
   readonly settings: Settings;
   /** Passes the cluster connection to the reporters that read from the cluster. */
   readonly connected: (cluster: Cluster) => void;
-  readonly fleet: Fleet;
+  readonly fleet: FleetReporting;
   /** The cluster's name in reports, or an empty object if `cluster-name` is unset. */
   readonly named: ClusterLabel;
 }
@@ -114,29 +114,29 @@ const buildReportSettings = (
 
 const createEmptyReporters = (): Reporters => ({ all: [], commentUrl: () => null, reportPath: () => null });
 
-export const reportingOf = (
+export const createReportingContext = (
   run: Invocation,
   settings: Settings,
   spec: CommonSpec | null,
   allow: readonly string[] = [],
-): Reporting => {
+): ReportingContext => {
   const { context, log } = run;
-  const timeouts = createWaits();
+  const timeouts = createGitHubTimeouts();
   const github =
     settings.githubToken === null
       ? null
-      : createClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits: timeouts });
+      : createGitHubClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits: timeouts });
   const warn = (text: string): void => log.warning(text);
-  const clusterId = createClusterId();
+  const clusterId = createClusterIdLookup();
   const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
   const reportSettings = buildReportSettings(run, settings, spec, clusterLabel);
-  const outbox = createOutbox({
+  const outbox = createGitHubOutbox({
     client: github,
     settings: reportSettings,
     clusterMark: clusterId.of,
     sending: (unsentReports) => run.post?.saveUnsent(unsentReports),
   });
-  const reporters = (run.skipsGitHub === true ? createEmptyReporters : buildReporters)({
+  const reporters = (run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters)({
     client: outbox.client,
     context,
     settings: reportSettings,
@@ -144,16 +144,22 @@ export const reportingOf = (
     warn,
     clusterMark: outbox.clusterMark,
   });
-  const fleet = createFleet({ ...run, client: github, settings, workload: spec?.workload, now: systemClock.now });
+  const fleet = createFleetReporting({
+    ...run,
+    client: github,
+    settings,
+    workload: spec?.workload,
+    now: systemClock.now,
+  });
   const notifier = createRunNotifier(run, settings, fleet.kept);
   const allReporters = [outbox.reporter, ...reporters.all, fleet.records, ...(notifier === null ? [] : [notifier])];
-  const reports = fanOut(allReporters, warn);
+  const reports = createReporterGroup(allReporters, warn);
   const onConnected = (cluster: Cluster): void => {
     clusterId.connected(cluster);
     fleet.connected(cluster);
   };
   return {
-    early: earlyWarnings(run, allow),
+    early: createEarlyWarningLog(run, allow),
     journal: createJournal(),
     reporters,
     reports,
@@ -173,35 +179,35 @@ const createRunNotifier = (
   { receivers }: Settings,
   clusterLabel: ClusterLabel,
 ) =>
-  openReceivers({
+  createNotificationReporter({
     ...(receivers ?? { values: {}, headers: {} }),
     environment,
     cancelled,
-    run: { ...runOf(context), ...clusterLabel },
-    http: createHttp({ environment }),
+    run: { ...toPlanRun(context), ...clusterLabel },
+    http: createHttpClient({ environment }),
     clock: systemClock,
     warn: (text) => log.warning(text),
   });
 
-export const token = (): string => randomBytes(12).toString('hex');
+export const generateRandomToken = (): string => randomBytes(12).toString('hex');
 
 const createInputRedactor = ({ inputs }: Invocation) =>
-  hiderOf({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
+  createCredentialRedactor({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
 
-export const connectTo = (
+export const connectToCluster = (
   run: Invocation,
-  { settings, early }: Pick<Reporting, 'settings' | 'early'>,
+  { settings, early }: Pick<ReportingContext, 'settings' | 'early'>,
   holder: string,
-): ReturnType<typeof connect> => {
+): ReturnType<typeof createClusterClient> => {
   const { environment, log } = run;
-  const connection = (run.connect ?? connect)({
+  const connection = (run.connect ?? createClusterClient)({
     kubeconfig: settings.kubeconfig,
     context: settings.context,
     environment,
     // The User-Agent has a hash of the lock holder's id. It distinguishes runs in the API server's audit log without
     // revealing the id, which proves ownership of the lock.
-    userAgent: `canary-rollout/${shortHash(holder)}`,
-    proxyFor: (url) => proxyFor(url, environment),
+    userAgent: `canary-rollout/${computeShortHash(holder)}`,
+    proxyFor: (url) => findProxyForUrl(url, environment),
   });
   // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
   if (!connection.ok)
@@ -213,7 +219,7 @@ export const connectTo = (
   return ok(withGuardedDeletes(connection.value, logDelete));
 };
 
-export interface Ids {
+export interface RunIds {
   readonly holder: string;
   readonly rolloutId: string;
 }
@@ -237,13 +243,13 @@ const reportOtherRollout = async (
   // OpenTelemetry is disabled here, because the job's own reporters send the notifications. A warning about its
   // environment variables must not count as a failed GitHub report.
   const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
-  const reporting = reportingOf({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
+  const reporting = createReportingContext({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
   reporting.connected(cluster);
   const outcome = { kind: 'finished', rollout } as const;
   const sendReport = (reporter: Reporter): Promise<void> =>
     rollout.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
   const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
-  await fanOut(
+  await createReporterGroup(
     reporters.map((reporter) => ({ ...reporter, conclude: () => sendReport(reporter) })),
     warning,
   ).conclude(outcome, [], []);
@@ -251,7 +257,13 @@ const reportOtherRollout = async (
 };
 
 /** Builds the `Host` through which commands access the front end's log, files, identity and reporters. */
-export const hostOf = (run: Invocation, reporting: Reporting, spec: CommonSpec, cluster: Cluster, ids: Ids): Host => {
+export const createCommandHost = (
+  run: Invocation,
+  reporting: ReportingContext,
+  spec: CommonSpec,
+  cluster: Cluster,
+  ids: RunIds,
+): Host => {
   reporting.connected(cluster);
   return {
     log: {
@@ -263,11 +275,11 @@ export const hostOf = (run: Invocation, reporting: Reporting, spec: CommonSpec, 
     },
     cancelled: run.cancelled,
     files: {
-      readForController: () => askedIn(configureAs(run, 'followed')),
+      readForController: () => getParsedSpec(loadConfigurationForMode(run, 'followed')),
       saveRun: (savedRun) => run.post?.saveRun(savedRun),
     },
     identity: {
-      run: { ...runOf(run.context), ...reporting.fleet.kept },
+      run: { ...toPlanRun(run.context), ...reporting.fleet.kept },
       holder: { id: ids.holder, runUrl: run.context.runUrl },
       rolloutId: ids.rolloutId,
     },
@@ -280,26 +292,26 @@ export const hostOf = (run: Invocation, reporting: Reporting, spec: CommonSpec, 
   };
 };
 
-export const adaptersOf = (
+export const createCommandAdapters = (
   run: Invocation,
-  reporting: Reporting,
+  reporting: ReportingContext,
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Adapters => {
   const files = openApplicationRelease(run, spec, cluster);
   return {
-    cluster: withHiddenLogs(cluster, files.secrets),
+    cluster: withMaskedPodLogs(cluster, files.secrets),
     routers,
-    refused: REFUSED_ROUTES,
-    checks: CLUSTER_RULES,
+    refused: UNSUPPORTED_ROUTERS,
+    checks: CLUSTER_CHECKS,
     workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
     workloads: WORKLOADS,
-    controllers: CONTROLLERS,
+    controllers: EXTERNAL_CONTROLLERS,
     // The watchdog's settings come from the inputs and never from the saved state, which more people may be able to
     // write.
-    watchdog: jobWatchdog(spec.watchdog ?? null),
+    watchdog: createJobWatchdog(spec.watchdog ?? null),
     jobs: spec.jobs ?? [],
-    load: createLoadSender(spec.load ?? null, { cluster, http: createHttp({ environment: run.environment }) }),
+    load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),
     files,
     source: createMetricsSource(run, spec, cluster),
     readsLogs: spec.podLogs !== 'off',
@@ -307,7 +319,7 @@ export const adaptersOf = (
     ...createWorkflowDependencies(run, reporting),
     clock: systemClock,
     storeOf: (target) => openRolloutStateStore(cluster, target),
-    listOpen: (namespace, signal) => listOpen(cluster, namespace, signal),
+    listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
   };
 };
 
@@ -316,12 +328,12 @@ const openApplicationRelease = (
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): Application =>
-  openApplication({
+  createApplication({
     cluster,
     clock: systemClock,
     spec: spec.application,
     context: cluster.context,
-    tools: createTools({
+    tools: createLocalTools({
       workspace: context.workspace ?? process.cwd(),
       temporary: context.temporary,
       environment,
@@ -335,14 +347,14 @@ const openApplicationRelease = (
 
 const createWorkflowDependencies = (
   { context, environment }: Invocation,
-  { github }: Reporting,
-): Pick<Dependencies, 'workflows'> => {
+  { github }: ReportingContext,
+): Pick<JobDependencies, 'workflows'> => {
   const { apiUrl, repository } = context;
   if (github === null || repository === null) return {};
   const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
-  const ref = ownRef(environment);
+  const ref = readDispatchableRef(environment);
   return {
-    workflows: createWorkflows({ client: github, apiUrl, serverUrl, repository, ref, parse: readWorkflowFile }),
+    workflows: createWorkflowsClient({ client: github, apiUrl, serverUrl, repository, ref, parse: parseWorkflowFile }),
   };
 };
 
@@ -350,18 +362,18 @@ const createMetricsSource = (
   { environment, mask }: Invocation,
   { sources }: CommonSpec,
   cluster: Cluster,
-): Dependencies['source'] => {
+): JobDependencies['source'] => {
   const { credentialEnds, ...authenticators } = createAuthenticators({
-    http: createHttp({ environment }),
+    http: createHttpClient({ environment }),
     clock: systemClock,
     environment,
-    readFile: readJobFile,
+    readFile: readCredentialFile,
     mask,
   });
-  const source = createSources(sources, { ...authenticators, cluster, clock: systemClock });
+  const source = createMetricsProvider(sources, { ...authenticators, cluster, clock: systemClock });
   const scrapingSource = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
   return {
-    ...withEndpoints(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
+    ...withEndpointMetrics(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
     credentialEnds,
   };
 };
@@ -372,24 +384,24 @@ const openRolloutStateStore = (cluster: Cluster, { namespace, deployment }: Open
     namespace,
     deployment,
     clock: systemClock,
-    randomToken: token,
+    randomToken: generateRandomToken,
     routeKinds: routers.flatMap(({ kinds }) => kinds),
   });
 
 /** Reports which version runs in which cluster, through GitHub deployment records and the status page. */
-export interface Fleet {
+export interface FleetReporting {
   /**
    * The inputs of this run that are saved with the rollout, so that a later run that finishes it reports in the same
    * way.
    */
-  readonly kept: Pick<Run, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
+  readonly kept: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
   readonly records: Reporter;
   connected(cluster: Cluster): void;
   /**
    * Writes the status page if `page` is set. Returns the outcome unchanged, or a rejection if the page could not be
    * written.
    */
-  page(spec: ControlSpec, outcome: Outcome): Promise<Outcome>;
+  page(spec: ControlSpec, outcome: RunOutcome): Promise<RunOutcome>;
 }
 
 interface FleetReportingOptions {
@@ -407,7 +419,7 @@ const pickSavedRunSettings = ({
   services,
   environment,
   isRecorded,
-}: Settings): Fleet['kept'] => ({
+}: Settings): FleetReporting['kept'] => ({
   ...(clusterName === undefined ? {} : { cluster: clusterName }),
   ...(clusters === undefined ? {} : { clusters }),
   ...(services === undefined ? {} : { services }),
@@ -415,16 +427,23 @@ const pickSavedRunSettings = ({
   ...(isRecorded === undefined ? {} : { isRecorded }),
 });
 
-export const createFleet = ({ context, log, client, settings, workload, now }: FleetReportingOptions): Fleet => {
+export const createFleetReporting = ({
+  context,
+  log,
+  client,
+  settings,
+  workload,
+  now,
+}: FleetReportingOptions): FleetReporting => {
   const savedSettings = pickSavedRunSettings(settings);
   const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
-  const deploymentSite = { ...savedSettings, repository: runOf(context).repository };
+  const deploymentSite = { ...savedSettings, repository: toPlanRun(context).repository };
   const isKnative = workload === knativeWorkload.name;
-  const isEnterprise = isEnterpriseServer(context.apiUrl);
+  const isEnterprise = isGitHubEnterpriseServer(context.apiUrl);
   let cluster: Cluster | null = null;
   return {
     kept: savedSettings,
-    records: createRecordReporter({
+    records: createDeploymentRecordReporter({
       ...logging,
       client,
       cluster: () => cluster,
@@ -439,7 +458,7 @@ export const createFleet = ({ context, log, client, settings, workload, now }: F
       const { page, clusterName: name, clusters = [] } = settings;
       if (page === undefined || name === undefined) return outcome;
       const expectedClusters = clusters.flat();
-      return writePage(
+      return writeStatusPage(
         { ...logging, ...page, client, context, cluster, name, expected: expectedClusters, spec, now: now() },
         outcome,
       );

@@ -1,16 +1,21 @@
 import { basename, dirname, relative, sep } from 'node:path';
-import { type ConfigRead, type ConfigText, readSpec, unlessFollowed } from '../config/read.ts';
-import type { Catalogue } from '../config/release/routes.ts';
-import { credentialsIn } from '../config/text/credentials.ts';
-import { DEFAULT_CONFIG_PATHS, missingFile, pathProblem } from '../config/text/path.ts';
-import { unquoted } from '../config/text/quotes.ts';
-import { atInput, type ConfigFinding, findingAt } from '../findings/position.ts';
-import { groupOf } from '../kube/objects/objects.ts';
+import {
+  type ConfigResult,
+  deferControllerDependentErrors,
+  parseConfigToSpec,
+  type RawConfigText,
+} from '../config/read.ts';
+import type { AdapterCatalog } from '../config/release/routes.ts';
+import { findCredentialsInText } from '../config/text/credentials.ts';
+import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
+import { stripSurroundingQuotes } from '../config/text/quotes.ts';
+import { type ConfigFinding, createConfigFinding, getInputPosition } from '../findings/position.ts';
+import { getApiGroup } from '../kube/objects/objects.ts';
 import { PRESET_NAMES } from '../providers/presets/index.ts';
-import { VENDORS } from '../providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../providers/vendors/index.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { routeKinds } from '../routers/index.ts';
-import { REFUSED_ROUTES, WORDS_INSTEAD } from '../routers/refused.ts';
+import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../routers/refused.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import type { Invocation } from './invocation.ts';
 
@@ -18,7 +23,7 @@ import type { Invocation } from './invocation.ts';
  * Converts an absolute path inside the workspace, such as `${{ github.workspace }}/k8s/web.yaml`, to a relative one.
  * Other paths are returned unchanged.
  */
-export const withinWorkspace = (path: string, workspace: string): string =>
+export const toWorkspaceRelativePath = (path: string, workspace: string): string =>
   path.startsWith(`${workspace}${sep}`) ? relative(workspace, path) : path;
 
 /** Reads the config file that the `config` input names, or else the default config file if it exists. */
@@ -26,17 +31,19 @@ const loadConfigFile = ({
   inputs,
   context,
   namedPaths = [],
-}: Invocation): Pick<ConfigText, 'file' | 'spareFile'> & { readonly issue: ConfigFinding | null } => {
+}: Invocation): Pick<RawConfigText, 'file' | 'spareFile'> & { readonly issue: ConfigFinding | null } => {
   const configInput = inputs.values['config'];
   const workspace = context.workspace ?? process.cwd();
   const existingPaths = DEFAULT_CONFIG_PATHS.filter(
     (candidatePath) => readWorkspaceFile(workspace, candidatePath).kind !== 'missing',
   );
   const [path, spareFile] =
-    configInput === undefined ? existingPaths : [withinWorkspace(unquoted(configInput), workspace)];
+    configInput === undefined
+      ? existingPaths
+      : [toWorkspaceRelativePath(stripSurroundingQuotes(configInput), workspace)];
   if (path === undefined) return { file: null, issue: null };
   const isUserNamedPath = namedPaths.includes(path);
-  const pathError = isUserNamedPath ? null : pathProblem(path);
+  const pathError = isUserNamedPath ? null : findWorkspacePathProblem(path);
   const [root, pathInRoot] = isUserNamedPath ? [dirname(path), basename(path)] : [workspace, path];
   const result =
     pathError === null ? readWorkspaceFile(root, pathInRoot) : ({ kind: 'refused', why: pathError } as const);
@@ -44,40 +51,42 @@ const loadConfigFile = ({
     return { file: { path, text: result.text }, issue: null, ...(spareFile === undefined ? {} : { spareFile }) };
   const message =
     result.kind === 'missing'
-      ? missingFile(path, 'Check that the repository is checked out before this step', (candidatePath) =>
+      ? describeMissingFile(path, 'Check that the repository is checked out before this step', (candidatePath) =>
           readWorkspaceFile(workspace, candidatePath),
         )
       : result.why;
-  return { file: null, issue: findingAt('invalid-config-file', atInput('config'), message) };
+  return { file: null, issue: createConfigFinding('invalid-config-file', getInputPosition('config'), message) };
 };
 
 /** The size limit for `manifest` allows for a whole application, as printed by `kustomize build`. */
 const MAX_MANIFEST_KIB = 1_024;
 
-export const CATALOGUE: Catalogue = {
-  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: groupOf(kind) })),
+export const ADAPTER_CATALOG: AdapterCatalog = {
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
   wordsInstead: [
-    ...REFUSED_ROUTES.map(({ words, why, wayOut }) => ({ words, advice: `${why}; ${wayOut}` })),
-    ...WORDS_INSTEAD,
+    ...UNSUPPORTED_ROUTERS.map(({ words, why, wayOut }) => ({ words, advice: `${why}; ${wayOut}` })),
+    ...MISTAKEN_ROUTE_KINDS,
   ],
   presets: PRESET_NAMES,
-  stores: VENDORS,
+  stores: METRICS_VENDORS,
 };
 
 /**
  * Parses the configuration. If it is invalid for this action's own rollout, it is parsed again for Flagger or Argo
  * Rollouts, because only the cluster shows which of them runs the release.
  */
-export const configure = (run: Invocation): ConfigRead => {
-  const nativeResult = configureAs(run, 'own');
-  return 'issues' in nativeResult ? unlessFollowed(nativeResult, configureAs(run, 'followed')) : nativeResult;
+export const loadConfiguration = (run: Invocation): ConfigResult => {
+  const nativeResult = loadConfigurationForMode(run, 'own');
+  return 'issues' in nativeResult
+    ? deferControllerDependentErrors(nativeResult, loadConfigurationForMode(run, 'followed'))
+    : nativeResult;
 };
 
-export const configureAs = (run: Invocation, mode: 'own' | 'followed'): ConfigRead => {
+export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
   const { issue, ...files } = loadConfigFile(run);
   // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
   // masked in the log.
-  run.mask(credentialsIn(files.file?.text ?? ''));
+  run.mask(findCredentialsInText(files.file?.text ?? ''));
   const { values, unknown } = run.inputs;
   const workspace = run.context.workspace ?? process.cwd();
   const { temporary } = run.context;
@@ -92,8 +101,10 @@ export const configureAs = (run: Invocation, mode: 'own' | 'followed'): ConfigRe
   };
   const { manifest } = values;
   const inputs =
-    manifest === undefined ? values : { ...values, manifest: withinWorkspace(unquoted(manifest), workspace) };
-  return readSpec(
+    manifest === undefined
+      ? values
+      : { ...values, manifest: toWorkspaceRelativePath(stripSurroundingQuotes(manifest), workspace) };
+  return parseConfigToSpec(
     {
       inputs,
       unknownInputs: unknown,
@@ -104,10 +115,10 @@ export const configureAs = (run: Invocation, mode: 'own' | 'followed'): ConfigRe
       findConversions: run.findConversions,
       follows: mode === 'followed',
     },
-    CATALOGUE,
+    ADAPTER_CATALOG,
   );
 };
 
 /** Returns the spec of the release or control command, or null if the configuration is invalid. */
-export const askedIn = (result: ConfigRead): Spec | ControlSpec | null =>
+export const getParsedSpec = (result: ConfigResult): Spec | ControlSpec | null =>
   'spec' in result ? result.spec : 'control' in result ? result.control : null;

@@ -1,22 +1,22 @@
 // Logs warnings about the configuration and the kubeconfig immediately, before the run has an outcome to attach them
 // to.
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, warningText } from '../findings/finding.ts';
-import { renderFinding } from '../findings/position.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { type Finding, formatWarningText } from '../findings/finding.ts';
+import { formatFindingWithPosition } from '../findings/position.ts';
 import type { Invocation } from './invocation.ts';
 
-export interface EarlyWarnings {
+export interface EarlyWarningLog {
   readonly warn: (findings: readonly Finding[]) => void;
   /** The warnings logged so far, to be included in the `result` output. */
   readonly logged: readonly Finding[];
 }
 
-export const earlyWarnings = ({ log }: Invocation, allow: readonly string[] = []): EarlyWarnings => {
+export const createEarlyWarningLog = ({ log }: Invocation, allow: readonly string[] = []): EarlyWarningLog => {
   const logged: Finding[] = [];
   const warn = (findings: readonly Finding[]): void => {
-    for (const warning of withoutAcknowledged(findings, allow)) {
+    for (const warning of withoutAllowedWarnings(findings, allow)) {
       logged.push(warning);
-      log.warning(warning.at === undefined ? warningText(warning) : renderFinding(warning));
+      log.warning(warning.at === undefined ? formatWarningText(warning) : formatFindingWithPosition(warning));
     }
   };
   return { warn, logged };

@@ -1,37 +1,48 @@
 // Runs one command, from its inputs to its outcome. The action or the CLI then reports that outcome.
 import { systemClock } from '../adapters/clock.ts';
-import { runControl, runRelease } from '../commands/dispatch.ts';
-import { findActor, mayNotRelease } from '../github/actor.ts';
-import { fitsRollout } from '../github/chatops.ts';
-import { openThread, type Thread } from '../github/command-reply.ts';
+import { runControlCommand, runReleaseCommand } from '../commands/dispatch.ts';
+import { authorizeCommandActor, findReleaseDenialReason } from '../github/actor.ts';
+import { findCommentRolloutMismatch } from '../github/chatops.ts';
+import { type CommandThread, openCommandThread } from '../github/command-reply.ts';
 import { withPullRequest } from '../github/comment.ts';
-import { resolveContext } from '../github/context.ts';
-import { patient } from '../github/retrying-client.ts';
-import { sourceNotices, sourcePermissions } from '../providers/index.ts';
-import { endpointPermissions } from '../providers/web/index.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
-import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
+import { resolvePullRequestHead } from '../github/context.ts';
+import { withRateLimitRetry } from '../github/retrying-client.ts';
+import { listMetricsProviderNotices, listMetricsProviderPermissions } from '../providers/index.ts';
+import { listEndpointMetricPermissions } from '../providers/web/index.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
+import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection } from '../rollout/model/rejection.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import { type Released, released } from '../rollout/reconciler/run-to-end.ts';
-import { adaptersOf, connectTo, hostOf, type Ids, type Reporting, reportingOf, token } from './compose.ts';
-import { askedIn } from './configure.ts';
-import { configureWithConversions } from './convert-manifests.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import {
+  connectToCluster,
+  createCommandAdapters,
+  createCommandHost,
+  createReportingContext,
+  generateRandomToken,
+  type ReportingContext,
+  type RunIds,
+} from './compose.ts';
+import { getParsedSpec } from './configure.ts';
+import { loadConfigurationWithConversions } from './convert-manifests.ts';
 import type { Invocation } from './invocation.ts';
 
-export const newIds = (): Ids => ({ holder: token(), rolloutId: token() });
+export const generateRunIds = (): RunIds => ({ holder: generateRandomToken(), rolloutId: generateRandomToken() });
 
-export interface Executed {
-  readonly reporting: Reporting;
-  readonly ended: Released;
+export interface ExecutionResult {
+  readonly reporting: ReportingContext;
+  readonly ended: JobResult;
   /** The parsed spec, or null if the configuration is invalid. */
   readonly asked: Spec | ControlSpec | null;
 }
 
 /** Runs any command except `migrate`. */
-export const execute = async (invocation: Invocation, ids: Ids = newIds()): Promise<Executed> => {
-  const { run, read } = await configureWithConversions(invocation);
-  const spec = askedIn(read);
-  const reporting = reportingOf(run, read.settings, spec, read.allow);
+export const executeInvocation = async (
+  invocation: Invocation,
+  ids: RunIds = generateRunIds(),
+): Promise<ExecutionResult> => {
+  const { run, read } = await loadConfigurationWithConversions(invocation);
+  const spec = getParsedSpec(read);
+  const reporting = createReportingContext(run, read.settings, spec, read.allow);
   // The `metrics-not-configured` warning is deferred, because it does not apply if Flagger or Argo Rollouts analyses
   // the canary.
   reporting.early.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
@@ -40,40 +51,51 @@ export const execute = async (invocation: Invocation, ids: Ids = newIds()): Prom
   const result =
     'spec' in read
       ? await authoriseAndRunRelease(run, reporting, read.spec, ids)
-      : await replyWithRejection(run, reporting, run.inputs.values['command'] ?? 'run', misconfigured(read.issues));
+      : await replyWithRejection(
+          run,
+          reporting,
+          run.inputs.values['command'] ?? 'run',
+          buildInvalidConfigRejection(read.issues),
+        );
   return { reporting, asked: spec, ended: result };
 };
 
 const authoriseAndRunRelease = async (
   run: Invocation,
-  reporting: Reporting,
+  reporting: ReportingContext,
   spec: Spec,
-  ids: Ids,
-): Promise<Released> => {
+  ids: RunIds,
+): Promise<JobResult> => {
   const { github, waits } = reporting;
   if (spec.command === 'rollback') {
-    const actor = await findActor(run.context, github, spec.command);
+    const actor = await authorizeCommandActor(run.context, github, spec.command);
     if (!('ok' in actor))
-      return replyWithRejection(run, reporting, spec.command, rejection(actor.refused.code, actor.refused.text));
+      return replyWithRejection(run, reporting, spec.command, buildRejection(actor.refused.code, actor.refused.text));
   }
-  const context = await waits.during(async () => withPullRequest(github, await resolveContext(github, run.context)));
-  const denial = spec.command === 'run' ? await mayNotRelease(context, github) : null;
-  if (denial !== null) return released(rejection(denial.code, denial.text));
-  const cluster = connectTo(run, reporting, ids.holder);
-  if (!cluster.ok && spec.followed?.isKindNamed === false) return released(misconfigured(spec.followed.otherwise));
-  if (!cluster.ok) return released(unconnected(cluster.problem));
+  const context = await waits.during(async () =>
+    withPullRequest(github, await resolvePullRequestHead(github, run.context)),
+  );
+  const denial = spec.command === 'run' ? await findReleaseDenialReason(context, github) : null;
+  if (denial !== null) return toJobResult(buildRejection(denial.code, denial.text));
+  const cluster = connectToCluster(run, reporting, ids.holder);
+  if (!cluster.ok && spec.followed?.isKindNamed === false)
+    return toJobResult(buildInvalidConfigRejection(spec.followed.otherwise));
+  if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
   const namespace = spec.namespace ?? cluster.value.defaultNamespace;
-  const host = hostOf({ ...run, context }, reporting, spec, cluster.value, ids);
-  return runRelease(host, adaptersOf(run, reporting, spec, cluster.value), {
+  const host = createCommandHost({ ...run, context }, reporting, spec, cluster.value, ids);
+  return runReleaseCommand(host, createCommandAdapters(run, reporting, spec, cluster.value), {
     spec,
-    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, namespace)],
-    sourceNotices: sourceNotices(spec.sources, namespace),
+    sourcePermissions: [
+      ...listMetricsProviderPermissions(spec.sources),
+      ...listEndpointMetricPermissions(spec, namespace),
+    ],
+    sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
   });
 };
 
-const openReplyThread = (run: Invocation, reporting: Reporting, commandName: string): Thread => {
+const openReplyThread = (run: Invocation, reporting: ReportingContext, commandName: string): CommandThread => {
   const warn = (text: string): void => run.log.warning(text);
-  return openThread({
+  return openCommandThread({
     ...reporting.named,
     client: reporting.outbox.replyClient,
     context: run.context,
@@ -89,13 +111,13 @@ const openReplyThread = (run: Invocation, reporting: Reporting, commandName: str
  */
 const replyWithRejection = async (
   run: Invocation,
-  reporting: Reporting,
+  reporting: ReportingContext,
   commandName: string,
-  outcome: Outcome,
-): Promise<Released> => {
+  outcome: RunOutcome,
+): Promise<JobResult> => {
   if (commandName !== 'run' && commandName !== 'plan')
     await reporting.waits.during(() => openReplyThread(run, reporting, commandName).conclude(outcome));
-  return released(outcome);
+  return toJobResult(outcome);
 };
 
 /**
@@ -104,10 +126,10 @@ const replyWithRejection = async (
  */
 const runControlCommandAndReply = async (
   run: Invocation,
-  reporting: Reporting,
+  reporting: ReportingContext,
   spec: ControlSpec,
-  ids: Ids,
-): Promise<Released> => {
+  ids: RunIds,
+): Promise<JobResult> => {
   const thread = openReplyThread(run, reporting, spec.command);
   const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.seen());
   await reporting.waits.during(() => thread.conclude(result.outcome));
@@ -116,27 +138,27 @@ const runControlCommandAndReply = async (
 
 const authoriseAndRunControlCommand = async (
   run: Invocation,
-  reporting: Reporting,
+  reporting: ReportingContext,
   spec: ControlSpec,
-  ids: Ids,
+  ids: RunIds,
   onAuthorised: () => void,
-): Promise<Released> => {
-  const github = reporting.github && patient(reporting.github, run.cancelled, run.log.headline);
-  const actor = await findActor(run.context, github, spec.command);
-  if (!('ok' in actor)) return released(rejection(actor.refused.code, actor.refused.text));
+): Promise<JobResult> => {
+  const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
+  const actor = await authorizeCommandActor(run.context, github, spec.command);
+  if (!('ok' in actor)) return toJobResult(buildRejection(actor.refused.code, actor.refused.text));
   onAuthorised();
-  const cluster = connectTo(run, reporting, ids.holder);
-  if (!cluster.ok) return released(unconnected(cluster.problem));
+  const cluster = connectToCluster(run, reporting, ids.holder);
+  if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
   const { by, comment } = actor.ok;
-  return runControl(
-    hostOf(run, reporting, spec, cluster.value, ids),
-    adaptersOf(run, reporting, spec, cluster.value),
+  return runControlCommand(
+    createCommandHost(run, reporting, spec, cluster.value, ids),
+    createCommandAdapters(run, reporting, spec, cluster.value),
     spec,
     {
       by,
       commandId: comment?.id ?? ids.rolloutId,
       rolloutId: comment?.rolloutId ?? null,
-      mayNotSteer: (rollout) => (comment === null ? null : fitsRollout(comment, rollout)),
+      mayNotSteer: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
     },
   );
 };

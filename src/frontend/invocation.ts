@@ -1,12 +1,12 @@
 // The types that a front end, the GitHub Action or the CLI, passes to their shared code.
 import type { RunContext } from '../github/context.ts';
-import type { Unsent } from '../github/outbox.ts';
-import type { connect } from '../kube/client/cluster.ts';
+import type { UnsentReports } from '../github/outbox.ts';
+import type { createClusterClient } from '../kube/client/cluster.ts';
 import type { FindConversions } from '../kube/manifests/read.ts';
-import type { Environment, Log, SavedRun } from '../ports/host.ts';
+import type { EnvironmentVariables, Log, SavedRun } from '../ports/host.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 
-export interface Inputs {
+export interface InvocationInputs {
   /** The trimmed input values by name. Empty inputs are omitted. */
   readonly values: Readonly<Record<string, string>>;
   /**
@@ -22,9 +22,9 @@ export interface FrontEndLog extends Log {
 }
 
 export interface Invocation {
-  readonly environment: Environment;
+  readonly environment: EnvironmentVariables;
   readonly context: RunContext;
-  readonly inputs: Inputs;
+  readonly inputs: InvocationInputs;
   readonly log: FrontEndLog;
   readonly cancelled: AbortSignal;
   /** Masks secrets that are obtained at run time, such as exchanged OIDC tokens, in all further output. */
@@ -35,14 +35,14 @@ export interface Invocation {
    */
   readonly post?: {
     readonly saveRun: (saved: SavedRun) => void;
-    readonly saveUnsent: (unsent: Unsent | null) => void;
+    readonly saveUnsent: (unsent: UnsentReports | null) => void;
   };
   /** The absolute paths that the user passed explicitly on the command line. They may be outside the workspace. */
   readonly namedPaths?: readonly string[];
   /** Returns the conversion by kubectl or Helm of a manifest that the built-in parser rejects. */
   readonly findConversions?: FindConversions;
   /** Replaces the default way to connect to the cluster, so that the CLI can apply kubectl's flags. */
-  readonly connect?: typeof connect;
+  readonly connect?: typeof createClusterClient;
   /** If true, the job summary, pull request comment and commit status are skipped without a warning. */
   readonly skipsGitHub?: boolean;
   /** Called with every state update of a rollout that this process runs. */

@@ -1,23 +1,28 @@
 import { posix } from 'node:path';
-import { readSpec } from '../config/read.ts';
+import { parseConfigToSpec } from '../config/read.ts';
 import type { Settings } from '../config/settings.ts';
-import { pathProblem } from '../config/text/path.ts';
-import { inputTree, piecesOf } from '../config/text/tree.ts';
-import { quote } from '../config/text/words.ts';
-import { atInput, type ConfigFinding, findingAt, renderFinding } from '../findings/position.ts';
-import { headlineOf } from '../migrate/print/report.ts';
-import { readCluster } from '../migrate/read/cluster.ts';
-import { type Read, readSources, together } from '../migrate/read/sources.ts';
-import { type Found, type Translation, translate } from '../migrate/translate.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
-import { misconfigured, rejection, unconnected } from '../rollout/model/rejection.ts';
+import { findWorkspacePathProblem } from '../config/text/path.ts';
+import { createInputTree, splitOnCommasAndLines } from '../config/text/tree.ts';
+import { quoteUserValue } from '../config/text/words.ts';
+import {
+  type ConfigFinding,
+  createConfigFinding,
+  formatFindingWithPosition,
+  getInputPosition,
+} from '../findings/position.ts';
+import { formatMigrationHeadline } from '../migrate/print/report.ts';
+import { readMigrationSourcesFromCluster } from '../migrate/read/cluster.ts';
+import { mergeSourceReadResults, readSourcesFromFile, type SourceReadResult } from '../migrate/read/sources.ts';
+import { convertAllReleases, type MigrationResult, type MigrationSources } from '../migrate/translate.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
+import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection } from '../rollout/model/rejection.ts';
 import { routeKinds } from '../routers/index.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { connectTo, token } from './compose.ts';
-import { CATALOGUE, withinWorkspace } from './configure.ts';
-import { earlyWarnings } from './early-warnings.ts';
+import { connectToCluster, generateRandomToken } from './compose.ts';
+import { ADAPTER_CATALOG, toWorkspaceRelativePath } from './configure.ts';
+import { createEarlyWarningLog } from './early-warnings.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
-import { yamlFilesIn } from './files/workspace-folder.ts';
+import { listWorkspaceYamlFiles } from './files/workspace-folder.ts';
 import type { Invocation } from './invocation.ts';
 
 const CLUSTER_SOURCE = 'cluster';
@@ -25,50 +30,57 @@ const CLUSTER_SOURCE = 'cluster';
 const MAX_SOURCE_FILE_KIB = 16_384;
 
 const buildSourceNotFoundFinding = (message: string): ConfigFinding =>
-  findingAt('migrate-source-not-found', atInput('from'), message);
+  createConfigFinding('migrate-source-not-found', getInputPosition('from'), message);
 
 const resolveMigrationFiles = (workspace: string, inputPath: string): Result<readonly string[], string> => {
-  const relativePath = inputPath === workspace ? '.' : withinWorkspace(inputPath, workspace) || '.';
+  const relativePath = inputPath === workspace ? '.' : toWorkspaceRelativePath(inputPath, workspace) || '.';
   if (relativePath === CLUSTER_SOURCE)
     return problem('`cluster` cannot be combined with paths. For a folder of that name, use `./cluster`');
-  const pathError = pathProblem(relativePath, 'the files to migrate');
+  const pathError = findWorkspacePathProblem(relativePath, 'the files to migrate');
   if (pathError !== null) return problem(pathError);
   const path = posix.normalize(relativePath.replaceAll('\\', '/'));
   const yamlFiles = path.includes('*')
-    ? yamlFilesIn(workspace, '.')?.filter((file) => posix.matchesGlob(file, path))
-    : yamlFilesIn(workspace, path);
+    ? listWorkspaceYamlFiles(workspace, '.')?.filter((file) => posix.matchesGlob(file, path))
+    : listWorkspaceYamlFiles(workspace, path);
   if (yamlFiles?.length) return ok(yamlFiles);
   const fileResult = yamlFiles === null ? readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB) : null;
   if (fileResult?.kind === 'read') return ok([path]);
   return problem(
     fileResult?.kind === 'refused'
       ? fileResult.why
-      : `No YAML file found at ${quote(path)} in the workspace. Check that the repository is checked out before this step`,
+      : `No YAML file found at ${quoteUserValue(path)} in the workspace. Check that the repository is checked out before this step`,
   );
 };
 
-const readMigrationSourcesFromFiles = ({ context }: Invocation, paths: readonly string[]): Result<Found, Outcome> => {
+const readMigrationSourcesFromFiles = (
+  { context }: Invocation,
+  paths: readonly string[],
+): Result<MigrationSources, RunOutcome> => {
   const workspace = context.workspace ?? process.cwd();
   const results = paths.map((path) => resolveMigrationFiles(workspace, path));
   const issues = results.flatMap((result) => (result.ok ? [] : [buildSourceNotFoundFinding(result.problem)]));
-  if (issues.length > 0) return problem(misconfigured(issues));
-  const readSourceFile = (path: string): Read => {
+  if (issues.length > 0) return problem(buildInvalidConfigRejection(issues));
+  const readSourceFile = (path: string): SourceReadResult => {
     const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
-    if (fileResult.kind === 'read') return readSources({ path, text: fileResult.text });
+    if (fileResult.kind === 'read') return readSourcesFromFile({ path, text: fileResult.text });
     return { sources: [], skipped: fileResult.kind === 'refused' ? [{ place: path, why: fileResult.why }] : [] };
   };
-  return ok(together([...new Set(results.flatMap((result) => (result.ok ? result.value : [])))].map(readSourceFile)));
+  return ok(
+    mergeSourceReadResults(
+      [...new Set(results.flatMap((result) => (result.ok ? result.value : [])))].map(readSourceFile),
+    ),
+  );
 };
 
-const readMigrationSourcesFromCluster = async (
+const connectAndReadMigrationSources = async (
   run: Invocation,
   settings: Settings,
   namespace: string | null,
-): Promise<Result<Found, Outcome>> => {
-  const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
-  if (!cluster.ok) return problem(unconnected(cluster.problem));
+): Promise<Result<MigrationSources, RunOutcome>> => {
+  const cluster = connectToCluster(run, { settings, early: createEarlyWarningLog(run) }, generateRandomToken());
+  if (!cluster.ok) return problem(buildKubeconfigRejection(cluster.problem));
   const searchNamespace = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
-  const sources = await readCluster(
+  const sources = await readMigrationSourcesFromCluster(
     cluster.value,
     searchNamespace,
     routeKinds.map(({ kind }) => kind),
@@ -77,8 +89,8 @@ const readMigrationSourcesFromCluster = async (
   if (sources.kind === 'ok') return ok(sources.value);
   return problem(
     sources.kind === 'forbidden'
-      ? rejection('forbidden', `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`)
-      : rejection('cluster-unreachable', sources.message),
+      ? buildRejection('forbidden', `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`)
+      : buildRejection('cluster-unreachable', sources.message),
   );
 };
 
@@ -90,29 +102,29 @@ const getActionReference = ({ environment }: Invocation): string => {
   return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(reference) ? reference : 'OWNER/canary-rollout@v1';
 };
 
-export const translated = async (run: Invocation): Promise<Result<Translation, Outcome>> => {
+export const runMigrateCommand = async (run: Invocation): Promise<Result<MigrationResult, RunOutcome>> => {
   const { values, unknown } = run.inputs;
   // The config file is ignored, because it belongs to an already migrated release, and its `deployment` would filter
   // out all others.
-  const config = readSpec({ inputs: values, unknownInputs: unknown, file: null }, CATALOGUE);
-  for (const warning of config.warnings) run.log.warning(renderFinding(warning));
-  if (!('control' in config)) return problem(misconfigured('issues' in config ? config.issues : []));
+  const config = parseConfigToSpec({ inputs: values, unknownInputs: unknown, file: null }, ADAPTER_CATALOG);
+  for (const warning of config.warnings) run.log.warning(formatFindingWithPosition(warning));
+  if (!('control' in config)) return problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
   const { namespace, deployment } = config.control;
-  const paths = piecesOf(inputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
+  const paths = splitOnCommasAndLines(createInputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
   const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;
   const sources = readsCluster
-    ? await readMigrationSourcesFromCluster(run, config.settings, namespace)
+    ? await connectAndReadMigrationSources(run, config.settings, namespace)
     : readMigrationSourcesFromFiles(run, paths);
   if (!sources.ok) return sources;
   const options = {
     deployment,
     namespace: namespace === '*' ? null : namespace,
     action: getActionReference(run),
-    catalogue: CATALOGUE,
+    catalogue: ADAPTER_CATALOG,
   };
-  const translation = translate(sources.value, options);
+  const translation = convertAllReleases(sources.value, options);
   if (translation.migrations.length > 0) return ok(translation);
-  const filterText = `${deployment === null ? '' : ` for ${quote(deployment)}`}${options.namespace === null ? '' : ` in ${quote(options.namespace)}`}`;
+  const filterText = `${deployment === null ? '' : ` for ${quoteUserValue(deployment)}`}${options.namespace === null ? '' : ` in ${quoteUserValue(options.namespace)}`}`;
   const advice = readsCluster
     ? "Use `namespace: '*'` to search all namespaces"
     : 'Set `from` to other files, or to `cluster`';
@@ -120,18 +132,18 @@ export const translated = async (run: Invocation): Promise<Result<Translation, O
     `No Canary, Rollout or k8s-deploy step found${filterText}. ${advice}`,
   );
   return problem(
-    misconfigured([
+    buildInvalidConfigRejection([
       notFoundFinding,
       ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
     ]),
   );
 };
 
-export const migrationOutcome = (translation: Result<Translation, Outcome>): Outcome =>
+export const toMigrationOutcome = (translation: Result<MigrationResult, RunOutcome>): RunOutcome =>
   translation.ok
     ? {
         kind: 'accepted',
-        reason: { code: 'translated', text: headlineOf(translation.value), metric: null },
+        reason: { code: 'translated', text: formatMigrationHeadline(translation.value), metric: null },
         rollouts: [],
         failed: false,
       }

@@ -1,16 +1,16 @@
-import { plain } from '../report/escape.ts';
+import { toSafeSingleLine } from '../report/escape.ts';
 import type { Reason } from '../rollout/model/reason.ts';
-import { type Proof, provenCommand } from './chatops.ts';
+import { type VerifiedComment, verifyCommentCommand } from './chatops.ts';
 import type { GitHubClient } from './client.ts';
 import type { RunContext } from './context.ts';
-import type { Cause } from './event-trust.ts';
-import { lackOf, permissionOf } from './permission.ts';
+import type { EventSender } from './event-trust.ts';
+import { describeMissingWriteAccess, fetchRepositoryAccess } from './permission.ts';
 
 export interface Actor {
   /** The GitHub login of the user who gave the command. It is saved as `Command.by`. */
   readonly by: string | null;
   /** The verified `/canary` comment that gave the command. Null if the command comes from any other workflow event. */
-  readonly comment: Proof | null;
+  readonly comment: VerifiedComment | null;
 }
 
 /**
@@ -45,20 +45,20 @@ const UNRESTRICTED_COMMANDS: ReadonlySet<string> = new Set(['status', 'sweep']);
  * Returns the login of the user who started this attempt. On a re-run, that may differ from the original actor, whose
  * permissions the run keeps.
  */
-export const actorOf = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
+export const getTriggeringActor = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
 
 /**
  * Identifies the user behind a control command, or refuses the command. A `/canary` comment is verified through the
  * GitHub API. Any other event must be triggered by a user with write access. An empty event name means that the process
  * is not on a GitHub runner.
  */
-export const findActor = async (
+export const authorizeCommandActor = async (
   context: RunContext,
   github: GitHubClient | null,
   command: string,
 ): Promise<{ readonly ok: Actor } | { readonly refused: Reason }> => {
   if (context.event === 'issue_comment') {
-    const verification = await provenCommand(context, github, command);
+    const verification = await verifyCommentCommand(context, github, command);
     if (!('ok' in verification)) return verification;
     return command === 'rollback'
       ? { refused: buildManualRollbackReason(context) }
@@ -67,7 +67,7 @@ export const findActor = async (
   if (context.event !== '' && !COMMAND_EVENTS.has(context.event)) {
     return {
       refused: buildUntrustedEventReason(
-        `anyone can trigger the event \`${plain(context.event, 60)}\`, and only pull request comments can be verified`,
+        `anyone can trigger the event \`${toSafeSingleLine(context.event, 60)}\`, and only pull request comments can be verified`,
       ),
     };
   }
@@ -77,7 +77,7 @@ export const findActor = async (
     cause.kind === 'writer' || UNRESTRICTED_COMMANDS.has(command) || isAbortByGitHubApp(context, command);
   const denialReason = needsNoPermissionCheck ? null : await checkSenderWriteAccess(context, github, cause);
   return denialReason === null
-    ? { ok: { by: actorOf(context), comment: null } }
+    ? { ok: { by: getTriggeringActor(context), comment: null } }
     : { refused: buildUntrustedEventReason(`${denialReason}. ${suggestOtherTriggers(command)}`) };
 };
 
@@ -114,7 +114,10 @@ const PUBLIC_DISCUSSION_EVENTS: ReadonlySet<string> = new Set([
  * access. A GitHub App at the start of a chain of runs is allowed, because apps that merge pull requests push under
  * their own name.
  */
-export const mayNotRelease = async (context: RunContext, github: GitHubClient | null): Promise<Reason | null> => {
+export const findReleaseDenialReason = async (
+  context: RunContext,
+  github: GitHubClient | null,
+): Promise<Reason | null> => {
   const { origin, cause } = context;
   if (origin !== 'same') return buildUntrustedEventReason(FORK_REJECTION_TEXT);
   if (cause.kind === 'writer') return null;
@@ -136,7 +139,7 @@ export const mayNotRelease = async (context: RunContext, github: GitHubClient | 
 const checkDiscussionEventSender = async (
   context: RunContext,
   github: GitHubClient | null,
-  cause: Extract<Cause, { kind: 'anybody' }>,
+  cause: Extract<EventSender, { kind: 'anybody' }>,
 ): Promise<Reason | null> => {
   if (context.isPrivate === true || cause.person.type === 'Bot') return null;
   const denialReason = await checkSenderWriteAccess(context, github, cause);
@@ -152,15 +155,18 @@ const checkDiscussionEventSender = async (
 const checkSenderWriteAccess = async (
   { repository }: RunContext,
   github: GitHubClient | null,
-  { what, person }: Extract<Cause, { kind: 'anybody' }>,
+  { what, person }: Extract<EventSender, { kind: 'anybody' }>,
 ): Promise<string | null> => {
   const { login, id, type } = person;
-  const explanation = `users without write access to this repository can trigger ${plain(what, 120)}`;
+  const explanation = `users without write access to this repository can trigger ${toSafeSingleLine(what, 120)}`;
   if (repository === null || login === null || id === null)
     return `${explanation}, and the event does not name its sender`;
-  if (type !== 'User') return `${explanation}, and ${plain(login, 60)} is an app, which can act for anyone`;
+  if (type !== 'User') return `${explanation}, and ${toSafeSingleLine(login, 60)} is an app, which can act for anyone`;
   if (github === null) return `${explanation}, and the sender cannot be verified without \`github-token\``;
-  const denialReason = lackOf(await permissionOf(github, repository, { login, id }), login);
+  const denialReason = describeMissingWriteAccess(
+    await fetchRepositoryAccess(github, repository, { login, id }),
+    login,
+  );
   return denialReason === null ? null : `${explanation}, and ${denialReason}`;
 };
 

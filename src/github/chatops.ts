@@ -1,19 +1,19 @@
-import { plain } from '../report/escape.ts';
+import { toSafeSingleLine } from '../report/escape.ts';
 import { ROLLOUT_COMMANDS } from '../rollout/model/command.ts';
 import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
-import { problemText } from './client.ts';
-import { type CommentEvent, type CommentRead, commentOf } from './comment-event.ts';
+import { describeGitHubProblem } from './client.ts';
+import { type CommentEvent, type IssueComment, parseIssueComment } from './comment-event.ts';
 import type { RunContext } from './context.ts';
-import { lackOf, permissionOf } from './permission.ts';
+import { describeMissingWriteAccess, fetchRepositoryAccess } from './permission.ts';
 
 /**
  * A `/canary` comment that may control a rollout. It was fetched again from GitHub, and its author has write access to
  * the repository.
  */
-export interface Proof {
+export interface VerifiedComment {
   /** The author's bare GitHub login, which is compared with the list of approvers. */
   readonly by: string;
   /** The comment's `Command.id`, which ensures that each comment is processed only once. */
@@ -27,7 +27,7 @@ export interface Proof {
   readonly rolloutId: string | null;
 }
 
-export type Proven = { readonly ok: Proof } | CommandRefusal;
+export type CommentVerification = { readonly ok: VerifiedComment } | CommandRefusal;
 
 interface CommandRefusal {
   readonly refused: Reason;
@@ -54,7 +54,7 @@ const refuseDueToRateLimit = (why: string): CommandRefusal =>
     `the comment and its author could not be verified: ${why}. To abort now, cancel the release's workflow run, or run \`command: abort\` from a \`workflow_dispatch\``,
   );
 
-export interface CommandLine {
+export interface CommentCommand {
   readonly name: string;
   readonly rolloutId: string | null;
 }
@@ -63,7 +63,7 @@ export interface CommandLine {
  * Parses a comment whose first line is exactly `/canary COMMAND` or `/canary COMMAND ROLLOUT-ID`. Returns null for any
  * other comment.
  */
-export const parseCommandLine = (body: string): CommandLine | null => {
+export const parseCommentCommand = (body: string): CommentCommand | null => {
   const [line = ''] = body.split(/\r?\n/, 1);
   const match = /^\/canary ([a-z]{1,20})(?: ([A-Za-z0-9._-]{1,63}))?[ \t]*$/.exec(line);
   return match?.[1] === undefined ? null : { name: match[1], rolloutId: match[2] ?? null };
@@ -74,11 +74,11 @@ export const parseCommandLine = (body: string): CommandLine | null => {
  * workflow's `if:` and the event payload are not trusted, so both facts are checked through the GitHub API. If a check
  * cannot be made, the command is refused. `findCommentRolloutMismatch` then matches the comment to the rollout.
  */
-export const provenCommand = async (
+export const verifyCommentCommand = async (
   context: RunContext,
   github: GitHubClient | null,
   command: string,
-): Promise<Proven> => {
+): Promise<CommentVerification> => {
   const { repository, comment: event } = context;
   if (context.event !== 'issue_comment' || event === null) return refuseUntrustedEvent('the event is not a comment');
   const refusal = checkCommentEvent(event) ?? checkCommentCommand(event.comment.body, command);
@@ -91,11 +91,11 @@ export const provenCommand = async (
   const person = { login: author.login, id: author.id };
   const [createdAt, permission] = await Promise.all([
     refetchCommentCreationTime(github, repository, id, event.comment),
-    permissionOf(github, repository, person),
+    fetchRepositoryAccess(github, repository, person),
   ]);
   if (typeof createdAt !== 'number') return createdAt;
   if (permission.kind === 'unknown' && permission.isRateLimited) return refuseDueToRateLimit(permission.why);
-  const denialReason = lackOf(permission, person.login);
+  const denialReason = describeMissingWriteAccess(permission, person.login);
   if (denialReason !== null) return refuseCommand(denialReason);
   return {
     ok: {
@@ -105,7 +105,7 @@ export const provenCommand = async (
       createdAt,
       repository: `${repository.owner}/${repository.name}`,
       pullRequest: issue,
-      rolloutId: parseCommandLine(event.comment.body)?.rolloutId ?? null,
+      rolloutId: parseCommentCommand(event.comment.body)?.rolloutId ?? null,
     },
   };
 };
@@ -118,7 +118,7 @@ const refetchCommentCreationTime = async (
   github: GitHubClient,
   repository: NonNullable<RunContext['repository']>,
   id: number,
-  eventComment: CommentRead,
+  eventComment: IssueComment,
 ): Promise<Ms | CommandRefusal> => {
   const response = await github.call('GET /repos/{owner}/{repo}/issues/comments/{comment_id}', {
     owner: repository.owner,
@@ -127,9 +127,9 @@ const refetchCommentCreationTime = async (
   });
   if (!response.ok && response.problem.kind === 'not-found') return refuseCommand('the comment was deleted');
   if (!response.ok && response.problem.kind === 'rate-limited')
-    return refuseDueToRateLimit(problemText(response.problem, ''));
+    return refuseDueToRateLimit(describeGitHubProblem(response.problem, ''));
   if (!response.ok) return refuseCommand(`the comment could not be fetched (${response.problem.message})`);
-  const currentComment = commentOf(response.value);
+  const currentComment = parseIssueComment(response.value);
   if (!isCommentUnchanged(currentComment, eventComment))
     return refuseCommand('the comment was changed. Write a new one');
   const createdAt = Date.parse(currentComment.createdAt ?? '');
@@ -148,7 +148,7 @@ const checkCommentEvent = ({ action, sender, isOnPullRequest, comment }: Comment
 };
 
 const checkCommentCommand = (body: string, command: string): CommandRefusal | null => {
-  const line = parseCommandLine(body);
+  const line = parseCommentCommand(body);
   if (line === null) {
     return refuseCommand('the first line must be `/canary COMMAND`, or `/canary COMMAND ROLLOUT-ID`, and nothing else');
   }
@@ -157,17 +157,17 @@ const checkCommentCommand = (body: string, command: string): CommandRefusal | nu
   }
   if (line.name !== command) {
     return refuseCommand(
-      `the comment asks for \`${line.name}\`, but the workflow passed \`command: ${plain(command, 20)}\``,
+      `the comment asks for \`${line.name}\`, but the workflow passed \`command: ${toSafeSingleLine(command, 20)}\``,
     );
   }
   return null;
 };
 
-const isCommentEdited = ({ createdAt, updatedAt }: CommentRead): boolean =>
+const isCommentEdited = ({ createdAt, updatedAt }: IssueComment): boolean =>
   createdAt === null || createdAt !== updatedAt;
 
 /** GitHub's timestamps have whole seconds, so an edit within the first second is only visible in the comment's body. */
-const isCommentUnchanged = (currentComment: CommentRead, eventComment: CommentRead): boolean =>
+const isCommentUnchanged = (currentComment: IssueComment, eventComment: IssueComment): boolean =>
   !isCommentEdited(currentComment) &&
   !currentComment.isByApp &&
   currentComment.author.type === 'User' &&
@@ -178,13 +178,16 @@ const isCommentUnchanged = (currentComment: CommentRead, eventComment: CommentRe
   currentComment.body === eventComment.body;
 
 /** Returns the reason why a verified comment cannot control this rollout, or null if it can. */
-export const fitsRollout = (comment: Proof, { plan, startedAt, asked }: Rollout): string | null => {
+export const findCommentRolloutMismatch = (
+  comment: VerifiedComment,
+  { plan, startedAt, asked }: Rollout,
+): string | null => {
   const { pullRequest, repository } = plan.run;
   if (pullRequest === null) return 'the rollout has no pull request. Run the workflow manually to control it';
   const isSamePullRequest =
     repository?.toLowerCase() === comment.repository.toLowerCase() && pullRequest === comment.pullRequest;
   if (!isSamePullRequest) {
-    return `the rollout belongs to pull request ${plain(repository ?? '', 140)}#${pullRequest}, and only comments there can control it`;
+    return `the rollout belongs to pull request ${toSafeSingleLine(repository ?? '', 140)}#${pullRequest}, and only comments there can control it`;
   }
   if (comment.rolloutId !== null && comment.rolloutId !== plan.target.rolloutId) {
     return `the open rollout is \`${plan.target.rolloutId}\`, not \`${comment.rolloutId}\``;

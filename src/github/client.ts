@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getOctokit } from '@actions/github';
-import { plain } from '../report/escape.ts';
+import { toSafeSingleLine } from '../report/escape.ts';
 import { formatTime } from '../util/format.ts';
-import { redactor } from '../util/redact.ts';
+import { createSecretRedactor } from '../util/redact.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
-import { field, numberAt, textAt } from './json.ts';
-import { createWaits, type Waits } from './time-budget.ts';
+import { getJsonField, getJsonNumber, getJsonString } from './json.ts';
+import { createGitHubTimeouts, type GitHubTimeouts } from './time-budget.ts';
 
 /**
  * Tracks the token's rate limit from GitHub's response headers. GitHub may ban an integration that keeps sending while
@@ -31,7 +31,7 @@ const RESET_MARGIN_MS: Ms = 1_000;
 const RESERVED_REQUEST_SHARE = 0.1;
 
 const readIntegerHeader = (headers: unknown, name: string): number | null => {
-  const text = textAt(headers, name) ?? '';
+  const text = getJsonString(headers, name) ?? '';
   return /^\d+$/.test(text) ? Number(text) : null;
 };
 
@@ -41,7 +41,7 @@ const readIntegerHeader = (headers: unknown, name: string): number | null => {
  */
 const computeMsUntilRateLimitReset = (headers: unknown, now: Ms): Ms | null => {
   const reset = readIntegerHeader(headers, 'x-ratelimit-reset');
-  const serverNow = Date.parse(textAt(headers, 'date') ?? '');
+  const serverNow = Date.parse(getJsonString(headers, 'date') ?? '');
   return reset === null
     ? null
     : Math.max(0, reset * 1_000 - (Number.isNaN(serverNow) ? now : serverNow)) + RESET_MARGIN_MS;
@@ -51,11 +51,11 @@ const computeMsUntilRateLimitReset = (headers: unknown, now: Ms): Ms | null => {
 const isRateLimited = (status: number, headers: unknown, message: string): boolean =>
   status === 429 ||
   (status === 403 &&
-    (textAt(headers, 'retry-after') !== null ||
+    (getJsonString(headers, 'retry-after') !== null ||
       readIntegerHeader(headers, 'x-ratelimit-remaining') === 0 ||
       /rate limit/i.test(message)));
 
-export const createRateLimit = (now: () => Ms = Date.now): RateLimit => {
+export const createRateLimitTracker = (now: () => Ms = Date.now): RateLimit => {
   let blockedUntil = 0;
   let lowUntil = 0;
   let backoffMs = MINUTE_MS;
@@ -101,7 +101,7 @@ export interface GitHubProblem {
 }
 
 /** True if retrying the same request later may succeed. */
-export const isTransient = ({ kind }: GitHubProblem): boolean =>
+export const isTransientGitHubProblem = ({ kind }: GitHubProblem): boolean =>
   ['rate-limited', 'server', 'unreachable'].includes(kind);
 
 type Params = Readonly<Record<string, unknown>>;
@@ -118,14 +118,14 @@ export interface GitHubClient extends Pick<RateLimit, 'isLow'> {
   call(route: string, parameters: Params): Promise<Result<unknown, GitHubProblem>>;
 }
 
-export interface ClientOptions {
+export interface GitHubClientOptions {
   readonly token: string;
   /**
    * The value of `GITHUB_API_URL`, which differs on GitHub Enterprise Server. `@actions/http-client` reads the proxy
    * settings from the environment.
    */
   readonly apiUrl: string;
-  readonly waits?: Waits;
+  readonly waits?: GitHubTimeouts;
   /** A rate-limited call is retried only if the limit ends within this time. */
   readonly patienceMs?: number;
   /** The delay before a request is retried after a network error or a 5xx response. */
@@ -133,7 +133,7 @@ export interface ClientOptions {
 }
 
 /** True for any API URL other than those of github.com and of GitHub Enterprise Cloud with data residency. */
-export const isEnterpriseServer = (apiUrl: string): boolean =>
+export const isGitHubEnterpriseServer = (apiUrl: string): boolean =>
   !/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/.test(apiUrl);
 
 const MAX_RATE_LIMIT_WAIT_MS = 5_000;
@@ -159,29 +159,29 @@ const withEtagCache = (send: SendRequest): SendRequest => {
         ...parameters,
         ...(cached && { headers: { 'if-none-match': cached.etag } }),
       });
-      const etag = textAt(response.headers, 'etag');
+      const etag = getJsonString(response.headers, 'etag');
       if (etag !== null) cache.set(key, { etag, data: response.data });
       return response;
     } catch (error) {
       // Octokit throws an error for a 304 Not Modified response.
-      if (cached === undefined || numberAt(error, 'status') !== 304) throw error;
-      return { data: cached.data, headers: field(error, 'response', 'headers') };
+      if (cached === undefined || getJsonNumber(error, 'status') !== 304) throw error;
+      return { data: cached.data, headers: getJsonField(error, 'response', 'headers') };
     }
   };
 };
 
-export const createClient = (options: ClientOptions): GitHubClient => {
+export const createGitHubClient = (options: GitHubClientOptions): GitHubClient => {
   const {
     token,
     apiUrl,
-    waits = createWaits(),
+    waits = createGitHubTimeouts(),
     patienceMs = MAX_RATE_LIMIT_WAIT_MS,
     retryMs = RETRY_DELAY_MS,
   } = options;
   // Node's error for an invalid header quotes its value, which would leak a token that contains a line break.
-  const redact = redactor([token]);
+  const redact = createSecretRedactor([token]);
   const { request } = getOctokit(token, { baseUrl: apiUrl, userAgent: 'canary-rollout', log: SILENT_LOGGER });
-  const limit = createRateLimit();
+  const limit = createRateLimitTracker();
   const send = withEtagCache((route, parameters) =>
     waits.request((signal) => request(route, { ...parameters, request: { signal } })),
   );
@@ -236,7 +236,7 @@ const SILENT_LOGGER = {
 };
 
 /** Creating a commit status is safe to retry, because only the latest status with a given name counts. */
-export const STATUS = 'POST /repos/{owner}/{repo}/statuses/{sha}';
+export const CREATE_STATUS_ROUTE = 'POST /repos/{owner}/{repo}/statuses/{sha}';
 
 /**
  * A POST without a response may have succeeded, so a retry could create a duplicate comment. A rate-limited POST had no
@@ -244,7 +244,7 @@ export const STATUS = 'POST /repos/{owner}/{repo}/statuses/{sha}';
  */
 const canRetryRequest = (route: string, attempt: Attempt): boolean =>
   !route.startsWith('POST ') ||
-  route === STATUS ||
+  route === CREATE_STATUS_ROUTE ||
   (!attempt.result.ok && attempt.result.problem.kind === 'rate-limited');
 
 interface FailureContext {
@@ -264,15 +264,15 @@ const buildRateLimitedAttempt = (limit: RateLimit, response: RateLimitResponse):
 };
 
 const classifyRequestError = (error: unknown, { retryMs, redact, limit }: FailureContext): Attempt => {
-  const status = numberAt(error, 'status');
-  const headers = field(error, 'response', 'headers');
+  const status = getJsonNumber(error, 'status');
+  const headers = getJsonField(error, 'response', 'headers');
   if (status === null || headers === null) {
     const { message, isLate } = describeNetworkError(error);
-    const unreachable = { kind: 'unreachable', status: null, message: plain(redact(message), 200) } as const;
+    const unreachable = { kind: 'unreachable', status: null, message: toSafeSingleLine(redact(message), 200) } as const;
     return { result: problem(unreachable), retryMs, isLate };
   }
-  const responseMessage = textAt(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
-  const message = plain(redact(responseMessage), 200);
+  const responseMessage = getJsonString(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
+  const message = toSafeSingleLine(redact(responseMessage), 200);
   const isLimited = isRateLimited(status, headers, responseMessage);
   limit.observe(headers, isLimited);
   if (isLimited) return buildRateLimitedAttempt(limit, { status, message });
@@ -291,10 +291,10 @@ const classifyHttpStatus = (status: number): GitHubProblem['kind'] => {
 
 /** Octokit and undici wrap the underlying network error in `cause`, so the chain of causes is searched. */
 const describeNetworkError = (error: unknown): { readonly message: string; readonly isLate: boolean } => {
-  const chain = [error, field(error, 'cause'), field(error, 'cause', 'cause')];
+  const chain = [error, getJsonField(error, 'cause'), getJsonField(error, 'cause', 'cause')];
   const timeoutError = chain.find((link) => link instanceof Error && link.name === 'TimeoutError');
   if (timeoutError instanceof Error) return { message: timeoutError.message, isLate: true };
-  const code = chain.map((link) => textAt(link, 'code')).find((text) => text !== null);
+  const code = chain.map((link) => getJsonString(link, 'code')).find((text) => text !== null);
   return { message: code ?? (error instanceof Error ? error.message : 'no response'), isLate: false };
 };
 
@@ -309,7 +309,11 @@ interface ErrorTracker {
  * `action` completes the warning "Could not …", such as "comment on the pull request". `permission` is the entry in the
  * workflow's `permissions:` that allows it.
  */
-export const createTrouble = (action: string, permission: string, warn: (text: string) => void): ErrorTracker => {
+export const createGitHubErrorTracker = (
+  action: string,
+  permission: string,
+  warn: (text: string) => void,
+): ErrorTracker => {
   let hasWarned = false;
   let isAccessDenied = false;
   const warnOnce = (text: string): void => {
@@ -320,7 +324,7 @@ export const createTrouble = (action: string, permission: string, warn: (text: s
     isHopeless: () => isAccessDenied,
     meet: (problem) => {
       isAccessDenied = isAccessDenied || problem.kind === 'forbidden' || problem.kind === 'unauthorised';
-      warnOnce(`Could not ${action}: ${problemText(problem, permission)}. The rollout is not affected.`);
+      warnOnce(`Could not ${action}: ${describeGitHubProblem(problem, permission)}. The rollout is not affected.`);
     },
     say: warnOnce,
   };
@@ -329,7 +333,10 @@ export const createTrouble = (action: string, permission: string, warn: (text: s
 /**
  * Describes a failed GitHub request. `permission` is the entry in the workflow's `permissions:` that the request needs.
  */
-export const problemText = ({ kind, status, message, retryAt }: GitHubProblem, permission: string): string => {
+export const describeGitHubProblem = (
+  { kind, status, message, retryAt }: GitHubProblem,
+  permission: string,
+): string => {
   switch (kind) {
     case 'forbidden':
       return `GitHub returned 403 (${message}). The job needs \`permissions: ${permission}\``;

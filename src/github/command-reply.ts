@@ -1,23 +1,31 @@
-import { renderComment } from '../report/comment.ts';
-import { code, type Inline, joined, link, prose, say, toMarkdown } from '../report/inline.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
+import { renderPullRequestComment } from '../report/comment.ts';
+import {
+  type InlineText,
+  inlineCode,
+  inlineLink,
+  inlineText,
+  inlineTextToMarkdown,
+  joinInlineText,
+  messageToInlineText,
+} from '../report/inline.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
 import type { Phase } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
-import { createTrouble } from './client.ts';
+import { createGitHubErrorTracker } from './client.ts';
 import type { RunContext } from './context.ts';
 
 /** Reacts and replies to the `/canary` comment that triggered this run. Replies never affect the rollout. */
-export interface Thread {
+export interface CommandThread {
   /**
    * Adds the "eyes" reaction once the comment is verified. Does not wait for GitHub, so that an abort is not delayed.
    */
   seen(): void;
   /** Reports the command's outcome with a reaction, and with a reply if it needs an explanation. Never throws. */
-  conclude(outcome: Outcome): Promise<void>;
+  conclude(outcome: RunOutcome): Promise<void>;
 }
 
-export interface ThreadOptions {
+export interface CommandThreadOptions {
   /** The GitHub client. Null if there is no token, in which case no reply is posted. */
   readonly client: GitHubClient | null;
   readonly context: RunContext;
@@ -36,15 +44,22 @@ export interface ThreadOptions {
  */
 type Reaction = 'eyes' | '+1' | '-1' | 'rocket' | 'confused';
 
-const NO_OP_THREAD: Thread = { seen: () => {}, conclude: () => Promise.resolve() };
+const NO_OP_THREAD: CommandThread = { seen: () => {}, conclude: () => Promise.resolve() };
 
 /** Replies are posted only if a person's comment triggered the run. A reply to a bot could start a loop of replies. */
-export const openThread = ({ client, context, command, cluster, now, warn }: ThreadOptions): Thread => {
+export const openCommandThread = ({
+  client,
+  context,
+  command,
+  cluster,
+  now,
+  warn,
+}: CommandThreadOptions): CommandThread => {
   const { repository, comment: event } = context;
   if (client === null || repository === null || event === null || event.action === 'deleted') return NO_OP_THREAD;
   const { id, issue, author } = event.comment;
   if (id === null || issue === null || author.type !== 'User') return NO_OP_THREAD;
-  const errors = createTrouble('reply to the comment', 'pull-requests: write', warn);
+  const errors = createGitHubErrorTracker('reply to the comment', 'pull-requests: write', warn);
   const repoParameters = { owner: repository.owner, repo: repository.name };
   const sendRequest = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<void> => {
     if (errors.isHopeless()) return;
@@ -76,7 +91,7 @@ const SUCCESS_PHASES_BY_COMMAND: Readonly<Record<string, readonly Phase[]>> = {
   abort: ['rolled-back'],
 };
 
-const selectReactionEmoji = (outcome: Outcome, command: string): Reaction => {
+const selectReactionEmoji = (outcome: RunOutcome, command: string): Reaction => {
   if (outcome.kind === 'rejected') return '-1';
   if (outcome.kind !== 'finished') return '+1';
   return SUCCESS_PHASES_BY_COMMAND[command]?.includes(outcome.rollout.phase) === true ? 'rocket' : 'confused';
@@ -92,10 +107,10 @@ interface CommandRequest {
  * Only a refusal and `status` get a reply, because the rollout's own comment shows everything else. A reply must not
  * begin like a command, or it could start a loop.
  */
-const buildReplyComment = (outcome: Outcome, request: CommandRequest, now: Ms): string | null => {
-  if (outcome.kind === 'rejected') return toMarkdown(formatRefusalReply(outcome.reason.text, request));
+const buildReplyComment = (outcome: RunOutcome, request: CommandRequest, now: Ms): string | null => {
+  if (outcome.kind === 'rejected') return inlineTextToMarkdown(formatRefusalReply(outcome.reason.text, request));
   if (outcome.kind !== 'accepted' || request.command !== 'status') return null;
-  return renderComment(outcome, {
+  return renderPullRequestComment(outcome, {
     now,
     journal: [],
     pods: [],
@@ -106,22 +121,24 @@ const buildReplyComment = (outcome: Outcome, request: CommandRequest, now: Ms): 
 };
 
 /** The reply does not begin with a slash, so that no workflow takes it for a command. */
-const formatRefusalReply = (why: string, { command, context, cluster }: CommandRequest): Inline => {
+const formatRefusalReply = (why: string, { command, context, cluster }: CommandRequest): InlineText => {
   const { comment, runUrl, workflowUrl } = context;
   const clusterSuffix = cluster === null ? '' : ` in ${cluster}`;
   const authorLogin = comment?.comment.author.login ?? '';
-  const details = runUrl === null ? say`` : say` (${link('details', runUrl)})`;
-  return say`👎 ${code(`/canary ${command}`)} by ${code(authorLogin)} was refused${clusterSuffix}: ${withWorkflowLink(why, workflowUrl)}.${details}`;
+  const details = runUrl === null ? inlineText`` : inlineText` (${inlineLink('details', runUrl)})`;
+  return inlineText`👎 ${inlineCode(`/canary ${command}`)} by ${inlineCode(authorLogin)} was refused${clusterSuffix}: ${withWorkflowLink(why, workflowUrl)}.${details}`;
 };
 
 /** Only the URL of the current workflow becomes a link. Any other URL in the text stays plain text. */
-const withWorkflowLink = (text: string, url: string | null): Inline => {
+const withWorkflowLink = (text: string, url: string | null): InlineText => {
   const sentence = text.replace(/\.$/, '');
-  if (url === null || !sentence.includes(url)) return prose(sentence);
-  return joined(
+  if (url === null || !sentence.includes(url)) return messageToInlineText(sentence);
+  return joinInlineText(
     sentence
       .split(url)
-      .flatMap((part, index) => (index === 0 ? [prose(part)] : [link('this workflow', url), prose(part)])),
+      .flatMap((part, index) =>
+        index === 0 ? [messageToInlineText(part)] : [inlineLink('this workflow', url), messageToInlineText(part)],
+      ),
     '',
   );
 };

@@ -1,6 +1,6 @@
-import { field, numberAt, textAt } from './json.ts';
+import { getJsonField, getJsonNumber, getJsonString } from './json.ts';
 
-export interface Author {
+export interface GitHubUser {
   readonly login: string | null;
   readonly id: number | null;
   /** The GitHub account type: `User`, `Bot`, `Organization` or `Mannequin`. */
@@ -8,10 +8,10 @@ export interface Author {
 }
 
 /** A comment from an event payload or from the GitHub API. Its contents are untrusted and not yet verified. */
-export interface CommentRead {
+export interface IssueComment {
   readonly id: number | null;
   readonly body: string;
-  readonly author: Author;
+  readonly author: GitHubUser;
   /** The creation time in ISO 8601. It equals `updatedAt` unless the comment was edited. */
   readonly createdAt: string | null;
   readonly updatedAt: string | null;
@@ -23,20 +23,20 @@ export interface CommentRead {
 
 export interface CommentEvent {
   readonly action: string | null;
-  readonly sender: Author;
+  readonly sender: GitHubUser;
   readonly isOnPullRequest: boolean;
-  readonly comment: CommentRead;
+  readonly comment: IssueComment;
 }
 
 /** Parses the payload of an `issue_comment` event. Returns null if the payload has no comment. */
-export const commentEventOf = (payload: unknown): CommentEvent | null => {
-  const comment = field(payload, 'comment');
-  if (comment === null || field(payload, 'issue') === null) return null;
+export const parseCommentEvent = (payload: unknown): CommentEvent | null => {
+  const comment = getJsonField(payload, 'comment');
+  if (comment === null || getJsonField(payload, 'issue') === null) return null;
   return {
-    action: textAt(payload, 'action'),
-    sender: authorOf(field(payload, 'sender')),
-    isOnPullRequest: field(payload, 'issue', 'pull_request') !== null,
-    comment: { ...commentOf(comment), issue: numberAt(payload, 'issue', 'number') },
+    action: getJsonString(payload, 'action'),
+    sender: parseGitHubUser(getJsonField(payload, 'sender')),
+    isOnPullRequest: getJsonField(payload, 'issue', 'pull_request') !== null,
+    comment: { ...parseIssueComment(comment), issue: getJsonNumber(payload, 'issue', 'number') },
   };
 };
 
@@ -44,20 +44,20 @@ export const commentEventOf = (payload: unknown): CommentEvent | null => {
  * Parses the response of `GET /repos/{owner}/{repo}/issues/comments/{comment_id}`, which identifies the issue only by
  * its URL.
  */
-export const commentOf = (comment: unknown): CommentRead => ({
-  id: numberAt(comment, 'id'),
-  body: textAt(comment, 'body') ?? '',
-  author: authorOf(field(comment, 'user')),
-  createdAt: textAt(comment, 'created_at'),
-  updatedAt: textAt(comment, 'updated_at'),
-  isByApp: field(comment, 'performed_via_github_app') !== null,
-  issue: parseIssueNumberFromUrl(textAt(comment, 'issue_url')),
+export const parseIssueComment = (comment: unknown): IssueComment => ({
+  id: getJsonNumber(comment, 'id'),
+  body: getJsonString(comment, 'body') ?? '',
+  author: parseGitHubUser(getJsonField(comment, 'user')),
+  createdAt: getJsonString(comment, 'created_at'),
+  updatedAt: getJsonString(comment, 'updated_at'),
+  isByApp: getJsonField(comment, 'performed_via_github_app') !== null,
+  issue: parseIssueNumberFromUrl(getJsonString(comment, 'issue_url')),
 });
 
-export const authorOf = (user: unknown): Author => ({
-  login: textAt(user, 'login'),
-  id: numberAt(user, 'id'),
-  type: textAt(user, 'type'),
+export const parseGitHubUser = (user: unknown): GitHubUser => ({
+  login: getJsonString(user, 'login'),
+  id: getJsonNumber(user, 'id'),
+  type: getJsonString(user, 'type'),
 });
 
 const parseIssueNumberFromUrl = (url: string | null): number | null => {

@@ -1,19 +1,32 @@
 import type { Reporter } from '../ports/reporter.ts';
-import { type Extras, renderComment } from '../report/comment.ts';
-import { markerText } from '../report/escape.ts';
-import type { OtherCluster } from '../report/other-cluster.ts';
-import type { Situation } from '../report/subject.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
-import { listOf } from '../util/shape.ts';
+import { type ReportOptions, renderPullRequestComment } from '../report/comment.ts';
+import { escapeCommentMarkerText } from '../report/escape.ts';
+import type { OtherClusterReport } from '../report/other-cluster.ts';
+import type { ReportSubject } from '../report/subject.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
+import { asArray } from '../util/shape.ts';
 import { type Ms, ok, type Result } from '../util/units.ts';
-import { createTrouble, type GitHubClient, type GitHubProblem } from './client.ts';
+import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';
 import type { RunContext } from './context.ts';
-import { numberAt, textAt } from './json.ts';
-import { latestOnly } from './latest-only.ts';
-import { type ClusterSnapshot, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
-import { othersAmong, ownAmong, type Signature, signatureIn, signatureLines, signatureOf } from './signature.ts';
+import { getJsonNumber, getJsonString } from './json.ts';
+import { createCoalescingWriter } from './latest-only.ts';
+import {
+  findRunContextForReport,
+  formatReportTargetName,
+  type ReportTarget,
+  resolveReportTarget,
+  type UnnamedClusterHooks,
+} from './report-target.ts';
+import {
+  type CommentSignature,
+  createCommentSignature,
+  findOtherClusterComment,
+  formatSignatureLines,
+  parseCommentSignature,
+  selectCommentToEdit,
+} from './signature.ts';
 
-export interface CommentOptions extends ClusterSnapshot {
+export interface CommentReporterOptions extends UnnamedClusterHooks {
   readonly client: GitHubClient;
   readonly context: RunContext;
   readonly target: ReportTarget;
@@ -31,7 +44,7 @@ export interface CommentReporter extends Reporter {
 
 interface CommentUpdate {
   readonly target: ReportTarget;
-  readonly render: (others: readonly OtherCluster[]) => string;
+  readonly render: (others: readonly OtherClusterReport[]) => string;
   /** True if the update only reports that another run holds the lock. It must not overwrite that run's comment. */
   readonly isOnlyIfNew: boolean;
   /**
@@ -47,26 +60,36 @@ interface CommentUpdate {
  * Keeps one comment for each pull request, Deployment and cluster. The comment is edited as the rollout progresses,
  * because edits send no notifications.
  */
-export const createCommentReporter = (options: CommentOptions): CommentReporter => {
+export const createCommentReporter = (options: CommentReporterOptions): CommentReporter => {
   const writers = new Map<string, CommentWriter>();
   let lastWriter: CommentWriter | null = null;
   const getWriter = (context: RunContext, target: ReportTarget): CommentWriter => {
-    const key = `${context.pullRequest}/${context.sha}/${markerOf(target)}`;
+    const key = `${context.pullRequest}/${context.sha}/${buildCommentMarker(target)}`;
     const writer = writers.get(key) ?? createCommentWriter({ ...options, context });
     writers.set(key, writer);
     return writer;
   };
-  const updateComment = async (subject: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
-    const place = placeOf(subject, options.context);
+  const updateComment = async (
+    subject: ReportSubject,
+    extras: Pick<ReportOptions, 'journal' | 'pods'>,
+  ): Promise<void> => {
+    const place = findRunContextForReport(subject, options.context);
     if (place === null) return;
-    const target = targetOf(subject, options.target);
+    const target = resolveReportTarget(subject, options.target);
     lastWriter = getWriter(place, target);
     const { podLines } = options;
     const [now, cluster] = [options.now(), options.target.cluster ?? null];
     await lastWriter.submit({
       target,
       render: (others) =>
-        renderComment(subject, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
+        renderPullRequestComment(subject, {
+          ...extras,
+          now,
+          podLines,
+          cluster,
+          others,
+          actionUrl: options.context.actionUrl,
+        }),
       isOnlyIfNew: isLockHeld(subject),
       isRejection: subject.kind === 'rejected',
       isLast: subject.kind !== 'running',
@@ -85,52 +108,52 @@ interface CommentWriter {
   readonly url: () => string | null;
 }
 
-const createCommentWriter = (options: CommentOptions): CommentWriter => {
+const createCommentWriter = (options: CommentReporterOptions): CommentWriter => {
   const { client, context, isRequired, warn } = options;
-  const errors = createTrouble('comment on the pull request', 'pull-requests: write', warn);
+  const errors = createGitHubErrorTracker('comment on the pull request', 'pull-requests: write', warn);
   const locateComment = createCommentLocator(options);
-  let place: Place | null = null;
+  let place: PullRequestRef | null = null;
   let hasNoPullRequest = false;
-  let comment: Found | null = null;
+  let comment: ExistingComment | null = null;
   let lastWrittenText = '';
   const write = async (update: CommentUpdate): Promise<void> => {
     const reportText = update.render([]);
     if (errors.isHopeless() || hasNoPullRequest || reportText === lastWrittenText) return;
-    const pullRequestResult = place === null ? await findPlace(client, context) : ok(place);
+    const pullRequestResult = place === null ? await findPullRequestToComment(client, context) : ok(place);
     if (!pullRequestResult.ok) return errors.meet(pullRequestResult.problem);
     place = pullRequestResult.value;
     hasNoPullRequest = place === null;
     if (place === null) {
-      if (isRequired) errors.say(NO_PULL_REQUEST);
+      if (isRequired) errors.say(NO_PULL_REQUEST_WARNING);
       return;
     }
     const location = await locateComment(place, update, comment);
     if (!location.ok) return errors.meet(location.problem);
     const { existing, other, signature, mayWrite } = location.value;
     if (!mayWrite) return;
-    const deployment = nameOf(update.target);
-    const otherClusters: readonly OtherCluster[] =
+    const deployment = formatReportTargetName(update.target);
+    const otherClusters: readonly OtherClusterReport[] =
       other === null ? [] : [{ kind: 'comment', deployment, url: other.url }];
     const body = [
-      markerOf(update.target),
+      buildCommentMarker(update.target),
       ...signature,
       otherClusters.length === 0 ? reportText : update.render(otherClusters),
     ].join('\n');
-    const saveResult = await put(client, place, existing, body);
+    const saveResult = await upsertComment(client, place, existing, body);
     if (!saveResult.ok) return errors.meet(saveResult.problem);
     comment = saveResult.value;
     lastWrittenText = reportText;
     for (const otherCluster of otherClusters) await options.met(otherCluster);
   };
-  return { submit: latestOnly(write), url: () => comment?.url ?? null };
+  return { submit: createCoalescingWriter(write), url: () => comment?.url ?? null };
 };
 
-export const NO_PULL_REQUEST = '`comment: true` is set, but no pull request contains this commit.';
+export const NO_PULL_REQUEST_WARNING = '`comment: true` is set, but no pull request contains this commit.';
 
-export const findPlace = async (
+export const findPullRequestToComment = async (
   client: GitHubClient,
   context: RunContext,
-): Promise<Result<Place | null, GitHubProblem>> => {
+): Promise<Result<PullRequestRef | null, GitHubProblem>> => {
   const pull = await findPullRequestNumber(client, context);
   if (!pull.ok) return pull;
   const { repository } = context;
@@ -142,31 +165,31 @@ export const findPlace = async (
  * Builds the hidden marker that identifies a Deployment's comment. `@` separates the cluster name, because neither
  * Kubernetes names nor escaped marker text can contain it.
  */
-export const markerOf = ({ namespace, deployment, cluster }: ReportTarget): string => {
+export const buildCommentMarker = ({ namespace, deployment, cluster }: ReportTarget): string => {
   const name =
     cluster === undefined
       ? ''
       : `@${cluster.replace(/\W/g, (character) => `.${character.charCodeAt(0).toString(16)}.`)}`;
-  return `<!-- canary-rollout:${markerText(`${namespace ?? ''}/${deployment}`)}${name} -->`;
+  return `<!-- canary-rollout:${escapeCommentMarkerText(`${namespace ?? ''}/${deployment}`)}${name} -->`;
 };
 
-export const isLockHeld = (subject: Situation | Outcome): boolean =>
+export const isLockHeld = (subject: ReportSubject | RunOutcome): boolean =>
   subject.kind === 'rejected' && subject.reason.code === 'lock-held';
 
 interface CommentLocation {
   /** The comment to edit. Null if a new comment must be created. */
-  readonly existing: Found | null;
+  readonly existing: ExistingComment | null;
   /** Another cluster's comment about the same Deployment. Null if none is known. */
-  readonly other: Found | null;
+  readonly other: ExistingComment | null;
   /** The hidden signature lines, which follow the marker in the comment. */
   readonly signature: readonly string[];
   readonly mayWrite: boolean;
 }
 
 type LocateComment = (
-  place: Place,
+  place: PullRequestRef,
   update: CommentUpdate,
-  lastComment: Found | null,
+  lastComment: ExistingComment | null,
 ) => Promise<Result<CommentLocation, GitHubProblem>>;
 
 /**
@@ -180,27 +203,30 @@ const INITIAL_LOOKUP_COUNT = 2;
  * before the first edits and the last one. A lookup before every edit would use up the GitHub rate limit, which all
  * releases of a repository share.
  */
-const createCommentLocator = ({ client, context, clusterMark }: CommentOptions): LocateComment => {
-  const findComments = commentFinder(client);
+const createCommentLocator = ({ client, context, clusterMark }: CommentReporterOptions): LocateComment => {
+  const findComments = createCommentFinder(client);
   /**
    * Finds the comments that this cluster wrote before it had a name. They are reused, because they would otherwise stay
    * and be mistaken for current reports.
    */
-  const findCommentsWithoutClusterName = async (place: Place, target: ReportTarget): Promise<readonly Found[]> => {
+  const findCommentsWithoutClusterName = async (
+    place: PullRequestRef,
+    target: ReportTarget,
+  ): Promise<readonly ExistingComment[]> => {
     const { cluster, ...unnamedTarget } = target;
-    const listResult = cluster === undefined ? null : await findComments(place, markerOf(unnamedTarget));
+    const listResult = cluster === undefined ? null : await findComments(place, buildCommentMarker(unnamedTarget));
     if (listResult?.ok !== true || listResult.value.length === 0) return [];
     const ownSignature = await buildRunSignature(clusterMark, target, context);
     return listResult.value.filter(({ signature }) => signature === null || signature.cluster === ownSignature.cluster);
   };
   let lookupCount = 0;
-  let other: Found | null = null;
+  let other: ExistingComment | null = null;
   return async (place, update, lastComment) => {
     const { target, isOnlyIfNew, isRejection, isLast } = update;
     const ownSignature = target.cluster === undefined ? await buildRunSignature(clusterMark, target, context) : null;
     const isClusterIdentified = ownSignature !== null && ownSignature.cluster !== null;
-    const signature = ownSignature === null ? [] : signatureLines(ownSignature);
-    const reuseComment = (comment: Found): CommentLocation => ({
+    const signature = ownSignature === null ? [] : formatSignatureLines(ownSignature);
+    const reuseComment = (comment: ExistingComment): CommentLocation => ({
       existing: comment,
       other,
       signature,
@@ -208,7 +234,7 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentOptions):
     });
     if (lastComment !== null && (!isClusterIdentified || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast)))
       return ok(reuseComment(lastComment));
-    const listResult = await findComments(place, markerOf(target));
+    const listResult = await findComments(place, buildCommentMarker(target));
     if (!listResult.ok) return lastComment === null ? listResult : ok(reuseComment(lastComment));
     lookupCount += 1;
     const comments =
@@ -216,27 +242,29 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentOptions):
     // GitHub may not list a comment that was just written, so the last known copy is the fallback.
     const currentComment =
       lastComment === null ? null : (comments.find(({ id }) => id === lastComment.id) ?? lastComment);
-    const existing = ownSignature === null ? (comments[0] ?? null) : ownAmong(comments, ownSignature, currentComment);
+    const existing =
+      ownSignature === null ? (comments[0] ?? null) : selectCommentToEdit(comments, ownSignature, currentComment);
     const isRedundantRejection = isRejection && !isClusterIdentified && existing === null && comments.length > 0;
     const mayWrite = !isRedundantRejection && !(isOnlyIfNew && existing !== null);
-    other = ownSignature === null ? null : othersAmong(comments, ownSignature);
+    other = ownSignature === null ? null : findOtherClusterComment(comments, ownSignature);
     return ok({ existing, other, signature, mayWrite });
   };
 };
 
 const buildRunSignature = async (
-  clusterMark: CommentOptions['clusterMark'],
+  clusterMark: CommentReporterOptions['clusterMark'],
   { namespace }: ReportTarget,
   context: RunContext,
-): Promise<Signature> => signatureOf(namespace === null ? null : await clusterMark(namespace), context);
+): Promise<CommentSignature> =>
+  createCommentSignature(namespace === null ? null : await clusterMark(namespace), context);
 
 /** Edits the existing comment. Creates a new one if there is none, or if it was deleted. */
-export const put = async (
+export const upsertComment = async (
   client: GitHubClient,
-  { owner, repo, issue_number }: Place,
-  existing: Found | null,
+  { owner, repo, issue_number }: PullRequestRef,
+  existing: ExistingComment | null,
   body: string,
-): Promise<Result<Found | null, GitHubProblem>> => {
+): Promise<Result<ExistingComment | null, GitHubProblem>> => {
   if (existing !== null) {
     const route = 'PATCH /repos/{owner}/{repo}/issues/comments/{comment_id}';
     const editResult = await client.call(route, { owner, repo, comment_id: existing.id, body });
@@ -253,34 +281,37 @@ const PAGE_SIZE = 100;
 const MAX_PAGES = 50;
 
 /** Identifies the pull request to comment on, with the parameter names of the GitHub API. */
-export interface Place {
+export interface PullRequestRef {
   readonly owner: string;
   readonly repo: string;
   readonly issue_number: number;
 }
 
-export interface Found {
+export interface ExistingComment {
   readonly id: number;
   readonly url: string | null;
-  readonly signature: Signature | null;
+  readonly signature: CommentSignature | null;
 }
 
-type FindComments = (place: Place, marker: string) => Promise<Result<readonly Found[], GitHubProblem>>;
+type FindComments = (
+  place: PullRequestRef,
+  marker: string,
+) => Promise<Result<readonly ExistingComment[], GitHubProblem>>;
 
 /**
  * Finds the action's comments by marker and by author, because anyone can write the marker and the token can edit
  * anyone's comments. The workflow's `GITHUB_TOKEN` cannot query its own login, and writes as a bot. Any other token is
  * matched by its login.
  */
-export const commentFinder = (client: GitHubClient): FindComments => {
+export const createCommentFinder = (client: GitHubClient): FindComments => {
   let login: string | null | 'unknown' = 'unknown';
   const isWrittenByAction = async (comment: unknown): Promise<boolean> => {
-    if (textAt(comment, 'user', 'type') === 'Bot') return true;
+    if (getJsonString(comment, 'user', 'type') === 'Bot') return true;
     if (login === 'unknown') login = await fetchTokenLogin(client);
-    return login !== null && login === textAt(comment, 'user', 'login');
+    return login !== null && login === getJsonString(comment, 'user', 'login');
   };
   return async (place, marker) => {
-    const ownComments: Found[] = [];
+    const ownComments: ExistingComment[] = [];
     for (let page = 1; page <= MAX_PAGES; page += 1) {
       const response = await client.call('GET /repos/{owner}/{repo}/issues/{issue_number}/comments', {
         ...place,
@@ -288,8 +319,10 @@ export const commentFinder = (client: GitHubClient): FindComments => {
         page,
       });
       if (!response.ok) return response;
-      const comments = listOf(response.value);
-      for (const candidate of comments.filter((comment) => textAt(comment, 'body')?.startsWith(marker) === true)) {
+      const comments = asArray(response.value);
+      for (const candidate of comments.filter(
+        (comment) => getJsonString(comment, 'body')?.startsWith(marker) === true,
+      )) {
         const ownComment = (await isWrittenByAction(candidate)) ? parseExistingComment(candidate) : null;
         if (ownComment !== null) ownComments.push(ownComment);
       }
@@ -301,13 +334,13 @@ export const commentFinder = (client: GitHubClient): FindComments => {
 
 const fetchTokenLogin = async (client: GitHubClient): Promise<string | null> => {
   const response = await client.call('GET /user', {});
-  return response.ok ? textAt(response.value, 'login') : null;
+  return response.ok ? getJsonString(response.value, 'login') : null;
 };
 
-const parseExistingComment = (comment: unknown): Found | null => {
-  const id = numberAt(comment, 'id');
-  const signature = signatureIn(textAt(comment, 'body') ?? '');
-  return id === null ? null : { id, url: textAt(comment, 'html_url'), signature };
+const parseExistingComment = (comment: unknown): ExistingComment | null => {
+  const id = getJsonNumber(comment, 'id');
+  const signature = parseCommentSignature(getJsonString(comment, 'body') ?? '');
+  return id === null ? null : { id, url: getJsonString(comment, 'html_url'), signature };
 };
 
 /**
@@ -328,7 +361,7 @@ const findPullRequestNumber = async (
     per_page: 100,
   });
   if (!response.ok) return isUnknownCommitError(response.problem) ? ok(null) : response;
-  return ok(selectPullRequest(listOf(response.value)));
+  return ok(selectPullRequest(asArray(response.value)));
 };
 
 /**
@@ -345,13 +378,15 @@ export const withPullRequest = async (client: GitHubClient | null, context: RunC
 const isUnknownCommitError = ({ status }: GitHubProblem): boolean => status === 422 || status === 409;
 
 const selectPullRequest = (pulls: readonly unknown[]): number | null => {
-  const openPulls = pulls.filter((pull) => textAt(pull, 'state') === 'open');
-  const mergedPulls = pulls.filter((pull) => textAt(pull, 'merged_at') !== null);
+  const openPulls = pulls.filter((pull) => getJsonString(pull, 'state') === 'open');
+  const mergedPulls = pulls.filter((pull) => getJsonString(pull, 'merged_at') !== null);
   return findNewestPullRequest(openPulls, 'created_at') ?? findNewestPullRequest(mergedPulls, 'merged_at');
 };
 
 /** ISO 8601 timestamps sort correctly as strings. */
 const findNewestPullRequest = (pulls: readonly unknown[], timeField: string): number | null => {
-  const newestFirst = [...pulls].sort((a, b) => (textAt(b, timeField) ?? '').localeCompare(textAt(a, timeField) ?? ''));
-  return numberAt(newestFirst[0], 'number');
+  const newestFirst = [...pulls].sort((a, b) =>
+    (getJsonString(b, timeField) ?? '').localeCompare(getJsonString(a, timeField) ?? ''),
+  );
+  return getJsonNumber(newestFirst[0], 'number');
 };

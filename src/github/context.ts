@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
-import { shortHash } from '../kube/objects/fencing-tokens.ts';
-import type { Environment } from '../ports/host.ts';
-import { actionUrlOf } from '../report/docs-links.ts';
-import type { Run } from '../rollout/model/plan.ts';
-import { attemptIn, type RunAttempt, type RunOrder } from '../rollout/model/run-order.ts';
+import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import { getActionSourceUrl } from '../report/docs-links.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
+import { pickRunAttempt, type RunAttempt, type RunOrder } from '../rollout/model/run-order.ts';
 import type { GitHubClient } from './client.ts';
-import { type CommentEvent, commentEventOf } from './comment-event.ts';
-import { type Cause, causeOf } from './event-trust.ts';
-import { field, flagAt, numberAt, textAt } from './json.ts';
+import { type CommentEvent, parseCommentEvent } from './comment-event.ts';
+import { classifyEventSender, type EventSender } from './event-trust.ts';
+import { getJsonBoolean, getJsonField, getJsonNumber, getJsonString } from './json.ts';
 
 /**
  * Describes the GitHub workflow run: its trigger, and the commit and pull request that it reports on. Unknown values
@@ -34,7 +34,7 @@ export interface RunContext extends RunAttempt {
   readonly workflowUrl: string | null;
   /** The comment event. Null unless the run was triggered by a comment on an issue or a pull request. */
   readonly comment: CommentEvent | null;
-  readonly cause: Cause;
+  readonly cause: EventSender;
   /** The URL of the action's own files at the running ref, for links to the documentation. */
   readonly actionUrl: string | null;
   readonly apiUrl: string;
@@ -47,7 +47,7 @@ export interface RunContext extends RunAttempt {
  * Reads the run's context from the runner's variables. If `GITHUB_EVENT_PATH` is unreadable, the context has no event
  * payload and reports have less detail.
  */
-export const readContext = (environment: Environment): RunContext => {
+export const readRunContext = (environment: EnvironmentVariables): RunContext => {
   const payload = readEventPayload(environment);
   const event = environment['GITHUB_EVENT_NAME'] ?? '';
   const [owner = '', name = ''] = (environment['GITHUB_REPOSITORY'] ?? '').split('/');
@@ -57,16 +57,16 @@ export const readContext = (environment: Environment): RunContext => {
     sha: readEventHeadSha(payload) ?? emptyToNull(environment['GITHUB_SHA']),
     pullRequest: readPullRequestNumber(payload),
     origin: detectForkOrigin(payload, environment['GITHUB_REPOSITORY'] ?? ''),
-    isPrivate: flagAt(payload, 'repository', 'private'),
+    isPrivate: getJsonBoolean(payload, 'repository', 'private'),
     runId: environment['GITHUB_RUN_ID'] ?? '',
     runUrl: buildRunUrl(environment),
-    ...attemptOf(environment, payload),
+    ...readRunAttempt(environment, payload),
     actor: emptyToNull(environment['GITHUB_ACTOR']),
     triggeringActor: emptyToNull(environment['GITHUB_TRIGGERING_ACTOR']),
     workflowUrl: buildWorkflowUrl(environment),
-    comment: event === 'issue_comment' ? commentEventOf(payload) : null,
-    cause: causeOf(event, payload),
-    actionUrl: actionUrlOf(environment),
+    comment: event === 'issue_comment' ? parseCommentEvent(payload) : null,
+    cause: classifyEventSender(event, payload),
+    actionUrl: getActionSourceUrl(environment),
     apiUrl: emptyToNull(environment['GITHUB_API_URL']) ?? 'https://api.github.com',
     workspace: emptyToNull(environment['GITHUB_WORKSPACE']),
     temporary: emptyToNull(environment['RUNNER_TEMP']),
@@ -75,19 +75,19 @@ export const readContext = (environment: Environment): RunContext => {
 };
 
 /** Selects the details of the workflow run that are saved in the rollout's plan. */
-export const runOf = (context: RunContext): Run => ({
+export const toPlanRun = (context: RunContext): RunInfo => ({
   id: context.runId,
   url: context.runUrl,
   commit: context.sha,
   repository: context.repository === null ? null : `${context.repository.owner}/${context.repository.name}`,
   actor: context.actor,
   pullRequest: context.pullRequest,
-  ...attemptIn(context),
+  ...pickRunAttempt(context),
 });
 
 const emptyToNull = (text: string | undefined): string | null => (text === undefined || text === '' ? null : text);
 
-const readEventPayload = (environment: Environment): unknown => {
+const readEventPayload = (environment: EnvironmentVariables): unknown => {
   const path = emptyToNull(environment['GITHUB_EVENT_PATH']);
   if (path === null) return null;
   try {
@@ -97,7 +97,7 @@ const readEventPayload = (environment: Environment): unknown => {
   }
 };
 
-const buildRunUrl = (environment: Environment): string | null => {
+const buildRunUrl = (environment: EnvironmentVariables): string | null => {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository, GITHUB_RUN_ID: id } = environment;
   const attempt = environment['GITHUB_RUN_ATTEMPT'];
   if (!server || !repository || !id) return null;
@@ -108,7 +108,7 @@ const buildRunUrl = (environment: Environment): string | null => {
  * Builds the URL of the workflow's page from `GITHUB_WORKFLOW_REF`, which looks like
  * `acme/shop/.github/workflows/chatops.yml@refs/heads/main`.
  */
-const buildWorkflowUrl = (environment: Environment): string | null => {
+const buildWorkflowUrl = (environment: EnvironmentVariables): string | null => {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository, GITHUB_WORKFLOW_REF: ref } = environment;
   const file = /\/\.github\/workflows\/([^/@]+)@/.exec(ref ?? '')?.[1];
   if (!server || !repository || file === undefined) return null;
@@ -117,15 +117,15 @@ const buildWorkflowUrl = (environment: Environment): string | null => {
 
 /** Returns the head commit of events for which `GITHUB_SHA` is not the commit to report on. */
 const readEventHeadSha = (payload: unknown): string | null =>
-  textAt(payload, 'pull_request', 'head', 'sha') ??
-  textAt(payload, 'workflow_run', 'head_sha') ??
-  textAt(payload, 'merge_group', 'head_sha') ??
-  textAt(payload, 'check_suite', 'head_sha') ??
-  textAt(payload, 'check_run', 'head_sha') ??
-  textAt(payload, 'deployment', 'sha');
+  getJsonString(payload, 'pull_request', 'head', 'sha') ??
+  getJsonString(payload, 'workflow_run', 'head_sha') ??
+  getJsonString(payload, 'merge_group', 'head_sha') ??
+  getJsonString(payload, 'check_suite', 'head_sha') ??
+  getJsonString(payload, 'check_run', 'head_sha') ??
+  getJsonString(payload, 'deployment', 'sha');
 
 const isPullRequestComment = (payload: unknown): boolean =>
-  field(payload, 'comment') !== null && field(payload, 'issue', 'pull_request') !== null;
+  getJsonField(payload, 'comment') !== null && getJsonField(payload, 'issue', 'pull_request') !== null;
 
 /**
  * A merge queue tests each pull request on a temporary branch, whose commit belongs to no pull request yet. Only the
@@ -133,30 +133,30 @@ const isPullRequestComment = (payload: unknown): boolean =>
  * https://docs.github.com/en/repositories/configuring-branches-and-merges-in-your-repository/configuring-pull-request-merges/managing-a-merge-queue
  */
 const readMergeQueuePullRequest = (payload: unknown): number | null => {
-  const ref = textAt(payload, 'merge_group', 'head_ref') ?? textAt(payload, 'ref') ?? '';
+  const ref = getJsonString(payload, 'merge_group', 'head_ref') ?? getJsonString(payload, 'ref') ?? '';
   const number = /^refs\/heads\/gh-readonly-queue\/.+\/pr-(\d{1,15})-[0-9a-f]{40,64}$/.exec(ref)?.[1];
   return number === undefined ? null : Number(number);
 };
 
 const readPullRequestNumber = (payload: unknown): number | null => {
-  const pullNumber = numberAt(payload, 'pull_request', 'number') ?? readMergeQueuePullRequest(payload);
+  const pullNumber = getJsonNumber(payload, 'pull_request', 'number') ?? readMergeQueuePullRequest(payload);
   if (pullNumber !== null) return pullNumber;
-  return field(payload, 'issue', 'pull_request') === null ? null : numberAt(payload, 'issue', 'number');
+  return getJsonField(payload, 'issue', 'pull_request') === null ? null : getJsonNumber(payload, 'issue', 'number');
 };
 
 /** If the head repository is missing from the payload, it was a fork that has been deleted. */
 const detectForkOrigin = (payload: unknown, repository: string): RunContext['origin'] => {
-  if (field(payload, 'pull_request') !== null)
-    return detectPullRequestOrigin(field(payload, 'pull_request'), repository);
-  if (field(payload, 'workflow_run') !== null) {
-    const head = textAt(payload, 'workflow_run', 'head_repository', 'full_name');
+  if (getJsonField(payload, 'pull_request') !== null)
+    return detectPullRequestOrigin(getJsonField(payload, 'pull_request'), repository);
+  if (getJsonField(payload, 'workflow_run') !== null) {
+    const head = getJsonString(payload, 'workflow_run', 'head_repository', 'full_name');
     return isSameRepository(head, repository) ? 'same' : 'fork';
   }
   return isPullRequestComment(payload) ? 'unknown' : 'same';
 };
 
 const detectPullRequestOrigin = (pull: unknown, repository: string): 'same' | 'fork' =>
-  isSameRepository(textAt(pull, 'head', 'repo', 'full_name'), repository) ? 'same' : 'fork';
+  isSameRepository(getJsonString(pull, 'head', 'repo', 'full_name'), repository) ? 'same' : 'fork';
 
 const isSameRepository = (a: string | null, b: string): boolean => a !== null && a.toLowerCase() === b.toLowerCase();
 
@@ -164,7 +164,7 @@ const isSameRepository = (a: string | null, b: string): boolean => a !== null &&
  * Fetches the pull request's head commit and origin, which a comment event does not include. If GitHub does not
  * respond, the origin stays `unknown` and must be treated as a fork.
  */
-export const resolveContext = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
+export const resolvePullRequestHead = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
   const { repository, pullRequest } = context;
   if (context.origin !== 'unknown' || client === null || repository === null || pullRequest === null) return context;
   const response = await client.call('GET /repos/{owner}/{repo}/pulls/{pull_number}', {
@@ -172,11 +172,11 @@ export const resolveContext = async (client: GitHubClient | null, context: RunCo
     repo: repository.name,
     pull_number: pullRequest,
   });
-  if (!response.ok || textAt(response.value, 'head', 'sha') === null) return context;
+  if (!response.ok || getJsonString(response.value, 'head', 'sha') === null) return context;
   return {
     ...context,
     origin: detectPullRequestOrigin(response.value, `${repository.owner}/${repository.name}`),
-    sha: textAt(response.value, 'head', 'sha'),
+    sha: getJsonString(response.value, 'head', 'sha'),
   };
 };
 
@@ -186,15 +186,17 @@ export const resolveContext = async (client: GitHubClient | null, context: RunCo
 const parsePositiveInteger = (text: string | undefined): number | null =>
   /^[1-9]\d{0,14}$/.test(text ?? '') ? Number(text) : null;
 
-const describeRunTrigger = (environment: Environment, payload: unknown): string => {
+const describeRunTrigger = (environment: EnvironmentVariables, payload: unknown): string => {
   const event = environment['GITHUB_EVENT_NAME'] ?? '';
   const ref = environment['GITHUB_REF'] ?? '';
   if (event === 'push') return `push ${ref.startsWith('refs/tags/') ? 'tag' : ref.replace(/^refs\/heads\//, '')}`;
-  if (event === 'release') return `release ${textAt(payload, 'action') ?? ''}`;
-  return event.startsWith('pull_request') ? `${event} ${numberAt(payload, 'pull_request', 'number') ?? ''}` : event;
+  if (event === 'release') return `release ${getJsonString(payload, 'action') ?? ''}`;
+  return event.startsWith('pull_request')
+    ? `${event} ${getJsonNumber(payload, 'pull_request', 'number') ?? ''}`
+    : event;
 };
 
-const readCurrentRunOrder = (environment: Environment, payload: unknown): RunOrder | null => {
+const readCurrentRunOrder = (environment: EnvironmentVariables, payload: unknown): RunOrder | null => {
   const number = parsePositiveInteger(environment['GITHUB_RUN_NUMBER']);
   const workflowName = `${environment['GITHUB_REPOSITORY'] ?? ''}/${environment['GITHUB_WORKFLOW'] ?? ''}`;
   const workflow = environment['GITHUB_WORKFLOW_REF']?.replace(/@refs\/.*$/, '') || workflowName;
@@ -205,22 +207,28 @@ const readCurrentRunOrder = (environment: Environment, payload: unknown): RunOrd
  * Reads the workflow and number of the run that triggered a `workflow_run` event. The event does not show whether
  * `head_branch` is a branch or a tag.
  */
-const readUpstreamRunOrder = (environment: Environment, run: unknown): RunOrder | null => {
-  const [path, number, event] = [textAt(run, 'path'), numberAt(run, 'run_number'), textAt(run, 'event')];
+const readUpstreamRunOrder = (environment: EnvironmentVariables, run: unknown): RunOrder | null => {
+  const [path, number, event] = [
+    getJsonString(run, 'path'),
+    getJsonNumber(run, 'run_number'),
+    getJsonString(run, 'event'),
+  ];
   if (path === null || number === null || event === null) return null;
-  const trigger = event === 'push' ? `push ${textAt(run, 'head_branch') ?? ''}` : event;
+  const trigger = event === 'push' ? `push ${getJsonString(run, 'head_branch') ?? ''}` : event;
   return { workflow: `${environment['GITHUB_REPOSITORY'] ?? ''}/${path.replace(/@.*$/, '')}`, number, trigger };
 };
 
 /** Returns an empty object if the runner does not provide a run number. */
-export const attemptOf = (environment: Environment, payload: unknown): RunAttempt => {
-  const upstream = field(payload, 'workflow_run');
+export const readRunAttempt = (environment: EnvironmentVariables, payload: unknown): RunAttempt => {
+  const upstream = getJsonField(payload, 'workflow_run');
   const order = readUpstreamRunOrder(environment, upstream) ?? readCurrentRunOrder(environment, payload);
   if (order === null) return {};
   // Re-running the upstream run starts this workflow again. That is as deliberate as re-running this workflow, so both
   // count as attempts.
   const attempt =
-    (parsePositiveInteger(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (numberAt(upstream, 'run_attempt') ?? 1) - 1;
-  const step = shortHash(['GITHUB_WORKFLOW', 'GITHUB_JOB', 'GITHUB_ACTION'].map((name) => environment[name]).join('/'));
+    (parsePositiveInteger(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (getJsonNumber(upstream, 'run_attempt') ?? 1) - 1;
+  const step = computeShortHash(
+    ['GITHUB_WORKFLOW', 'GITHUB_JOB', 'GITHUB_ACTION'].map((name) => environment[name]).join('/'),
+  );
   return { order, attempt, step };
 };

@@ -1,8 +1,8 @@
-import { type Author, authorOf } from './comment-event.ts';
-import { field, flagAt, textAt } from './json.ts';
+import { type GitHubUser, parseGitHubUser } from './comment-event.ts';
+import { getJsonBoolean, getJsonField, getJsonString } from './json.ts';
 
 /** Describes who triggered the workflow run, and whether that sender is known to have write access. */
-export type Cause =
+export type EventSender =
   /** Only a user or a token with write access to the repository can trigger this event. */
   | { readonly kind: 'writer' }
   /** Users without write access can trigger this event too, so its sender must be verified. */
@@ -10,7 +10,7 @@ export type Cause =
       readonly kind: 'anybody';
       /** A description of the event, for error messages. */
       readonly what: string;
-      readonly person: Author;
+      readonly person: GitHubUser;
       /** True if a fork's pull request may have triggered the run, although the event does not show it. */
       readonly hidesFork: boolean;
       /**
@@ -61,12 +61,12 @@ const EVENTS_THAT_HIDE_FORKS: ReadonlySet<string> = new Set([
  */
 const MERGE_QUEUE_LOGIN = 'github-merge-queue[bot]';
 
-const TRUSTED_SENDER: Cause = { kind: 'writer' };
+const TRUSTED_SENDER: EventSender = { kind: 'writer' };
 
-const buildUnverifiedSender = (eventDescription: string, person: unknown): Cause => ({
+const buildUnverifiedSender = (eventDescription: string, person: unknown): EventSender => ({
   kind: 'anybody',
   what: eventDescription,
-  person: authorOf(person),
+  person: parseGitHubUser(person),
   hidesFork: false,
   isLongChain: false,
 });
@@ -75,16 +75,16 @@ const buildUnverifiedSender = (eventDescription: string, person: unknown): Cause
  * Decides whether the event's sender is trusted or must be verified. An empty event name means that the process is not
  * on a GitHub runner, so only its credentials limit it.
  */
-export const causeOf = (event: string, payload: unknown): Cause => {
+export const classifyEventSender = (event: string, payload: unknown): EventSender => {
   if (event === '' || WRITE_ACCESS_EVENTS.has(event)) return TRUSTED_SENDER;
-  const sender = field(payload, 'sender');
+  const sender = getJsonField(payload, 'sender');
   switch (event) {
     case 'workflow_run':
-      return classifyUpstreamRunSender(field(payload, 'workflow_run'));
+      return classifyUpstreamRunSender(getJsonField(payload, 'workflow_run'));
     case 'pull_request':
     case 'pull_request_target': {
-      const action = textAt(payload, 'action') ?? '';
-      const isMerge = action === 'closed' && flagAt(payload, 'pull_request', 'merged') === true;
+      const action = getJsonString(payload, 'action') ?? '';
+      const isMerge = action === 'closed' && getJsonBoolean(payload, 'pull_request', 'merged') === true;
       return isMerge || WRITE_ACCESS_PULL_ACTIONS.has(action)
         ? TRUSTED_SENDER
         : buildUnverifiedSender(`\`${event}\` (${action})`, sender);
@@ -93,8 +93,8 @@ export const causeOf = (event: string, payload: unknown): Cause => {
     case 'deployment_status': {
       // A user needs push access to create a deployment. GitHub Apps also deploy previews of anyone's pull request, so
       // they are trusted only for production.
-      const isProduction = flagAt(payload, 'deployment', 'production_environment') === true;
-      return isProduction || textAt(sender, 'type') === 'User'
+      const isProduction = getJsonBoolean(payload, 'deployment', 'production_environment') === true;
+      return isProduction || getJsonString(sender, 'type') === 'User'
         ? TRUSTED_SENDER
         : buildUnverifiedSender(`\`${event}\``, sender);
     }
@@ -107,9 +107,9 @@ export const causeOf = (event: string, payload: unknown): Cause => {
  * Classifies the sender of the run that triggered this `workflow_run`. Its `actor` caused the original event, and stays
  * the same on a re-run. GitHub passes `actor` from run to run, and nothing else is known about a longer chain.
  */
-const classifyUpstreamRunSender = (run: unknown): Cause => {
-  const event = textAt(run, 'event') ?? 'workflow_run';
-  const person = authorOf(field(run, 'actor'));
+const classifyUpstreamRunSender = (run: unknown): EventSender => {
+  const event = getJsonString(run, 'event') ?? 'workflow_run';
+  const person = parseGitHubUser(getJsonField(run, 'actor'));
   if (WRITE_ACCESS_EVENTS.has(event) || person.login === MERGE_QUEUE_LOGIN) return TRUSTED_SENDER;
   const isLongChain = event === 'workflow_run';
   const eventDescription = isLongChain

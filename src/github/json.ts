@@ -2,7 +2,7 @@
  * Reads a nested field of untrusted JSON, and returns null if the path is missing. The typed getters below also return
  * null for a value of another type.
  */
-export const field = (json: unknown, ...path: readonly string[]): unknown =>
+export const getJsonField = (json: unknown, ...path: readonly string[]): unknown =>
   path.reduce<unknown>(
     (value, key) =>
       typeof value === 'object' && value !== null && Object.hasOwn(value, key)
@@ -11,17 +11,17 @@ export const field = (json: unknown, ...path: readonly string[]): unknown =>
     json,
   );
 
-export const textAt = (json: unknown, ...path: readonly string[]): string | null => {
-  const value = field(json, ...path);
+export const getJsonString = (json: unknown, ...path: readonly string[]): string | null => {
+  const value = getJsonField(json, ...path);
   return typeof value === 'string' && value !== '' ? value : null;
 };
 
-export const numberAt = (json: unknown, ...path: readonly string[]): number | null => {
-  const value = field(json, ...path);
+export const getJsonNumber = (json: unknown, ...path: readonly string[]): number | null => {
+  const value = getJsonField(json, ...path);
   return typeof value === 'number' && Number.isFinite(value) ? value : null;
 };
 
-export const flagAt = (json: unknown, ...path: readonly string[]): boolean | null => {
-  const value = field(json, ...path);
+export const getJsonBoolean = (json: unknown, ...path: readonly string[]): boolean | null => {
+  const value = getJsonField(json, ...path);
   return typeof value === 'boolean' ? value : null;
 };

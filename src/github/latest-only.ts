@@ -2,7 +2,9 @@
  * Runs one write at a time. If several values arrive during a write, only the latest is written next. The promise
  * resolves when nothing is left to write. `write` must not throw.
  */
-export const latestOnly = <Value>(write: (value: Value) => Promise<void>): ((value: Value) => Promise<void>) => {
+export const createCoalescingWriter = <Value>(
+  write: (value: Value) => Promise<void>,
+): ((value: Value) => Promise<void>) => {
   let pending: { readonly value: Value } | null = null;
   let activeWrite: Promise<void> | null = null;
   const writePendingValues = async (): Promise<void> => {

@@ -6,12 +6,12 @@ import { deserialize, serialize } from 'node:v8';
 import { getState, saveState } from '@actions/core';
 import type { Reporter } from '../ports/reporter.ts';
 import type { Ms } from '../util/units.ts';
-import { type GitHubClient, type GitHubProblem, isTransient } from './client.ts';
-import type { ClusterSnapshot } from './report-target.ts';
+import { type GitHubClient, type GitHubProblem, isTransientGitHubProblem } from './client.ts';
+import type { UnnamedClusterHooks } from './report-target.ts';
 import type { ReportSettings } from './reporters.ts';
 
 /** A job's final GitHub reports, with all the data needed to send them again without access to the cluster. */
-export interface Unsent {
+export interface UnsentReports {
   /** The time at which the job last tried to send the reports. */
   readonly at: Ms;
   /** GitHub's rate limit allows no request before this time. */
@@ -27,28 +27,28 @@ export interface Unsent {
 }
 
 /** Keeps track of the final reports that did not reach GitHub. */
-export interface Outbox extends Pick<ClusterSnapshot, 'clusterMark'> {
+export interface GitHubOutbox extends Pick<UnnamedClusterHooks, 'clusterMark'> {
   /** The GitHub client for the pull request comment and the commit status. */
   readonly client: GitHubClient | null;
   /** The GitHub client for replies to a `/canary` comment. */
   readonly replyClient: GitHubClient | null;
   readonly reporter: Reporter;
   /** Returns the reports to retry, or null if there are none. Call it after the final report. */
-  unsent(): Unsent | null;
+  unsent(): UnsentReports | null;
 }
 
-interface OutboxOptions extends Pick<ClusterSnapshot, 'clusterMark'> {
+interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterMark'> {
   readonly client: GitHubClient | null;
   readonly settings: ReportSettings;
   /**
    * Receives the final reports before they are sent, because a cancelled step may be killed while it waits for GitHub.
    */
-  readonly sending: (unsent: Unsent) => void;
+  readonly sending: (unsent: UnsentReports) => void;
 }
 
 type OnProblem = (problem: GitHubProblem, request: Parameters<GitHubClient['call']>) => void;
 
-export const watched = (client: GitHubClient, onProblem: OnProblem): GitHubClient => ({
+export const withProblemListener = (client: GitHubClient, onProblem: OnProblem): GitHubClient => ({
   ...client,
   call: async (...request) => {
     const response = await client.call(...request);
@@ -57,13 +57,13 @@ export const watched = (client: GitHubClient, onProblem: OnProblem): GitHubClien
   },
 });
 
-export const createOutbox = ({ client, settings, clusterMark, sending }: OutboxOptions): Outbox => {
+export const createGitHubOutbox = ({ client, settings, clusterMark, sending }: OutboxOptions): GitHubOutbox => {
   const clusterMarks = new Map<string, string | null>();
   const endedRollouts = new Map<string, Parameters<Reporter['report']>>();
   const replies: Parameters<GitHubClient['call']>[] = [];
-  let conclusion: Unsent['conclusion'] = null;
+  let conclusion: UnsentReports['conclusion'] = null;
   let [hasFailed, retryAt] = [false, 0];
-  const collectReports = (): Unsent => ({
+  const collectReports = (): UnsentReports => ({
     at: Date.now(),
     retryAt,
     settings,
@@ -75,7 +75,7 @@ export const createOutbox = ({ client, settings, clusterMark, sending }: OutboxO
   const onReportProblem: OnProblem = (problem) => {
     const isFinal = conclusion !== null || endedRollouts.size > 0;
     // After a 401 the reporters send nothing more, but the post step may get a new token.
-    hasFailed ||= problem.kind === 'unauthorised' || (isFinal && isTransient(problem));
+    hasFailed ||= problem.kind === 'unauthorised' || (isFinal && isTransientGitHubProblem(problem));
     retryAt = problem.retryAt ?? retryAt;
   };
   const onReplyProblem: OnProblem = (problem, request) => {
@@ -84,8 +84,8 @@ export const createOutbox = ({ client, settings, clusterMark, sending }: OutboxO
     retryAt = problem.retryAt ?? retryAt;
   };
   return {
-    client: client && watched(client, onReportProblem),
-    replyClient: client && watched(client, onReplyProblem),
+    client: client && withProblemListener(client, onReportProblem),
+    replyClient: client && withProblemListener(client, onReplyProblem),
     clusterMark: async (namespace) => {
       const clusterId = await clusterMark(namespace);
       clusterMarks.set(namespace, clusterId);
@@ -114,14 +114,14 @@ const ACTION_STATE_KEY = 'unsent';
  * The action's state reaches the post step as an environment variable, which is too small for a report. The state
  * therefore holds the path of a file.
  */
-export const saveUnsent = (unsent: Unsent | null, folder: string | null): void => {
+export const saveUnsentReports = (unsent: UnsentReports | null, folder: string | null): void => {
   const path = join(folder ?? tmpdir(), `canary-rollout-unsent-${randomUUID()}`);
   if (unsent !== null) writeFileSync(path, serialize(unsent), { mode: 0o600 });
   saveState(ACTION_STATE_KEY, unsent === null ? '' : path);
 };
 
 /** Reads the unsent reports that the main step saved. Throws if a later step has removed their file. */
-export const loadUnsent = (): Unsent | null => {
+export const loadUnsentReports = (): UnsentReports | null => {
   const path = getState(ACTION_STATE_KEY);
-  return path === '' ? null : (deserialize(readFileSync(path)) as Unsent);
+  return path === '' ? null : (deserialize(readFileSync(path)) as UnsentReports);
 };

@@ -1,9 +1,9 @@
-import { plain } from '../report/escape.ts';
+import { toSafeSingleLine } from '../report/escape.ts';
 import type { GitHubClient } from './client.ts';
-import { problemText } from './client.ts';
-import { numberAt, textAt } from './json.ts';
+import { describeGitHubProblem } from './client.ts';
+import { getJsonNumber, getJsonString } from './json.ts';
 
-export type Permission =
+export type RepositoryAccess =
   | { readonly kind: 'may' }
   | { readonly kind: 'may-not'; readonly role: string }
   /** The user's access could not be verified, which counts as denied. */
@@ -20,33 +20,34 @@ const READ_ONLY_ROLES = new Set(['triage', 'read', 'none']);
  * custom roles, whose name is in `role_name`:
  * https://docs.github.com/en/rest/collaborators/collaborators#get-repository-permissions-for-a-user
  */
-export const permissionOf = async (
+export const fetchRepositoryAccess = async (
   client: GitHubClient,
   repository: { readonly owner: string; readonly name: string },
   person: { readonly login: string; readonly id: number },
-): Promise<Permission> => {
+): Promise<RepositoryAccess> => {
   const response = await client.call('GET /repos/{owner}/{repo}/collaborators/{username}/permission', {
     owner: repository.owner,
     repo: repository.name,
     username: person.login,
   });
   if (!response.ok && response.problem.kind === 'rate-limited')
-    return { kind: 'unknown', why: problemText(response.problem, ''), isRateLimited: true };
+    return { kind: 'unknown', why: describeGitHubProblem(response.problem, ''), isRateLimited: true };
   if (!response.ok) {
     return response.problem.kind === 'not-found'
       ? { kind: 'may-not', role: 'none' }
       : { kind: 'unknown', why: response.problem.message };
   }
-  const baseRole = textAt(response.value, 'permission') ?? 'none';
-  const role = textAt(response.value, 'role_name') ?? baseRole;
-  if (!WRITE_ROLES.has(baseRole) || READ_ONLY_ROLES.has(role)) return { kind: 'may-not', role: plain(role, 60) };
-  const isSameUser = numberAt(response.value, 'user', 'id') === person.id;
+  const baseRole = getJsonString(response.value, 'permission') ?? 'none';
+  const role = getJsonString(response.value, 'role_name') ?? baseRole;
+  if (!WRITE_ROLES.has(baseRole) || READ_ONLY_ROLES.has(role))
+    return { kind: 'may-not', role: toSafeSingleLine(role, 60) };
+  const isSameUser = getJsonNumber(response.value, 'user', 'id') === person.id;
   return isSameUser ? { kind: 'may' } : { kind: 'unknown', why: 'GitHub returned a different user' };
 };
 
 /** Returns a clause that explains why the user is denied, or null if the user has write access. */
-export const lackOf = (permission: Permission, login: string): string | null => {
-  const safeLogin = plain(login, 60);
+export const describeMissingWriteAccess = (permission: RepositoryAccess, login: string): string | null => {
+  const safeLogin = toSafeSingleLine(login, 60);
   switch (permission.kind) {
     case 'may':
       return null;

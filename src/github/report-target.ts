@@ -1,5 +1,5 @@
-import type { OtherCluster } from '../report/other-cluster.ts';
-import { clusterNameOf, rolloutOf, type Situation } from '../report/subject.ts';
+import type { OtherClusterReport } from '../report/other-cluster.ts';
+import { findReportedRollout, type ReportSubject, resolveReportClusterName } from '../report/subject.ts';
 import type { RunContext } from './context.ts';
 
 /**
@@ -15,26 +15,26 @@ export interface ReportTarget {
 }
 
 /** Formats the Deployment with its namespace, such as `shop/checkout`. */
-export const nameOf = ({ namespace, deployment }: ReportTarget): string =>
+export const formatReportTargetName = ({ namespace, deployment }: ReportTarget): string =>
   namespace === null ? deployment : `${namespace}/${deployment}`;
 
 /** Callbacks that keep the reports of unnamed clusters apart. */
-export interface ClusterSnapshot {
+export interface UnnamedClusterHooks {
   /** Returns a hash that is unique to this cluster, or null if the cluster cannot be identified. */
   readonly clusterMark: (namespace: string) => Promise<string | null>;
   /** Called when another cluster reports on the same Deployment in the same pull request or commit. */
-  readonly met: (other: OtherCluster) => Promise<void>;
+  readonly met: (other: OtherClusterReport) => Promise<void>;
 }
 
 /** Takes the namespace and the cluster name from the rollout. Before a rollout exists, the inputs are used. */
-export const targetOf = (reportSubject: Situation, inputTarget: ReportTarget): ReportTarget => {
+export const resolveReportTarget = (reportSubject: ReportSubject, inputTarget: ReportTarget): ReportTarget => {
   const { namespace, deployment } = resolveTargetDeployment(reportSubject, inputTarget);
-  const cluster = clusterNameOf(reportSubject, inputTarget.cluster ?? null);
+  const cluster = resolveReportClusterName(reportSubject, inputTarget.cluster ?? null);
   return { namespace, deployment, ...(cluster === null ? {} : { cluster }) };
 };
 
-const resolveTargetDeployment = (reportSubject: Situation, inputTarget: ReportTarget): ReportTarget => {
-  const rollout = rolloutOf(reportSubject);
+const resolveTargetDeployment = (reportSubject: ReportSubject, inputTarget: ReportTarget): ReportTarget => {
+  const rollout = findReportedRollout(reportSubject);
   if (rollout !== null) return rollout.plan.target;
   if (reportSubject.kind === 'planned') return reportSubject.details.plan.target;
   const subject = 'subject' in reportSubject ? reportSubject.subject : null;
@@ -49,8 +49,8 @@ const resolveTargetDeployment = (reportSubject: Situation, inputTarget: ReportTa
  * running for a different commit. Returns null if the rollout started in another repository, which this run's token
  * cannot write to.
  */
-export const placeOf = (reportSubject: Situation, context: RunContext): RunContext | null => {
-  const run = rolloutOf(reportSubject)?.plan.run;
+export const findRunContextForReport = (reportSubject: ReportSubject, context: RunContext): RunContext | null => {
+  const run = findReportedRollout(reportSubject)?.plan.run;
   if (run === undefined || run.id === context.runId) return context;
   const { repository } = context;
   if (repository === null || run.repository?.toLowerCase() !== `${repository.owner}/${repository.name}`.toLowerCase()) {

@@ -3,22 +3,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { summary } from '@actions/core';
 import type { Reporter } from '../ports/reporter.ts';
-import { type Extras, renderSummary } from '../report/comment.ts';
-import { type OtherCluster, otherClusterWarning } from '../report/other-cluster.ts';
-import type { Situation } from '../report/subject.ts';
-import { isJob } from '../rollout/model/checks.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import { type ReportOptions, renderJobSummary } from '../report/comment.ts';
+import { formatOtherClusterWarning, type OtherClusterReport } from '../report/other-cluster.ts';
+import type { ReportSubject } from '../report/subject.ts';
+import { isJobCheck } from '../rollout/model/checks.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
-import { createClustersReporter } from './clusters/reporter.ts';
+import { createCombinedReporter } from './clusters/reporter.ts';
 import { type CommentReporter, createCommentReporter } from './comment.ts';
 import type { RunContext } from './context.ts';
-import { latestOnly } from './latest-only.ts';
-import type { ClusterSnapshot, ReportTarget } from './report-target.ts';
-import { createStatusReporter } from './status.ts';
+import { createCoalescingWriter } from './latest-only.ts';
+import type { ReportTarget, UnnamedClusterHooks } from './report-target.ts';
+import { createCommitStatusReporter } from './status.ts';
 
 /**
  * This key changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or ends. Such
@@ -33,7 +33,7 @@ const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): stri
     phase,
     step,
     waits.map(({ kind }) => kind),
-    workflows.filter((workflow) => workflow.run !== null || isJob(workflow)).length,
+    workflows.filter((workflow) => workflow.run !== null || isJobCheck(workflow)).length,
   ]);
 
 /**
@@ -42,7 +42,7 @@ const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): stri
  */
 const isRolloutStateShortLived = ({ phase, stage, workflows = [] }: Rollout): boolean =>
   (phase === 'progressing' && stage.name !== 'bake') ||
-  workflows.some((workflow) => workflow.state === 'asked' && workflow.why === null && !isJob(workflow));
+  workflows.some((workflow) => workflow.state === 'asked' && workflow.why === null && !isJobCheck(workflow));
 
 /**
  * Limits a reporter to about one GitHub write for each canary weight. All jobs of a repository share 1,000 requests an
@@ -72,14 +72,14 @@ const withReportThrottling = (reporter: Reporter, client: Pick<GitHubClient, 'is
  * With `auto`, a report is written if there is a token and a pull request or commit for it. With `true`, a missing pull
  * request also causes a warning.
  */
-export type Wanted = 'auto' | 'true' | 'false';
+export type ReportMode = 'auto' | 'true' | 'false';
 
 export interface ReportSettings {
   readonly target: ReportTarget;
-  readonly clusters?: Run['clusters'];
-  readonly services?: Run['services'];
-  readonly comment: Wanted;
-  readonly commitStatus: Wanted;
+  readonly clusters?: RunInfo['clusters'];
+  readonly services?: RunInfo['services'];
+  readonly comment: ReportMode;
+  readonly commitStatus: ReportMode;
   readonly podLogs: Spec['podLogs'];
   /**
    * True if the run is a control command instead of a release. The command's own result must not overwrite the
@@ -101,19 +101,19 @@ interface ReporterOptions {
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
   /** Returns the hash that identifies the cluster. If unset, unnamed clusters cannot be distinguished. */
-  readonly clusterMark?: ClusterSnapshot['clusterMark'];
+  readonly clusterMark?: UnnamedClusterHooks['clusterMark'];
 }
 
 /**
  * Builds the reporters for the job summary, the comment and the commit status. Without a token, the last two are
  * skipped with one warning.
  */
-export const buildReporters = (options: ReporterOptions): Reporters => {
+export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
   const { client, context, settings, now, warn, clusterMark = getNullClusterId } = options;
-  const otherClusters: OtherCluster[] = [];
-  const podLogs = podLogsIn(settings.podLogs, context);
+  const otherClusters: OtherClusterReport[] = [];
+  const podLogs = resolvePodLogsMode(settings.podLogs, context);
   const podLines = podLogs !== 'off';
-  const summary = createSummaryReporter({ ...settings.target, context, podLines, now, warn, others: otherClusters });
+  const summary = createJobSummaryReporter({ ...settings.target, context, podLines, now, warn, others: otherClusters });
   const summaryOnly = { all: [summary], commentUrl: () => null, reportPath: summary.path };
   const wantsComment = settings.comment !== 'false';
   const wantsStatus = settings.commitStatus !== 'false';
@@ -138,7 +138,7 @@ export const buildReporters = (options: ReporterOptions): Reporters => {
         podLines: podLogs === 'comment',
       })
     : null;
-  const status = wantsStatus ? createStatusReporter(commonOptions) : null;
+  const status = wantsStatus ? createCommitStatusReporter(commonOptions) : null;
   const { all, commentUrl } = combineCommentAndStatusReporters({ ...options, client }, comment, status);
   return { all: [summary, ...all], commentUrl, reportPath: summary.path };
 };
@@ -153,13 +153,13 @@ const combineCommentAndStatusReporters = (
   status: Reporter | null,
 ): Omit<Reporters, 'reportPath'> => {
   const { settings, context } = options;
-  const isNews = (outcome: Outcome): boolean =>
+  const isNews = (outcome: RunOutcome): boolean =>
     settings.steers === true ? outcome.kind === 'finished' : !isRefusedCommentCommand(outcome, context);
   const ownReporters = [comment, status].flatMap((reporter) =>
     reporter === null ? [] : [withReportThrottling(withOutcomeFilter(reporter, isNews), options.client)],
   );
   if (status === null) return { all: ownReporters, commentUrl: () => comment?.url() ?? null };
-  const combinedReporter = createClustersReporter({ ...options, ...settings, own: comment, isNews });
+  const combinedReporter = createCombinedReporter({ ...options, ...settings, own: comment, isNews });
   return {
     all: [...ownReporters.map(combinedReporter.unlessShared), withReportThrottling(combinedReporter, options.client)],
     commentUrl: () => comment?.url() ?? combinedReporter.url(),
@@ -168,17 +168,21 @@ const combineCommentAndStatusReporters = (
 
 /** Warns about each other cluster that reports on the same Deployment, once in the log and once in the job summary. */
 const createOtherClusterWarner =
-  (otherClusters: OtherCluster[], summary: SummaryReporter, warn: (text: string) => void): ClusterSnapshot['met'] =>
+  (
+    otherClusters: OtherClusterReport[],
+    summary: SummaryReporter,
+    warn: (text: string) => void,
+  ): UnnamedClusterHooks['met'] =>
   async (other) => {
     if (otherClusters.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;
     otherClusters.push(other);
-    warn(otherClusterWarning(other));
+    warn(formatOtherClusterWarning(other));
     await summary.again();
   };
 
 const getNullClusterId = (): Promise<null> => Promise.resolve(null);
 
-const withOutcomeFilter = (reporter: Reporter, isNews: (outcome: Outcome) => boolean): Reporter => ({
+const withOutcomeFilter = (reporter: Reporter, isNews: (outcome: RunOutcome) => boolean): Reporter => ({
   name: reporter.name,
   report: reporter.report,
   conclude: async (outcome, journal, pods) => {
@@ -187,7 +191,7 @@ const withOutcomeFilter = (reporter: Reporter, isNews: (outcome: Outcome) => boo
 });
 
 /** A refused `/canary` comment must not cause the action to update its report on the pull request or the commit. */
-const isRefusedCommentCommand = (outcome: Outcome, { comment }: RunContext): boolean =>
+const isRefusedCommentCommand = (outcome: RunOutcome, { comment }: RunContext): boolean =>
   comment !== null &&
   outcome.kind === 'rejected' &&
   (outcome.reason.code === 'command-refused' || outcome.reason.code === 'untrusted-event');
@@ -196,7 +200,7 @@ const isRefusedCommentCommand = (outcome: Outcome, { comment }: RunContext): boo
  * Pod logs may contain user secrets. With `pod-logs: auto`, they are shown only if the repository is known to be
  * private.
  */
-export const podLogsIn = (podLogs: Spec['podLogs'], context: RunContext): 'summary' | 'comment' | 'off' => {
+export const resolvePodLogsMode = (podLogs: Spec['podLogs'], context: RunContext): 'summary' | 'comment' | 'off' => {
   if (podLogs !== 'auto') return podLogs;
   return context.isPrivate === true ? 'summary' : 'off';
 };
@@ -207,7 +211,7 @@ interface SummaryOptions {
   /** The cluster's name in reports. Unset if the cluster has no name. */
   readonly cluster?: string;
   /** The other clusters that have been found to report on the same Deployment. */
-  readonly others?: readonly OtherCluster[];
+  readonly others?: readonly OtherClusterReport[];
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
 }
@@ -224,7 +228,7 @@ interface SummaryFile extends Pick<SummaryReporter, 'path'> {
 }
 
 /** Writes the report to the step's job summary, replacing its contents, and to a file that later steps can use. */
-export const createSummaryFile = ({ context, warn }: Pick<SummaryOptions, 'context' | 'warn'>): SummaryFile => {
+export const createJobSummaryWriter = ({ context, warn }: Pick<SummaryOptions, 'context' | 'warn'>): SummaryFile => {
   let path: string | null = null;
   let hasWarned = false;
   // The toolkit's `summary` is a singleton that caches its buffer and its path, so each writer gets its own copy.
@@ -244,16 +248,16 @@ export const createSummaryFile = ({ context, warn }: Pick<SummaryOptions, 'conte
   return { write, path: () => path };
 };
 
-export const createSummaryReporter = (options: SummaryOptions): SummaryReporter => {
-  const { write, path } = createSummaryFile(options);
-  const submit = latestOnly(write);
+export const createJobSummaryReporter = (options: SummaryOptions): SummaryReporter => {
+  const { write, path } = createJobSummaryWriter(options);
+  const submit = createCoalescingWriter(write);
   const { podLines, cluster = null, others = [] } = options;
   let rewrite = (): Promise<void> => Promise.resolve();
-  const updateSummary = (subject: Situation, extras: Pick<Extras, 'journal' | 'pods'>): Promise<void> => {
+  const updateSummary = (subject: ReportSubject, extras: Pick<ReportOptions, 'journal' | 'pods'>): Promise<void> => {
     const now = options.now();
     rewrite = () =>
       submit(
-        renderSummary(subject, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
+        renderJobSummary(subject, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
       );
     return rewrite();
   };

@@ -1,16 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatTime } from '../util/format.ts';
-import { listOf } from '../util/shape.ts';
+import { asArray } from '../util/shape.ts';
 import { type Ms, ok } from '../util/units.ts';
-import { createClient, type GitHubClient, type GitHubProblem, isTransient, problemText, STATUS } from './client.ts';
-import { isCombined } from './clusters/groups.ts';
+import {
+  CREATE_STATUS_ROUTE,
+  createGitHubClient,
+  describeGitHubProblem,
+  type GitHubClient,
+  type GitHubProblem,
+  isTransientGitHubProblem,
+} from './client.ts';
+import { isCombinedReport } from './clusters/groups.ts';
 import type { RunContext } from './context.ts';
-import { field, textAt } from './json.ts';
-import { type Unsent, watched } from './outbox.ts';
-import { buildReporters } from './reporters.ts';
-import { createWaits } from './time-budget.ts';
+import { getJsonField, getJsonString } from './json.ts';
+import { type UnsentReports, withProblemListener } from './outbox.ts';
+import { buildGitHubReporters } from './reporters.ts';
+import { createGitHubTimeouts } from './time-budget.ts';
 
-export interface Resending {
+export interface ResendOptions {
   readonly token: string;
   readonly context: RunContext;
   readonly log: { headline(text: string): void; warning(text: string): void };
@@ -27,14 +34,14 @@ const RETRY_DELAYS_MS: readonly Ms[] = [0, 5_000, 20_000];
 /**
  * Resends the final commit status, comment and replies that did not reach GitHub. If that fails too, it logs a warning.
  */
-export const resend = async (unsent: Unsent, options: Resending): Promise<void> => {
+export const resendUnsentReports = async (unsent: UnsentReports, options: ResendOptions): Promise<void> => {
   const { log, cancelled } = options;
   const giveUpAt = Date.now() + MAX_RESEND_WAIT_MS;
   const replies = [...unsent.replies];
   let lastProblem: GitHubProblem = { kind: 'rate-limited', status: null, message: '', retryAt: unsent.retryAt };
   for (const pauseMs of RETRY_DELAYS_MS) {
     const nextAttemptAt = Math.max(Date.now() + pauseMs, lastProblem.retryAt ?? 0);
-    if (nextAttemptAt > giveUpAt || !isTransient(lastProblem)) break;
+    if (nextAttemptAt > giveUpAt || !isTransientGitHubProblem(lastProblem)) break;
     log.headline(`canary-rollout: the final report did not reach GitHub; retrying at ${formatTime(nextAttemptAt)}`);
     await sleep(Math.max(0, nextAttemptAt - Date.now()), undefined, { signal: cancelled }).catch(() => undefined);
     if (cancelled.aborted) break;
@@ -43,25 +50,28 @@ export const resend = async (unsent: Unsent, options: Resending): Promise<void> 
     lastProblem = problem;
   }
   log.warning(
-    `The final report was not sent: ${problemText(lastProblem, 'statuses: write, pull-requests: write')}. The commit status and the comment may be out of date. The job summary has the result.`,
+    `The final report was not sent: ${describeGitHubProblem(lastProblem, 'statuses: write, pull-requests: write')}. The commit status and the comment may be out of date. The job summary has the result.`,
   );
 };
 
 /** Sends the reports once, and removes the sent replies from the list. Returns null if nothing failed. */
 const trySendReports = async (
-  { at, settings, clusterMarks, ended, conclusion }: Unsent,
+  { at, settings, clusterMarks, ended, conclusion }: UnsentReports,
   replies: Parameters<GitHubClient['call']>[],
-  { token, context }: Resending,
+  { token, context }: ResendOptions,
 ): Promise<GitHubProblem | null> => {
   const problems: GitHubProblem[] = [];
-  const waits = createWaits();
-  const client = watched(createClient({ token, apiUrl: context.apiUrl, waits }), (problem, [route]) => {
-    // A failed read or a 404 loses no report, because the reporters tolerate some failed reads and recreate a deleted
-    // comment.
-    const isWriteLost = !route.startsWith('GET ') && problem.kind !== 'not-found';
-    if (isWriteLost || isTransient(problem) || problem.kind === 'unauthorised') problems.push(problem);
-  });
-  const { all } = buildReporters({
+  const waits = createGitHubTimeouts();
+  const client = withProblemListener(
+    createGitHubClient({ token, apiUrl: context.apiUrl, waits }),
+    (problem, [route]) => {
+      // A failed read or a 404 loses no report, because the reporters tolerate some failed reads and recreate a deleted
+      // comment.
+      const isWriteLost = !route.startsWith('GET ') && problem.kind !== 'not-found';
+      if (isWriteLost || isTransientGitHubProblem(problem) || problem.kind === 'unauthorised') problems.push(problem);
+    },
+  );
+  const { all } = buildGitHubReporters({
     client: withoutSupersededWrites(client, at),
     context,
     settings,
@@ -79,7 +89,7 @@ const trySendReports = async (
       if (!response.ok && response.problem.kind === 'rate-limited') replies.push(reply);
     }
   });
-  return problems.findLast(isTransient) ?? problems.at(-1) ?? null;
+  return problems.findLast(isTransientGitHubProblem) ?? problems.at(-1) ?? null;
 };
 
 /**
@@ -90,7 +100,7 @@ const trySendReports = async (
 const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubClient => {
   const writtenKeys = new Set<unknown>();
   const isNewerThanReport = (value: unknown, timeField: string): boolean =>
-    Date.parse(textAt(value, timeField) ?? '') > reportedAt;
+    Date.parse(getJsonString(value, timeField) ?? '') > reportedAt;
   const writeStatusUnlessSuperseded: GitHubClient['call'] = async (route, parameters) => {
     const { owner, repo, sha: ref, context, state } = parameters;
     const current = await client.call('GET /repos/{owner}/{repo}/commits/{ref}/status', {
@@ -99,12 +109,15 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
       ref,
       per_page: 100,
     });
-    if (!current.ok && isTransient(current.problem)) return current;
-    const latest = listOf(current.ok ? field(current.value, 'statuses') : []).find(
-      (status) => textAt(status, 'context') === context,
+    if (!current.ok && isTransientGitHubProblem(current.problem)) return current;
+    const latest = asArray(current.ok ? getJsonField(current.value, 'statuses') : []).find(
+      (status) => getJsonString(status, 'context') === context,
     );
     // A final status overwrites a newer `pending` status, which may come from another post step's retry.
-    if (isNewerThanReport(latest, 'created_at') && (state === 'pending' || textAt(latest, 'state') !== 'pending'))
+    if (
+      isNewerThanReport(latest, 'created_at') &&
+      (state === 'pending' || getJsonString(latest, 'state') !== 'pending')
+    )
       return ok(latest);
     writtenKeys.add(`${ref} ${context}`);
     return client.call(route, parameters);
@@ -112,7 +125,8 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
   const editCommentUnlessSuperseded: GitHubClient['call'] = async (route, parameters) => {
     const { body: _body, ...commentParameters } = parameters;
     const current = await client.call(route.replace('PATCH', 'GET'), commentParameters);
-    if (current.ok ? isNewerThanReport(current.value, 'updated_at') : isTransient(current.problem)) return current;
+    if (current.ok ? isNewerThanReport(current.value, 'updated_at') : isTransientGitHubProblem(current.problem))
+      return current;
     writtenKeys.add(parameters['comment_id']);
     return client.call(route, parameters);
   };
@@ -120,10 +134,10 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
     ...client,
     call: (route, parameters) => {
       const { sha, context, comment_id: id, body } = parameters;
-      const isCombinedWrite = isCombined(String(context), String(body));
+      const isCombinedWrite = isCombinedReport(String(context), String(body));
       if (isCombinedWrite || writtenKeys.has(id) || writtenKeys.has(`${sha} ${context}`))
         return client.call(route, parameters);
-      if (route === STATUS) return writeStatusUnlessSuperseded(route, parameters);
+      if (route === CREATE_STATUS_ROUTE) return writeStatusUnlessSuperseded(route, parameters);
       return (route.startsWith('PATCH ') ? editCommentUnlessSuperseded : client.call)(route, parameters);
     },
   };

@@ -13,7 +13,11 @@ const MAX_RATE_LIMIT_WAIT_MS: Ms = 90_000;
  * Wraps the client for the requests that authorise a command. It waits for a rate limit that ends soon and then
  * retries, unless the job is cancelled.
  */
-export const patient = (client: GitHubClient, cancelled: AbortSignal, log: (text: string) => void): GitHubClient => {
+export const withRateLimitRetry = (
+  client: GitHubClient,
+  cancelled: AbortSignal,
+  log: (text: string) => void,
+): GitHubClient => {
   let loggedRetryAt: Ms | null = null;
   return {
     ...client,

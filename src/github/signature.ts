@@ -1,4 +1,4 @@
-import { shortHash } from '../kube/objects/fencing-tokens.ts';
+import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
 import type { RunContext } from './context.ts';
 
 /**
@@ -6,7 +6,7 @@ import type { RunContext } from './context.ts';
  * in two unnamed clusters, and one cluster's result must not overwrite the other's. The line holds only hashes, and is
  * untrusted when it is read back.
  */
-export interface Signature {
+export interface CommentSignature {
   /**
    * The hash that identifies the cluster. Null if the cluster is unknown, in which case the run writes no signature.
    */
@@ -16,13 +16,16 @@ export interface Signature {
   readonly flow: string;
 }
 
-export const signatureOf = (cluster: string | null, { sha, workflowUrl, event }: RunContext): Signature => ({
+export const createCommentSignature = (
+  cluster: string | null,
+  { sha, workflowUrl, event }: RunContext,
+): CommentSignature => ({
   cluster,
-  commit: shortHash(sha ?? ''),
-  flow: shortHash(`${workflowUrl ?? ''} ${event}`),
+  commit: computeShortHash(sha ?? ''),
+  flow: computeShortHash(`${workflowUrl ?? ''} ${event}`),
 });
 
-export const signatureLines = ({ cluster, commit, flow }: Signature): readonly string[] =>
+export const formatSignatureLines = ({ cluster, commit, flow }: CommentSignature): readonly string[] =>
   cluster === null ? [] : [`<!-- canary-rollout-by:${cluster}/${commit}/${flow} -->`];
 
 const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
@@ -31,20 +34,20 @@ const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f
  * Parses the signature on a comment's second line. Returns null for an unsigned comment, such as one from an earlier
  * version of the action.
  */
-export const signatureIn = (body: string): Signature | null => {
+export const parseCommentSignature = (body: string): CommentSignature | null => {
   const [, cluster, commit, flow] = SIGNATURE_LINE_PATTERN.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
   return cluster === undefined || commit === undefined || flow === undefined ? null : { cluster, commit, flow };
 };
 
 interface SignedComment {
-  readonly signature: Signature | null;
+  readonly signature: CommentSignature | null;
 }
 
 /**
  * True if the same workflow wrote the comment for another commit, which makes it obsolete. A cluster that is recreated
  * for each run gets a new hash each time.
  */
-const isFromEarlierCommit = (otherSignature: Signature, ownSignature: Signature): boolean =>
+const isFromEarlierCommit = (otherSignature: CommentSignature, ownSignature: CommentSignature): boolean =>
   otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
 
 /**
@@ -54,9 +57,9 @@ const isFromEarlierCommit = (otherSignature: Signature, ownSignature: Signature)
  * the comment that this run last wrote. If another cluster has taken it over, no obsolete comment is reused, because
  * that comment itself may look obsolete.
  */
-export const ownAmong = <Comment extends SignedComment>(
+export const selectCommentToEdit = <Comment extends SignedComment>(
   comments: readonly Comment[],
-  ownSignature: Signature,
+  ownSignature: CommentSignature,
   currentComment: Comment | null,
 ): Comment | null => {
   if (
@@ -79,9 +82,9 @@ export const ownAmong = <Comment extends SignedComment>(
 /**
  * Finds a current comment that another cluster wrote about the same Deployment. Returns null if none can be identified.
  */
-export const othersAmong = <Comment extends SignedComment>(
+export const findOtherClusterComment = <Comment extends SignedComment>(
   comments: readonly Comment[],
-  ownSignature: Signature,
+  ownSignature: CommentSignature,
 ): Comment | null =>
   ownSignature.cluster === null
     ? null

@@ -1,27 +1,31 @@
-import { cut } from '../report/escape.ts';
+import { truncateWithEllipsis } from '../report/escape.ts';
 
 /**
  * Converts a headline to a commit status description. The leading emoji is removed, because a status has its own icon.
  * GitHub rejects the whole status if it contains a character above U+FFFF, as most emoji are:
  * https://github.com/ouzi-dev/commit-status-updater/issues/527, https://github.com/wip/app/pull/138
  */
-export const statusText = (line: string): string =>
-  cut(line.replace(/^\p{Extended_Pictographic}\ufe0f? /u, '').replace(/[\u{10000}-\u{10ffff}]/gu, '\ufffd'), 140);
+export const toCommitStatusDescription = (line: string): string =>
+  truncateWithEllipsis(
+    line.replace(/^\p{Extended_Pictographic}\ufe0f? /u, '').replace(/[\u{10000}-\u{10ffff}]/gu, '\ufffd'),
+    140,
+  );
 
 // Past rollouts are read back from the descriptions of commit statuses, which have no other field for the outcome.
 // Statuses written by earlier versions (f5f15e8, 8f64e29) stay on their commits, so these patterns must match their
 // wording as well as that of report/headline.ts.
 
 /** Reads the outcome of a commit status in the state `failure` from its description, without the Deployment prefix. */
-export const failureIn = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
+export const parseFailureOutcome = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
   if (/^(?:nothing was touched|refused):/.test(text)) return 'rejected';
   return /^\S+(?: \+\d+)? aborted /.test(text) ? 'aborted' : 'rolled-back';
 };
 
 /** True if the status describes a rollback that is still running, or a run that released nothing. */
-export const isInterim = (text: string): boolean => /^(?:rolling|going back|nothing to do)\b/.test(text);
+export const isInterimStatusText = (text: string): boolean => /^(?:rolling|going back|nothing to do)\b/.test(text);
 
 /**
  * Removes a prefix such as `checkout in eu-west: `, for a table row that already shows the Deployment and the cluster.
  */
-export const withoutSubject = (line: string): string => statusText(line).replace(/^[\w.-]+(?: in \S+)?: /, '');
+export const withoutDeploymentPrefix = (line: string): string =>
+  toCommitStatusDescription(line).replace(/^[\w.-]+(?: in \S+)?: /, '');

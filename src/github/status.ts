@@ -1,19 +1,30 @@
 import type { Reporter } from '../ports/reporter.ts';
-import { type ControllerStatus, STANDINGS, situationOf, WORST_FIRST } from '../report/clusters.ts';
-import { plain } from '../report/escape.ts';
-import { statusDescription } from '../report/headline.ts';
-import { statusOf } from '../report/result.ts';
-import type { Situation } from '../report/subject.ts';
-import { listOf } from '../util/shape.ts';
+import {
+  type ClusterReleaseStatus,
+  RELEASE_STATUS_DISPLAY,
+  RELEASE_STATUSES_WORST_FIRST,
+  toReportSubject,
+} from '../report/clusters.ts';
+import { toSafeSingleLine } from '../report/escape.ts';
+import { formatCommitStatusDescription } from '../report/headline.ts';
+import { getOutcomeStatus } from '../report/result.ts';
+import type { ReportSubject } from '../report/subject.ts';
+import { asArray } from '../util/shape.ts';
 import { type Ms, ok, type Result } from '../util/units.ts';
-import { createTrouble, type GitHubClient, type GitHubProblem } from './client.ts';
-import { type RunContext, resolveContext } from './context.ts';
-import { field, numberAt, textAt } from './json.ts';
-import { latestOnly } from './latest-only.ts';
-import { type ClusterSnapshot, nameOf, placeOf, type ReportTarget, targetOf } from './report-target.ts';
-import { failureIn, statusText, withoutSubject } from './status-text.ts';
+import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';
+import { type RunContext, resolvePullRequestHead } from './context.ts';
+import { getJsonField, getJsonNumber, getJsonString } from './json.ts';
+import { createCoalescingWriter } from './latest-only.ts';
+import {
+  findRunContextForReport,
+  formatReportTargetName,
+  type ReportTarget,
+  resolveReportTarget,
+  type UnnamedClusterHooks,
+} from './report-target.ts';
+import { parseFailureOutcome, toCommitStatusDescription, withoutDeploymentPrefix } from './status-text.ts';
 
-export interface StatusOptions extends ClusterSnapshot {
+export interface StatusReporterOptions extends UnnamedClusterHooks {
   readonly client: GitHubClient;
   readonly context: RunContext;
   readonly target: ReportTarget;
@@ -35,16 +46,16 @@ interface StatusUpdate {
  * Creates the reporter that publishes the report's headline as a commit status. For a pull request, the status is set
  * on the head commit.
  */
-export const createStatusReporter = (options: StatusOptions): Reporter => {
+export const createCommitStatusReporter = (options: StatusReporterOptions): Reporter => {
   const { client, warn } = options;
-  const errors = createTrouble('set the commit status', 'statuses: write', warn);
+  const errors = createGitHubErrorTracker('set the commit status', 'statuses: write', warn);
   const claimStatusName = createStatusNameClaimer(options);
   let resolvedContext: RunContext | null = null;
   let lastWrittenKey = '';
   const write = async ({ place, target, status, isLast }: StatusUpdate): Promise<void> => {
-    const key = JSON.stringify([place.sha, contextOf(target), status]);
+    const key = JSON.stringify([place.sha, buildCommitStatusName(target), status]);
     if (errors.isHopeless() || key === lastWrittenKey) return;
-    if (place === options.context) resolvedContext ??= await resolveContext(client, place);
+    if (place === options.context) resolvedContext ??= await resolvePullRequestHead(client, place);
     const { repository, sha, runUrl } = (place === options.context ? resolvedContext : null) ?? place;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
@@ -57,23 +68,31 @@ export const createStatusReporter = (options: StatusOptions): Reporter => {
     });
     if (!response.ok) return errors.meet(response.problem);
     lastWrittenKey = key;
-    if (taken !== null) await options.met({ kind: 'status', deployment: nameOf(target), taken, own: context });
+    if (taken !== null)
+      await options.met({ kind: 'status', deployment: formatReportTargetName(target), taken, own: context });
   };
   const getSubmitter = createWriterPerStatus(write);
-  const updateStatus = async (subject: Situation): Promise<void> => {
+  const updateStatus = async (subject: ReportSubject): Promise<void> => {
     const state = toCommitState(subject);
-    const place = placeOf(subject, options.context);
+    const place = findRunContextForReport(subject, options.context);
     if (state === null || place === null) return;
-    const target = targetOf(subject, options.target);
-    const description = statusText(statusDescription(subject, options.now(), options.target.cluster));
+    const target = resolveReportTarget(subject, options.target);
+    const description = toCommitStatusDescription(
+      formatCommitStatusDescription(subject, options.now(), options.target.cluster),
+    );
     const isLast = subject.kind !== 'running';
-    await getSubmitter(`${place.sha} ${contextOf(target)}`)({ place, target, status: { state, description }, isLast });
+    await getSubmitter(`${place.sha} ${buildCommitStatusName(target)}`)({
+      place,
+      target,
+      status: { state, description },
+      isLast,
+    });
   };
   return {
     name: 'commit status',
     // A rollout that a sweep or another release ends gets its final status only from this call, because the run
     // concludes with a different outcome.
-    report: (rollout) => updateStatus(situationOf(rollout)),
+    report: (rollout) => updateStatus(toReportSubject(rollout)),
     conclude: (outcome) => updateStatus(outcome),
   };
 };
@@ -87,7 +106,7 @@ type SubmitUpdate = (update: StatusUpdate) => Promise<void>;
 const createWriterPerStatus = (write: SubmitUpdate): ((statusKey: string) => SubmitUpdate) => {
   const submitters = new Map<string, SubmitUpdate>();
   return (statusKey) => {
-    const submit = submitters.get(statusKey) ?? latestOnly(write);
+    const submit = submitters.get(statusKey) ?? createCoalescingWriter(write);
     submitters.set(statusKey, submit);
     return submit;
   };
@@ -97,10 +116,10 @@ const createWriterPerStatus = (write: SubmitUpdate): ((statusKey: string) => Sub
  * Returns null if the run should set no commit status. A plan releases nothing, and a run that found the lock held
  * would overwrite the status of the lock's holder.
  */
-const toCommitState = (subject: Situation): CommitState | null => {
+const toCommitState = (subject: ReportSubject): CommitState | null => {
   if (subject.kind === 'running') return 'pending';
   if (subject.kind === 'rejected' && subject.reason.code === 'lock-held') return null;
-  switch (statusOf(subject)) {
+  switch (getOutcomeStatus(subject)) {
     case 'promoted':
     case 'unchanged':
       return 'success';
@@ -119,11 +138,11 @@ const toCommitState = (subject: Situation): CommitState | null => {
 };
 
 /** A commit status as read from GitHub. Any user with write access to the repository may have written it. */
-export interface CommitStatusRead {
+export interface CommitStatus {
   /** GitHub's id for the status. A newer status has a higher id. */
   readonly id: number;
   readonly context: string;
-  readonly standing: ControllerStatus;
+  readonly standing: ClusterReleaseStatus;
   readonly text: string;
   readonly runUrl: string | null;
   /** The time at which the status was created, in ISO 8601. */
@@ -134,30 +153,31 @@ export interface CommitStatusRead {
  * Stores the release's exact status in the URL fragment, which does not change the link's target. GitHub's four commit
  * states are too coarse, and a status has no other field for it.
  */
-export const withStatus = (runUrl: string, standing: ControllerStatus): string => `${runUrl}#${standing}`;
+export const withStatusFragment = (runUrl: string, standing: ClusterReleaseStatus): string => `${runUrl}#${standing}`;
 
 /**
  * Infers the release's status from the state and the description, for a commit status whose URL has no status fragment.
  */
-const inferStatusFromCommitState = (state: string | null, text: string): ControllerStatus => {
+const inferStatusFromCommitState = (state: string | null, text: string): ClusterReleaseStatus => {
   if (state === 'success') return 'done';
   if (state === 'error') return 'halted';
-  return state === 'failure' ? failureIn(text) : 'running';
+  return state === 'failure' ? parseFailureOutcome(text) : 'running';
 };
 
-export const statusSeen = (status: unknown): CommitStatusRead => {
-  const [runUrl = null, fragment] = textAt(status, 'target_url')?.split('#') ?? [];
-  const state = textAt(status, 'state');
-  const text = withoutSubject(textAt(status, 'description') ?? '');
+export const parseCommitStatus = (status: unknown): CommitStatus => {
+  const [runUrl = null, fragment] = getJsonString(status, 'target_url')?.split('#') ?? [];
+  const state = getJsonString(status, 'state');
+  const text = withoutDeploymentPrefix(getJsonString(status, 'description') ?? '');
   return {
-    id: numberAt(status, 'id') ?? 0,
-    context: textAt(status, 'context') ?? '',
+    id: getJsonNumber(status, 'id') ?? 0,
+    context: getJsonString(status, 'context') ?? '',
     standing:
-      WORST_FIRST.find((candidate) => candidate === fragment && STANDINGS[candidate].state === state) ??
-      inferStatusFromCommitState(state, text),
+      RELEASE_STATUSES_WORST_FIRST.find(
+        (candidate) => candidate === fragment && RELEASE_STATUS_DISPLAY[candidate].state === state,
+      ) ?? inferStatusFromCommitState(state, text),
     text,
     runUrl,
-    at: textAt(status, 'created_at'),
+    at: getJsonString(status, 'created_at'),
   };
 };
 
@@ -174,17 +194,17 @@ const STATUS_LIST_ROUTES = {
  * Fetches a commit's statuses. `latest` returns the newest status of each name, and `all` returns the whole history,
  * newest first.
  */
-export const readStatuses = async (
+export const fetchCommitStatuses = async (
   client: GitHubClient,
-  { owner, repo, sha }: Commit,
+  { owner, repo, sha }: CommitRef,
   scope: keyof typeof STATUS_LIST_ROUTES,
-): Promise<Result<readonly CommitStatusRead[], GitHubProblem>> => {
-  const allStatuses: CommitStatusRead[] = [];
+): Promise<Result<readonly CommitStatus[], GitHubProblem>> => {
+  const allStatuses: CommitStatus[] = [];
   for (let page = 1; page <= MAX_PAGES; page += 1) {
     const response = await client.call(STATUS_LIST_ROUTES[scope], { owner, repo, ref: sha, per_page: PAGE_SIZE, page });
     if (!response.ok) return response;
-    const statuses = listOf(scope === 'all' ? response.value : field(response.value, 'statuses'));
-    allStatuses.push(...statuses.map(statusSeen));
+    const statuses = asArray(scope === 'all' ? response.value : getJsonField(response.value, 'statuses'));
+    allStatuses.push(...statuses.map(parseCommitStatus));
     if (statuses.length < PAGE_SIZE) break;
   }
   return ok(allStatuses);
@@ -199,18 +219,19 @@ const MAX_STATUS_NAME_LENGTH = 200;
  */
 const formatStatusNameWithCluster = (target: ReportTarget, cluster: string | null): string => {
   const name = ['canary-rollout', target.namespace, target.deployment].filter((part) => part !== null).join('/');
-  const clusterSuffix = cluster === null ? '' : ` (${plain(cluster, 80)})`;
-  return `${plain(name, MAX_STATUS_NAME_LENGTH - clusterSuffix.length)}${clusterSuffix}`;
+  const clusterSuffix = cluster === null ? '' : ` (${toSafeSingleLine(cluster, 80)})`;
+  return `${toSafeSingleLine(name, MAX_STATUS_NAME_LENGTH - clusterSuffix.length)}${clusterSuffix}`;
 };
 
 /** Builds the name (`context`) of the commit status, such as `canary-rollout/shop/checkout (eu-west)`. */
-export const contextOf = (target: ReportTarget): string => formatStatusNameWithCluster(target, target.cluster ?? null);
+export const buildCommitStatusName = (target: ReportTarget): string =>
+  formatStatusNameWithCluster(target, target.cluster ?? null);
 
 /**
  * Reads the namespace, Deployment and cluster from a commit status name. Returns null if the status is not from this
  * action, or has no namespace.
  */
-export const targetIn = (context: string): ReportTarget | null => {
+export const parseCommitStatusName = (context: string): ReportTarget | null => {
   const [, namespace, deployment, cluster] =
     /^canary-rollout\/([a-z0-9-]+)\/([a-z0-9][a-z0-9.…-]*)(?: \((.+)\))?$/.exec(context) ?? [];
   if (namespace === undefined || deployment === undefined) return null;
@@ -232,7 +253,7 @@ interface StatusNameClaim {
   readonly taken: string | null;
 }
 
-export interface Commit {
+export interface CommitRef {
   readonly owner: string;
   readonly repo: string;
   readonly sha: string;
@@ -252,11 +273,11 @@ const INITIAL_LOOKUP_COUNT = 2;
  * `isLast` is true for the run's final update.
  */
 const createStatusNameClaimer = (
-  options: Pick<ClusterSnapshot, 'clusterMark'> & { readonly client: GitHubClient },
-): ((commit: Commit, target: ReportTarget, isLast: boolean) => Promise<StatusNameClaim>) => {
+  options: Pick<UnnamedClusterHooks, 'clusterMark'> & { readonly client: GitHubClient },
+): ((commit: CommitRef, target: ReportTarget, isLast: boolean) => Promise<StatusNameClaim>) => {
   const claims = new Map<string, { readonly claimed: StatusNameClaim; readonly looks: number }>();
   return async (commit, target, isLast) => {
-    const context = contextOf(target);
+    const context = buildCommitStatusName(target);
     const key = `${commit.sha} ${context}`;
     const { claimed, looks } = claims.get(key) ?? { claimed: null, looks: 0 };
     if (claimed !== null && (claimed.taken !== null || (looks >= INITIAL_LOOKUP_COUNT && !isLast))) return claimed;
@@ -279,15 +300,15 @@ const createStatusNameClaimer = (
  */
 const isStatusOwnedByOtherCluster = async (
   client: GitHubClient,
-  { owner, repo, sha }: Commit,
+  { owner, repo, sha }: CommitRef,
   context: string,
   clusterId: string,
 ): Promise<boolean> => {
   // This endpoint returns the latest status of each name.
   const route = 'GET /repos/{owner}/{repo}/commits/{ref}/status';
   const response = await client.call(route, { owner, repo, ref: sha, per_page: 100 });
-  const statuses = response.ok ? listOf(field(response.value, 'statuses')) : [];
-  const latest = statuses.find((status) => textAt(status, 'context') === context);
-  const ownerClusterId = /#cluster-([0-9a-f]{10})$/.exec(textAt(latest, 'target_url') ?? '')?.[1];
+  const statuses = response.ok ? asArray(getJsonField(response.value, 'statuses')) : [];
+  const latest = statuses.find((status) => getJsonString(status, 'context') === context);
+  const ownerClusterId = /#cluster-([0-9a-f]{10})$/.exec(getJsonString(latest, 'target_url') ?? '')?.[1];
   return ownerClusterId !== undefined && ownerClusterId !== clusterId;
 };

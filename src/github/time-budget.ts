@@ -1,6 +1,6 @@
 import type { Ms } from '../util/units.ts';
 
-export interface WaitLimits {
+export interface GitHubTimeLimits {
   /** The timeout of a background request, which does not block the job. */
   readonly unawaitedMs: Ms;
   /** The timeout of a request that blocks the job. GitHub takes two to three seconds when it is slow. */
@@ -14,7 +14,12 @@ export interface WaitLimits {
   readonly nextMs: Ms;
 }
 
-export const WAIT_LIMITS: WaitLimits = { unawaitedMs: 10_000, answerMs: 3_500, silenceMs: 4_500, nextMs: 1_000 };
+export const GITHUB_TIME_LIMITS: GitHubTimeLimits = {
+  unawaitedMs: 10_000,
+  answerMs: 3_500,
+  silenceMs: 4_500,
+  nextMs: 1_000,
+};
 
 /**
  * Limits how long the job waits for GitHub. During a rollout, requests run in the background and may be slow. Before
@@ -24,7 +29,7 @@ export const WAIT_LIMITS: WaitLimits = { unawaitedMs: 10_000, answerMs: 3_500, s
  * Authorisation checks do not run under the short limits. They fail without a response, and an `abort` must not be
  * refused because GitHub is slow.
  */
-export interface Waits {
+export interface GitHubTimeouts {
   /** Runs `work` with the short timeouts, because the job is blocked until it finishes. */
   during<Value>(work: () => Promise<Value>): Promise<Value>;
   isAwaited(): boolean;
@@ -43,7 +48,10 @@ interface PendingRequest {
   timer: NodeJS.Timeout | undefined;
 }
 
-export const createWaits = (limits: WaitLimits = WAIT_LIMITS, now: () => Ms = () => performance.now()): Waits => {
+export const createGitHubTimeouts = (
+  limits: GitHubTimeLimits = GITHUB_TIME_LIMITS,
+  now: () => Ms = () => performance.now(),
+): GitHubTimeouts => {
   const requests = new Set<PendingRequest>();
   let blockedCallerCount = 0;
   let silentMs = 0;

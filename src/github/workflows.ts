@@ -1,10 +1,16 @@
-import type { Environment } from '../ports/host.ts';
-import type { WorkflowFound, WorkflowQuestion, Workflows } from '../ports/workflows.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import type { WorkflowLookupResult, WorkflowRunRequest, Workflows } from '../ports/workflows.ts';
 import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
-import { listOf } from '../util/shape.ts';
+import { asArray } from '../util/shape.ts';
 import type { Result } from '../util/units.ts';
-import { type GitHubClient, type GitHubProblem, isEnterpriseServer, isTransient, problemText } from './client.ts';
-import { field, numberAt, textAt } from './json.ts';
+import {
+  describeGitHubProblem,
+  type GitHubClient,
+  type GitHubProblem,
+  isGitHubEnterpriseServer,
+  isTransientGitHubProblem,
+} from './client.ts';
+import { getJsonField, getJsonNumber, getJsonString } from './json.ts';
 
 type GitHubCall = GitHubClient['call'];
 
@@ -21,7 +27,7 @@ const DISPATCH_ROUTE = 'POST /repos/{owner}/{repo}/actions/workflows/{workflow_i
 const createWorkflowDispatcher = (
   call: GitHubCall,
   fetchDeclaredInputs: WorkflowFinder['inputsOf'],
-): ((request: WorkflowQuestion) => ReturnType<GitHubCall>) => {
+): ((request: WorkflowRunRequest) => ReturnType<GitHubCall>) => {
   let hasRunDetails = true;
   const acceptedInputsByFile = new Map<string, readonly string[]>();
   return async ({ file, ref, inputs }) => {
@@ -51,7 +57,7 @@ export interface WorkflowsOptions extends WorkflowFinderOptions {
 const WORKFLOW_PATH = '/repos/{owner}/{repo}/actions/workflows/{workflow_id}';
 const RUN_PATH = '/repos/{owner}/{repo}/actions/runs/{run_id}';
 
-export const PERMISSION = 'actions: write';
+export const WORKFLOWS_PERMISSION = 'actions: write';
 
 /**
  * The reason why a workflow run has not started, for each run status. Source: github/docs@1509b28,
@@ -66,7 +72,7 @@ const WAIT_REASONS_BY_STATUS: Readonly<Record<string, string>> = {
 
 const RUN_NOT_FOUND_REASON = 'its run was not found, because no run has the input check-id in its run-name';
 
-export const createWorkflows = (options: WorkflowsOptions): Workflows => {
+export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   const { client, repository, serverUrl, apiUrl } = options;
   const { owner, name } = repository;
   const call = (route: string, parameters: Readonly<Record<string, unknown>>): ReturnType<GitHubClient['call']> =>
@@ -74,10 +80,10 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
   const toWorkflowRun = (id: number): WorkflowRun => ({ id, url: `${serverUrl}/${owner}/${name}/actions/runs/${id}` });
 
   const parseRunOutcome = (run: unknown): WorkflowOutcome => {
-    const workflowRun = toWorkflowRun(numberAt(run, 'id') ?? 0);
-    const status = textAt(run, 'status') ?? '';
+    const workflowRun = toWorkflowRun(getJsonNumber(run, 'id') ?? 0);
+    const status = getJsonString(run, 'status') ?? '';
     return status === 'completed'
-      ? { kind: 'over', run: workflowRun, conclusion: textAt(run, 'conclusion') ?? '' }
+      ? { kind: 'over', run: workflowRun, conclusion: getJsonString(run, 'conclusion') ?? '' }
       : { kind: 'running', run: workflowRun, waitsFor: WAIT_REASONS_BY_STATUS[status] ?? null };
   };
 
@@ -88,19 +94,19 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
   const findRunByCheckId = async ({
     file,
     id,
-  }: WorkflowQuestion): Promise<Result<WorkflowOutcome | null, GitHubProblem>> => {
+  }: WorkflowRunRequest): Promise<Result<WorkflowOutcome | null, GitHubProblem>> => {
     const listing = await call(`GET ${WORKFLOW_PATH}/runs`, {
       workflow_id: file,
       event: 'workflow_dispatch',
       per_page: 100,
     });
     if (!listing.ok) return listing;
-    const runs = listOf(field(listing.value, 'workflow_runs'));
-    const matchingRun = runs.find((run) => (textAt(run, 'display_title') ?? '').split(/[^\w-]+/).includes(id));
+    const runs = asArray(getJsonField(listing.value, 'workflow_runs'));
+    const matchingRun = runs.find((run) => (getJsonString(run, 'display_title') ?? '').split(/[^\w-]+/).includes(id));
     return { ok: true, value: matchingRun === undefined ? null : parseRunOutcome(matchingRun) };
   };
 
-  const pollRun = async (request: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
+  const pollRun = async (request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
     if (run === null) {
       const lookup = await findRunByCheckId(request);
       if (!lookup.ok) return buildRequestFailedOutcome(lookup.problem);
@@ -120,7 +126,7 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
 
   return {
     ...finder,
-    needsRunName: isEnterpriseServer(apiUrl),
+    needsRunName: isGitHubEnterpriseServer(apiUrl),
     look: pollRun,
     start: async (request) => {
       // The workflow may already be running, if the response to an earlier dispatch was lost or its runner died.
@@ -128,12 +134,13 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
       lastConfirmedIds.delete(request.file);
       const lookup = isNew ? null : await findRunByCheckId(request);
       if (lookup?.ok === true && lookup.value !== null) return lookup.value;
-      if (lookup?.ok === false && isTransient(lookup.problem)) return buildRequestFailedOutcome(lookup.problem);
+      if (lookup?.ok === false && isTransientGitHubProblem(lookup.problem))
+        return buildRequestFailedOutcome(lookup.problem);
       const response = await dispatch(request);
       if (!response.ok)
-        return { ...buildRequestFailedOutcome(response.problem), final: !isTransient(response.problem) };
+        return { ...buildRequestFailedOutcome(response.problem), final: !isTransientGitHubProblem(response.problem) };
       lastConfirmedIds.set(request.file, request.id);
-      const id = numberAt(response.value, 'workflow_run_id');
+      const id = getJsonNumber(response.value, 'workflow_run_id');
       return { kind: 'running', run: id === null ? null : toWorkflowRun(id), waitsFor: null };
     },
     cancel: async (request, run) => {
@@ -150,7 +157,7 @@ export const createWorkflows = (options: WorkflowsOptions): Workflows => {
 
 const buildRequestFailedOutcome = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
   kind: 'unasked',
-  why: problemText(problem, PERMISSION),
+  why: describeGitHubProblem(problem, WORKFLOWS_PERMISSION),
   final: false,
   ...(problem.retryAt === undefined ? {} : { retryAt: problem.retryAt }),
 });
@@ -172,7 +179,7 @@ const WORKFLOWS_FOLDER = '.github/workflows';
  * request or a merge queue. GitHub cannot dispatch on `refs/pull/…`, and a pull request must not be able to change its
  * own checks. Source: github/docs@051718f, events-that-trigger-workflows.md.
  */
-export const ownRef = (environment: Environment): string | null =>
+export const readDispatchableRef = (environment: EnvironmentVariables): string | null =>
   /^refs\/(?:heads|tags)\/(?!gh-readonly-queue\/)(.+)$/.exec(environment['GITHUB_REF'] ?? '')?.[1] ?? null;
 
 /** No branch can have this name (see git-check-ref-format), so a dispatch on it never starts a run. */
@@ -196,18 +203,18 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   ): Promise<{ readonly text: string } | null | GitHubProblem> => {
     const response = await fetchContents(`${WORKFLOWS_FOLDER}/${file}`, gitRef);
     if (!response.ok) return response.problem.kind === 'not-found' ? null : response.problem;
-    return { text: Buffer.from(textAt(response.value, 'content') ?? '', 'base64').toString('utf8') };
+    return { text: Buffer.from(getJsonString(response.value, 'content') ?? '', 'base64').toString('utf8') };
   };
 
   /**
    * `problem` is the error from fetching the workflow. If the token can read neither files nor workflows, the result is
    * `unknown` instead of `missing`.
    */
-  const explainMissingWorkflow = async (branch: string, problem: GitHubProblem): Promise<WorkflowFound> => {
+  const explainMissingWorkflow = async (branch: string, problem: GitHubProblem): Promise<WorkflowLookupResult> => {
     const listing = await fetchContents(WORKFLOWS_FOLDER, branch);
     if (!listing.ok && problem.kind !== 'not-found')
       return { kind: 'unknown', why: describeWorkflowsProblem(problem), ref };
-    const names = listing.ok ? listOf(listing.value).flatMap((entry) => textAt(entry, 'name') ?? []) : [];
+    const names = listing.ok ? asArray(listing.value).flatMap((entry) => getJsonString(entry, 'name') ?? []) : [];
     return { kind: 'missing', others: names.filter((name) => /\.ya?ml$/.test(name)) };
   };
 
@@ -223,7 +230,7 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
         client.call('GET /repos/{owner}/{repo}', { owner, repo }),
         client.call('GET /repos/{owner}/{repo}/actions/workflows/{workflow_id}', { owner, repo, workflow_id: file }),
       ]);
-      const branch = repositoryResponse.ok ? textAt(repositoryResponse.value, 'default_branch') : null;
+      const branch = repositoryResponse.ok ? getJsonString(repositoryResponse.value, 'default_branch') : null;
       if (branch === null)
         return {
           kind: 'unknown',
@@ -232,7 +239,7 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
             : describeWorkflowsProblem(repositoryResponse.problem),
           ref,
         };
-      const isDisabled = workflow.ok && (textAt(workflow.value, 'state') ?? '').startsWith('disabled');
+      const isDisabled = workflow.ok && (getJsonString(workflow.value, 'state') ?? '').startsWith('disabled');
       const defaultBranchFile = await fetchWorkflowFile(file, branch);
       // "This event will only trigger a workflow run if the workflow file exists on the default branch"
       // (github/docs@22c2c79, branch-requirement.md). If the token cannot read files, only the workflows API shows
@@ -262,4 +269,4 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   };
 };
 
-const describeWorkflowsProblem = (problem: GitHubProblem): string => problemText(problem, 'actions: write');
+const describeWorkflowsProblem = (problem: GitHubProblem): string => describeGitHubProblem(problem, 'actions: write');

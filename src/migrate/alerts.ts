@@ -1,5 +1,5 @@
-import { entryIn, type Field } from './read/field.ts';
-import { byHand, expression, type Row } from './row.ts';
+import { getOwnProperty, type SourceField } from './read/field.ts';
+import { buildManualStepRow, type ConversionRow, toActionsExpression } from './row.ts';
 
 const TEAMS_TARGET = ['teams-webhook', 'the URL of a Microsoft Teams workflow'] as const;
 
@@ -14,19 +14,19 @@ const TARGETS_BY_PROVIDER: Readonly<Record<string, readonly [input: string, what
 };
 
 /** The controller's webhook URL is a secret and is never read, so the user must create a repository secret for it. */
-export const alertRow = (field: Field, type: string): Row => {
-  const [input, secretDescription] = entryIn(TARGETS_BY_PROVIDER, type) ?? [];
+export const convertAlertProvider = (field: SourceField, type: string): ConversionRow => {
+  const [input, secretDescription] = getOwnProperty(TARGETS_BY_PROVIDER, type) ?? [];
   if (input === undefined)
-    return byHand(
+    return buildManualStepRow(
       field,
       'Send this notification from a step after the release, using the outputs `status` and `reason`.',
     );
   const secret = input.toUpperCase().replace('-', '_');
   return {
-    ...byHand(
+    ...buildManualStepRow(
       field,
       `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`,
     ),
-    inputs: { [input]: expression(`secrets.${secret}`) },
+    inputs: { [input]: toActionsExpression(`secrets.${secret}`) },
   };
 };

@@ -1,44 +1,51 @@
 // Builds the step configuration of a converted release.
-import { formatDuration } from '../config/text/durations.ts';
-import { COHORT_NAME, COHORT_VALUE } from '../rollout/model/cohort-text.ts';
+import { formatDurationInput } from '../config/text/durations.ts';
+import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../rollout/model/cohort-text.ts';
 import type { Ms } from '../util/units.ts';
-import { type Field, textAt } from './read/field.ts';
-import { becomes, byHand, changed, type Keys, type Row, remark } from './row.ts';
+import { readFieldText, type SourceField } from './read/field.ts';
+import {
+  buildChangedRow,
+  buildManualStepRow,
+  type ConfigValues,
+  type ConversionRow,
+  mapFieldToConfig,
+  markRowAsRemark,
+} from './row.ts';
 
-export interface Held {
+export interface ConvertedStep {
   /** The canary's traffic weight, in percent. */
   readonly weight: number;
   readonly intervalMs: Ms;
   readonly approval: boolean;
 }
 
-export const MINUTE: Ms = 60_000;
+export const ONE_MINUTE_MS: Ms = 60_000;
 /** A step with this weight is added if the source has no partial traffic step. */
-export const LOW_WEIGHT = 10;
-const HOUR_MS: Ms = 60 * MINUTE;
+export const FALLBACK_WEIGHT_PERCENT = 10;
+const HOUR_MS: Ms = 60 * ONE_MINUTE_MS;
 /** The steps must fit into the default `timeout`, less one hour for pod startup and promotion. */
 const MAX_STEPS_DURATION_MS: Ms = 4 * HOUR_MS;
 
-export const APPROVAL =
+export const APPROVAL_STEP_NOTE =
   'The step gets `approval: true`. Approve with `/canary resume` or `command: resume`. Without approval, it rolls back after `approval-timeout` (default 1h).';
-export const BEFORE_USERS =
+export const APPROVAL_BEFORE_JOB_NOTE =
   'To require approval before the job starts, give it an `environment` with required reviewers.';
 
 /**
  * The other tools accept a weight that is smaller than one pod's share, so the converted release sets `allow:
  * rounding`.
  */
-export const byPodsRow = (field: Field): Row =>
-  changed(
+export const buildReplicaSplitRow = (field: SourceField): ConversionRow =>
+  buildChangedRow(
     field,
     'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.',
     { route: 'replicas', allow: ['rounding'] },
   );
 
-const buildStepsConfig = (steps: readonly Held[]): Keys => {
+const buildStepsConfig = (steps: readonly ConvertedStep[]): ConfigValues => {
   const stepConfigs = steps.map(({ weight, intervalMs, approval }) => ({
     weight,
-    interval: formatDuration(intervalMs || MINUTE),
+    interval: formatDurationInput(intervalMs || ONE_MINUTE_MS),
     ...(approval ? { approval } : {}),
   }));
   const interval = stepConfigs[0]?.interval ?? '';
@@ -48,10 +55,10 @@ const buildStepsConfig = (steps: readonly Held[]): Keys => {
 };
 
 /** Raises `timeout` and adds a manual step if the steps take too long for the default. */
-export const timeoutRows = (field: Field, totalMs: Ms): readonly Row[] => {
-  const note = `The steps take \`${formatDuration(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
+export const buildLongTimeoutRows = (field: SourceField, totalMs: Ms): readonly ConversionRow[] => {
+  const note = `The steps take \`${formatDurationInput(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
   return totalMs > MAX_STEPS_DURATION_MS
-    ? [remark(byHand(field, note, { timeout: formatDuration(totalMs + HOUR_MS) }))]
+    ? [markRowAsRemark(buildManualStepRow(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) }))]
     : [];
 };
 
@@ -59,22 +66,38 @@ export const timeoutRows = (field: Field, totalMs: Ms): readonly Row[] => {
  * Converts the steps to the shortest equivalent configuration, and checks their total duration. `isGated` is true if
  * approval is required even when there are no steps.
  */
-export const courseRows = (field: Field, steps: readonly Held[], isGated = false): readonly Row[] => {
+export const convertStepsToConfigRows = (
+  field: SourceField,
+  steps: readonly ConvertedStep[],
+  isGated = false,
+): readonly ConversionRow[] => {
   if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
     return [
-      remark(changed(field, `The source has no partial traffic step, so a ${LOW_WEIGHT}% step is added.`)),
-      ...courseRows(field, [...steps, { weight: LOW_WEIGHT, intervalMs: MINUTE, approval: isGated }]),
+      markRowAsRemark(
+        buildChangedRow(
+          field,
+          `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`,
+        ),
+      ),
+      ...convertStepsToConfigRows(field, [
+        ...steps,
+        { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, approval: isGated },
+      ]),
     ];
   if (steps.length === 0)
     return [
-      remark(
-        changed(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
-          interval: '1m',
-        }),
+      markRowAsRemark(
+        buildChangedRow(
+          field,
+          'The source has no partial traffic step, so the default `weights` apply, for one minute each.',
+          {
+            interval: '1m',
+          },
+        ),
       ),
     ];
   const totalMs = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-  return [remark(becomes(field, buildStepsConfig(steps))), ...timeoutRows(field, totalMs)];
+  return [markRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))), ...buildLongTimeoutRows(field, totalMs)];
 };
 
 const SELECTOR_SWITCH_NOTE =
@@ -83,8 +106,13 @@ const SELECTOR_SWITCH_NOTE =
 /**
  * Converts a blue-green release without a router to `route: selector`. `isGated` is true if the switch needs approval.
  */
-export const switchRows = (field: Field, beforeMs: Ms, afterMs: Ms, isGated: boolean): readonly Row[] => {
-  const [interval, keepStable] = [formatDuration(beforeMs), formatDuration(afterMs)];
+export const buildSelectorSwitchRows = (
+  field: SourceField,
+  beforeMs: Ms,
+  afterMs: Ms,
+  isGated: boolean,
+): readonly ConversionRow[] => {
+  const [interval, keepStable] = [formatDurationInput(beforeMs), formatDurationInput(afterMs)];
   const steps = isGated
     ? {
         steps: [
@@ -94,13 +122,17 @@ export const switchRows = (field: Field, beforeMs: Ms, afterMs: Ms, isGated: boo
       }
     : { strategy: 'blue-green', interval, 'keep-stable': keepStable };
   return [
-    remark(changed(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
-    ...timeoutRows(field, beforeMs + afterMs),
+    markRowAsRemark(buildChangedRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
+    ...buildLongTimeoutRows(field, beforeMs + afterMs),
   ];
 };
 
 /** Returns the reason why a weight cannot follow the earlier steps, or null if it can. */
-export const unfit = (weight: number, earlierSteps: readonly Held[], splitsByReplicas: boolean): string | null => {
+export const findStepWeightProblem = (
+  weight: number,
+  earlierSteps: readonly ConvertedStep[],
+  splitsByReplicas: boolean,
+): string | null => {
   if (weight < (earlierSteps.at(-1)?.weight ?? 0)) return 'Not converted, because weights can only increase.';
   return splitsByReplicas && weight >= 100
     ? 'With replica-based splitting, the canary never gets all traffic. Stable is updated instead.'
@@ -113,21 +145,22 @@ export const unfit = (weight: number, earlierSteps: readonly Held[], splitsByRep
  */
 const SINGLE_COOKIE_PATTERN = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([\w-]+)\)?(?:\(;\.\*\)\?|\.\*)?\$?$/;
 
-export const cohortOf = (kind: 'header' | 'cookie', name: string, value: string): string | null =>
-  COHORT_NAME.test(name) && COHORT_VALUE.test(value) ? `${kind} ${name}=${value}` : null;
+export const formatCohortIfValid = (kind: 'header' | 'cookie', name: string, value: string): string | null =>
+  COHORT_NAME_PATTERN.test(name) && COHORT_VALUE_PATTERN.test(value) ? `${kind} ${name}=${value}` : null;
 
 /**
  * Converts an `exact` or `regex` header matcher to a value for `match` or `preview`. Returns null if it can match more
  * than one value.
  */
-export const cohortIn = (header: string, matcher: Field, isNginx = false): string | null => {
-  const [exact, regex] = [textAt(matcher, 'exact'), textAt(matcher, 'regex')];
-  if (header.toLowerCase() !== 'cookie') return cohortOf('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
+export const convertHeaderMatchToCohort = (header: string, matcher: SourceField, isNginx = false): string | null => {
+  const [exact, regex] = [readFieldText(matcher, 'exact'), readFieldText(matcher, 'regex')];
+  if (header.toLowerCase() !== 'cookie')
+    return formatCohortIfValid('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
   // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers it is
   // the whole Cookie header.
   const [, name = isNginx ? exact : '', value = 'always'] = SINGLE_COOKIE_PATTERN.exec(exact || regex) ?? [];
-  return cohortOf('cookie', name, value);
+  return formatCohortIfValid('cookie', name, value);
 };
 
-export const ONE_COHORT =
+export const SINGLE_COHORT_NOTE =
   'Users can only be selected by one exact header or cookie value, as `header NAME=VALUE` or `cookie NAME=VALUE`. Have your CDN or login service set one for the whole group.';

@@ -1,66 +1,70 @@
 import { DEPLOYMENT } from '../kube/objects/objects.ts';
-import { APPROVAL, byPodsRow, courseRows, MINUTE } from './course.ts';
+import { APPROVAL_STEP_NOTE, buildReplicaSplitRow, convertStepsToConfigRows, ONE_MINUTE_MS } from './course.ts';
 import {
-  at,
-  type Field,
-  isGiven,
-  itemsOf,
-  keyOf,
-  numberIn,
-  partsOf,
-  type Source,
-  specOf,
-  textAt,
-  wholeOf,
+  getFieldKey,
+  getRootField,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  listChildFields,
+  listFieldItems,
+  parseFiniteNumber,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
 } from './read/field.ts';
-import { isA } from './read/sources.ts';
-import { imageRow, type Release, type World } from './release.ts';
+import { isSourceOfKind } from './read/sources.ts';
+import { buildImageInputRow, type MigrationContext, type SourceRelease } from './release.ts';
 import {
-  becomes,
-  becomesDuration,
-  byHand,
-  carried,
-  changed,
-  expression,
-  type Fates,
-  fatesIn,
-  lost,
-  type Row,
-  remark,
-  unaccounted,
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnrecognisedFieldRows,
+  buildUnsupportedRow,
+  type ConversionRow,
+  type FieldMappings,
+  mapDurationToConfig,
+  mapFieldToConfig,
+  markRowAsRemark,
+  toActionsExpression,
 } from './row.ts';
 
 // These inputs are defined in Azure/k8s-deploy 4fa6d56, action.yml.
-const INPUT_MAPPINGS: Fates = [
-  ['action strategy', carried, 'The steps.'],
-  ['token', carried, "`github-token` defaults to the job's token."],
-  ['imagepullsecrets', byHand, 'Add them to the manifest as `imagePullSecrets`.'],
+const INPUT_MAPPINGS: FieldMappings = [
+  ['action strategy', buildConvertedRow, 'The steps.'],
+  ['token', buildConvertedRow, "`github-token` defaults to the job's token."],
+  ['imagepullsecrets', buildManualStepRow, 'Add them to the manifest as `imagePullSecrets`.'],
   [
     'baseline-and-canary-replicas',
-    changed,
+    buildChangedRow,
     'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
   ],
-  ['traffic-split-annotations', byHand, 'Add them to the TrafficSplit in your manifests.'],
+  ['traffic-split-annotations', buildManualStepRow, 'Add them to the TrafficSplit in your manifests.'],
   [
     'route-method',
-    byHand,
+    buildManualStepRow,
     "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.",
   ],
-  ['version-switch-buffer', byHand, 'Set `interval`, with a unit, for the time before the switch.'],
-  ['force server-side', byHand, 'Pass this to the `kubectl apply` step for your other objects.'],
-  ['annotate-resources annotate-namespace pull-images', lost, 'The action leaves no run annotations on objects.'],
+  ['version-switch-buffer', buildManualStepRow, 'Set `interval`, with a unit, for the time before the switch.'],
+  ['force server-side', buildManualStepRow, 'Pass this to the `kubectl apply` step for your other objects.'],
+  [
+    'annotate-resources annotate-namespace pull-images',
+    buildUnsupportedRow,
+    'The action leaves no run annotations on objects.',
+  ],
   [
     'private-cluster resource-group name resource-type',
-    byHand,
+    buildManualStepRow,
     'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
   ],
-  ['skip-tls-verify', byHand, 'TLS verification is configured in the kubeconfig.'],
-  ['kubectl-version', carried, 'Not needed, because the action does not run kubectl.'],
+  ['skip-tls-verify', buildManualStepRow, 'TLS verification is configured in the kubeconfig.'],
+  ['kubectl-version', buildConvertedRow, 'Not needed, because the action does not run kubectl.'],
 ];
 
 interface DeployStep {
-  readonly job: Field;
-  readonly step: Field;
+  readonly job: SourceField;
+  readonly step: SourceField;
 }
 
 /**
@@ -68,10 +72,10 @@ interface DeployStep {
  * variables.
  */
 const readDeployStepInput = ({ job, step }: DeployStep, name: string): string =>
-  textAt(step, 'with', name).replace(
+  readFieldText(step, 'with', name).replace(
     /\$\{\{\s*env\.([\w-]+)\s*\}\}/g,
     (match: string, key: string) =>
-      [step, job, wholeOf(step.source)].map((scope) => textAt(scope, 'env', key)).find(Boolean) ?? match,
+      [step, job, getRootField(step.source)].map((scope) => readFieldText(scope, 'env', key)).find(Boolean) ?? match,
   );
 
 const readMultilineStepInput = (deployStep: DeployStep, name: string): readonly string[] =>
@@ -83,56 +87,63 @@ const readMultilineStepInput = (deployStep: DeployStep, name: string): readonly 
 const getDeployStepAction = (deployStep: DeployStep): string =>
   /^(?:promote|reject)$/.exec(readDeployStepInput(deployStep, 'action').toLowerCase())?.[0] ?? 'deploy';
 
-const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: World): readonly Source[] => {
+const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: MigrationContext): readonly SourceObject[] => {
   const paths = readMultilineStepInput(deployStep, 'manifests')
     .flatMap((line) => line.split(/[,;]/))
     .map((path) => path.trim().replace(/^(?:\.|\$\{\{\s*github\.workspace\s*\}\})\/|\/$/g, ''));
   return sources.filter(
     (source) =>
-      isA(source, DEPLOYMENT) &&
+      isSourceOfKind(source, DEPLOYMENT) &&
       !source.file?.includes('{') &&
       paths.some((path) => path === '.' || `${source.file}/`.startsWith(`${path}/`)),
   );
 };
 
-const buildStepInputRow = (field: Field, name: string, value: string): Row => ({
+const buildStepInputRow = (field: SourceField, name: string, value: string): ConversionRow => ({
   ...(/\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value)
-    ? byHand(field, `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`)
-    : carried(field, `\`${name}\``)),
+    ? buildManualStepRow(field, `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`)
+    : buildConvertedRow(field, `\`${name}\``)),
   inputs: { [name]: value },
 });
 
 const getImageRepository = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
 
 /** k8s-deploy sets each image on the containers that use the same image repository. */
-const convertImagesInput = (deployStep: DeployStep, deployment: Source | null): readonly Row[] => {
-  const [field, images] = [at(deployStep.step, 'with', 'images'), readMultilineStepInput(deployStep, 'images')];
-  if (images.length === 0) return deployment === null ? [imageRow(field, null, '')] : [];
-  const containers = deployment === null ? [] : itemsOf(at(specOf(deployment), 'template', 'spec', 'containers'));
+const convertImagesInput = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
+  const [field, images] = [
+    getSubfield(deployStep.step, 'with', 'images'),
+    readMultilineStepInput(deployStep, 'images'),
+  ];
+  if (images.length === 0) return deployment === null ? [buildImageInputRow(field, null, '')] : [];
+  const containers =
+    deployment === null ? [] : listFieldItems(getSubfield(getSpecField(deployment), 'template', 'spec', 'containers'));
   const containerImages = containers.flatMap((container) => {
     const image = images.find(
-      (candidate) => getImageRepository(candidate) === getImageRepository(textAt(container, 'image')),
+      (candidate) => getImageRepository(candidate) === getImageRepository(readFieldText(container, 'image')),
     );
-    const name = textAt(container, 'name').replace(/[^\w-]/g, '');
+    const name = readFieldText(container, 'name').replace(/[^\w-]/g, '');
     return image === undefined ? [] : [containers.length > 1 ? `${name}=${image}` : image];
   });
   if (containerImages.length > 0) return [buildStepInputRow(field, 'image', containerImages.join('\n'))];
   const unmatchedImage = images.find((image) => deployment === null || getImageRepository(image).includes('${{'));
   if (unmatchedImage === undefined)
     return [
-      changed(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
+      buildChangedRow(
+        field,
+        'No container in the Deployment uses these repositories, so the manifest is released unchanged.',
+      ),
     ];
   return [
     buildStepInputRow(field, 'image', unmatchedImage),
-    byHand(field, 'The sources do not show which container gets which image. Check `image`.'),
+    buildManualStepRow(field, 'The sources do not show which container gets which image. Check `image`.'),
   ];
 };
 
 const OTHER_OBJECTS_NOTE =
   "Only the Deployment's pod template is released. Apply other objects in an earlier step with `kubectl apply`.";
 
-const convertWorkloadInputs = (deployStep: DeployStep, deployment: Source | null): readonly Row[] => {
-  const field = at(deployStep.step, 'with', 'manifests');
+const convertWorkloadInputs = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
+  const field = getSubfield(deployStep.step, 'with', 'manifests');
   const namespace =
     readDeployStepInput(deployStep, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
   const noDeploymentNote =
@@ -140,80 +151,91 @@ const convertWorkloadInputs = (deployStep: DeployStep, deployment: Source | null
   return [
     deployment === null
       ? {
-          ...byHand(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
-          inputs: { deployment: expression('vars.DEPLOYMENT') },
+          ...buildManualStepRow(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
+          inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
         }
       : {
-          ...byHand(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
+          ...buildManualStepRow(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
           inputs: { manifest: deployment.file ?? '' },
         },
-    ...(namespace === '' ? [] : [buildStepInputRow(at(deployStep.step, 'with', 'namespace'), 'namespace', namespace)]),
+    ...(namespace === ''
+      ? []
+      : [buildStepInputRow(getSubfield(deployStep.step, 'with', 'namespace'), 'namespace', namespace)]),
     ...convertImagesInput(deployStep, deployment),
   ];
 };
 
 /** Returns the job and all jobs that it depends on through `needs`, directly or indirectly. */
-const listJobWithDependencies = (job: Field): readonly Field[] => {
-  const names = new Set([keyOf(job)]);
-  const getJobField = (name: string): Field => at(wholeOf(job.source), 'jobs', name);
+const listJobWithDependencies = (job: SourceField): readonly SourceField[] => {
+  const names = new Set([getFieldKey(job)]);
+  const getJobField = (name: string): SourceField => getSubfield(getRootField(job.source), 'jobs', name);
   for (const name of names)
-    for (const dependency of [at(getJobField(name), 'needs'), ...itemsOf(at(getJobField(name), 'needs'))])
-      names.add(textAt(dependency));
-  return [...names].map(getJobField).filter(isGiven);
+    for (const dependency of [
+      getSubfield(getJobField(name), 'needs'),
+      ...listFieldItems(getSubfield(getJobField(name), 'needs')),
+    ])
+      names.add(readFieldText(dependency));
+  return [...names].map(getJobField).filter(isFieldSet);
 };
 
 /** Lists the GitHub environments of the jobs between two steps. Each of them may require a reviewer's approval. */
-const listEnvironmentsBetweenSteps = (previous: DeployStep, next: DeployStep): readonly Field[] => {
-  const earlierJobs = listJobWithDependencies(previous.job).map(keyOf);
+const listEnvironmentsBetweenSteps = (previous: DeployStep, next: DeployStep): readonly SourceField[] => {
+  const earlierJobs = listJobWithDependencies(previous.job).map(getFieldKey);
   return listJobWithDependencies(next.job)
-    .filter((job) => !earlierJobs.includes(keyOf(job)))
-    .map((job) => at(job, 'environment'))
-    .filter(isGiven);
+    .filter((job) => !earlierJobs.includes(getFieldKey(job)))
+    .map((job) => getSubfield(job, 'environment'))
+    .filter(isFieldSet);
 };
 
-const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployStep[]): readonly Row[] => {
+const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployStep[]): readonly ConversionRow[] => {
   const strategy = readDeployStepInput(first, 'strategy').toLowerCase();
-  const field = at(first.step, 'with', 'strategy');
-  if (!['canary', 'blue-green'].includes(strategy)) return courseRows(field, []);
+  const field = getSubfield(first.step, 'with', 'strategy');
+  if (!['canary', 'blue-green'].includes(strategy)) return convertStepsToConfigRows(field, []);
   const forwardSteps = deploySteps.filter((deployStep) => getDeployStepAction(deployStep) !== 'reject');
   const canarySteps = forwardSteps.flatMap((deployStep, index) => {
     if (getDeployStepAction(deployStep) !== 'deploy') return [];
     const next = forwardSteps[index + 1];
-    const gates = next === undefined ? [at(deployStep.step, 'uses')] : listEnvironmentsBetweenSteps(deployStep, next);
-    const percentage = numberIn(readDeployStepInput(deployStep, 'percentage'));
+    const gates =
+      next === undefined ? [getSubfield(deployStep.step, 'uses')] : listEnvironmentsBetweenSteps(deployStep, next);
+    const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
     const weight = percentage || 5;
     const percentageRows = percentage
-      ? fatesIn(deployStep.step, [['with.percentage', carried, 'The weights.']])
+      ? applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedRow, 'The weights.']])
       : [
-          changed(
-            at(deployStep.step, 'with', 'percentage'),
+          buildChangedRow(
+            getSubfield(deployStep.step, 'with', 'percentage'),
             'The percentage is not a literal number, so the first step uses 5%.',
           ),
         ];
     return [
       {
         weight,
-        intervalMs: MINUTE,
+        intervalMs: ONE_MINUTE_MS,
         approval: gates.length > 0,
-        rows: [...percentageRows, ...gates.map((gate) => changed(gate, `Promotion is manual. ${APPROVAL}`))],
+        rows: [
+          ...percentageRows,
+          ...gates.map((gate) => buildChangedRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)),
+        ],
       },
     ];
   });
-  const finalSteps = strategy === 'blue-green' ? [{ weight: 100, intervalMs: 10 * MINUTE, approval: false }] : [];
+  const finalSteps =
+    strategy === 'blue-green' ? [{ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, approval: false }] : [];
   const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
-  return [...canarySteps.flatMap(({ rows }) => rows), ...courseRows(field, [...steps, ...finalSteps])];
+  return [...canarySteps.flatMap(({ rows }) => rows), ...convertStepsToConfigRows(field, [...steps, ...finalSteps])];
 };
 
-const convertTrafficSplitMethod = (deployStep: DeployStep): readonly Row[] => {
-  const field = at(deployStep.step, 'with', 'traffic-split-method');
+const convertTrafficSplitMethod = (deployStep: DeployStep): readonly ConversionRow[] => {
+  const field = getSubfield(deployStep.step, 'with', 'traffic-split-method');
   if (readDeployStepInput(deployStep, 'strategy').toLowerCase() !== 'canary')
-    return fatesIn(at(deployStep.step, 'with'), [
-      ['traffic-split-method percentage', carried, 'Not used with this strategy.'],
+    return applyFieldMappings(getSubfield(deployStep.step, 'with'), [
+      ['traffic-split-method percentage', buildConvertedRow, 'Not used with this strategy.'],
     ]);
-  if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi') return [byPodsRow(field)];
+  if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi')
+    return [buildReplicaSplitRow(field)];
   // The names of the SMI objects are from Azure/k8s-deploy, src/strategyHelpers/canary/smiCanaryHelper.ts.
   return [
-    byHand(
+    buildManualStepRow(
       field,
       'k8s-deploy created the TrafficSplit `SERVICE-workflow-rollout` and objects ending in `-stable`. Keep only the `-stable` backend, and set `route`, `service` and `deployment` to these objects.',
     ),
@@ -223,36 +245,40 @@ const convertTrafficSplitMethod = (deployStep: DeployStep): readonly Row[] => {
 const convertDeploySteps = (
   first: DeployStep,
   deploySteps: readonly DeployStep[],
-  deployment: Source | null,
-): readonly Row[] => {
+  deployment: SourceObject | null,
+): readonly ConversionRow[] => {
   const rows = deploySteps.flatMap((deployStep) => {
-    const inputs = at(deployStep.step, 'with');
+    const inputs = getSubfield(deployStep.step, 'with');
     if (getDeployStepAction(deployStep) !== 'deploy')
       return [
-        changed(
+        buildChangedRow(
           deployStep.step,
           'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
         ),
       ];
-    const timeout = at(inputs, 'timeout');
+    const timeout = getSubfield(inputs, 'timeout');
     return [
       ...convertWorkloadInputs(deployStep, deployment),
       ...convertTrafficSplitMethod(deployStep),
       // In k8s-deploy's `timeout`, a number without a unit means minutes.
-      ...(numberIn(textAt(timeout)) === null
-        ? becomesDuration(timeout, 'ready-timeout')
-        : [becomes(timeout, { 'ready-timeout': `${textAt(timeout)}m` })]),
-      ...fatesIn(inputs, INPUT_MAPPINGS),
-      ...fatesIn(deployStep.step, [
-        ['uses name id', carried, 'The new step.'],
-        ['if env continue-on-error timeout-minutes', byHand, 'Copy this to the new step.'],
+      ...(parseFiniteNumber(readFieldText(timeout)) === null
+        ? mapDurationToConfig(timeout, 'ready-timeout')
+        : [mapFieldToConfig(timeout, { 'ready-timeout': `${readFieldText(timeout)}m` })]),
+      ...applyFieldMappings(inputs, INPUT_MAPPINGS),
+      ...applyFieldMappings(deployStep.step, [
+        ['uses name id', buildConvertedRow, 'The new step.'],
+        ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
       ]),
     ];
   });
   const workflowNote =
     "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
-  const allRows = [...rows, ...convertStrategyToSteps(first, deploySteps), remark(byHand(first.step, workflowNote))];
-  return [...allRows, ...deploySteps.flatMap(({ step }) => unaccounted(step, allRows))];
+  const allRows = [
+    ...rows,
+    ...convertStrategyToSteps(first, deploySteps),
+    markRowAsRemark(buildManualStepRow(first.step, workflowNote)),
+  ];
+  return [...allRows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, allRows))];
 };
 
 /** A k8s-deploy step belongs to an earlier release if it promotes or rejects that release, or raises its percentage. */
@@ -262,7 +288,7 @@ const continuesSameRelease = (deployStep: DeployStep, [first, ...others]: readon
   if (getDeployStepAction(deployStep) !== 'deploy') return true;
   const last = others.at(-1) ?? first;
   const getPercentage = (candidate: DeployStep): number =>
-    numberIn(readDeployStepInput(candidate, 'percentage')) ?? Number.NaN;
+    parseFiniteNumber(readDeployStepInput(candidate, 'percentage')) ?? Number.NaN;
   return (
     getDeployStepAction(last) === 'deploy' &&
     readDeployStepInput(deployStep, 'manifests') === readDeployStepInput(first, 'manifests') &&
@@ -271,10 +297,13 @@ const continuesSameRelease = (deployStep: DeployStep, [first, ...others]: readon
 };
 
 /** Returns one release for each Deployment that the k8s-deploy steps of a workflow or a composite action deploy. */
-export const fromWorkflow = (source: Source, context: World): readonly Release[] => {
-  const deploySteps = [...partsOf(at(wholeOf(source), 'jobs')), at(wholeOf(source), 'runs')]
-    .flatMap((job) => itemsOf(at(job, 'steps')).map((step) => ({ job, step })))
-    .filter(({ step }) => /^azure\/k8s-deploy@/i.test(textAt(step, 'uses')));
+export const convertK8sDeployWorkflow = (source: SourceObject, context: MigrationContext): readonly SourceRelease[] => {
+  const deploySteps = [
+    ...listChildFields(getSubfield(getRootField(source), 'jobs')),
+    getSubfield(getRootField(source), 'runs'),
+  ]
+    .flatMap((job) => listFieldItems(getSubfield(job, 'steps')).map((step) => ({ job, step })))
+    .filter(({ step }) => /^azure\/k8s-deploy@/i.test(readFieldText(step, 'uses')));
   const groups: [DeployStep, ...DeployStep[]][] = [];
   for (const deployStep of deploySteps) {
     const matchingGroups = groups.filter((group) => continuesSameRelease(deployStep, group));

@@ -1,109 +1,149 @@
-import { APPROVAL, byPodsRow, cohortOf, courseRows, type Held, ONE_COHORT, unfit } from './course.ts';
 import {
-  at,
-  durationAt,
-  type Field,
-  isGiven,
-  itemsOf,
-  numberIn,
-  partsOf,
-  type Source,
-  specOf,
-  textAt,
+  APPROVAL_STEP_NOTE,
+  buildReplicaSplitRow,
+  type ConvertedStep,
+  convertStepsToConfigRows,
+  findStepWeightProblem,
+  formatCohortIfValid,
+  SINGLE_COHORT_NOTE,
+} from './course.ts';
+import {
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  listChildFields,
+  listFieldItems,
+  parseFiniteNumber,
+  readFieldDuration,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
 } from './read/field.ts';
-import { deploymentRows, namespaceRow, otherWorkload, partial, type Release, type World } from './release.ts';
-import { becomes, byHand, carried, changed, type Fates, fatesIn, lost, type Row } from './row.ts';
+import {
+  buildIncompleteObjectRow,
+  checkWorkloadKindSupported,
+  convertDeploymentReference,
+  convertSourceNamespace,
+  type MigrationContext,
+  type SourceRelease,
+} from './release.ts';
+import {
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConversionRow,
+  type FieldMappings,
+  mapFieldToConfig,
+} from './row.ts';
 
 // The Rollout's fields are defined in openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go. `objectRef` and `weight`
 // are from v1alpha1.
-const STRATEGY_FIELD_MAPPINGS: Fates = [
-  ['enableExtraWorkloadForCanary', carried, 'The canary always has its own Deployment.'],
-  ['failureThreshold', lost, 'The ready threshold is not configurable.'],
-  ['patchPodTemplateMetadata', lost, 'Role-specific pod labels and annotations are not supported.'],
+const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
+  ['enableExtraWorkloadForCanary', buildConvertedRow, 'The canary always has its own Deployment.'],
+  ['failureThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
+  ['patchPodTemplateMetadata', buildUnsupportedRow, 'Role-specific pod labels and annotations are not supported.'],
 ];
 
-const convertKruiseTrafficRouting = (routing: Field): readonly Row[] => {
-  const convertRouteName = (field: Field, kind: string): readonly Row[] =>
-    textAt(field) === '' ? [] : [becomes(field, { route: [`${kind}/${textAt(field)}`] })];
-  const [ingress, gateway] = [at(routing, 'ingress'), at(routing, 'gateway', 'httpRouteName')];
+const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
+  const convertRouteName = (field: SourceField, kind: string): readonly ConversionRow[] =>
+    readFieldText(field) === '' ? [] : [mapFieldToConfig(field, { route: [`${kind}/${readFieldText(field)}`] })];
+  const [ingress, gateway] = [getSubfield(routing, 'ingress'), getSubfield(routing, 'gateway', 'httpRouteName')];
   return [
-    becomes(at(routing, 'service'), { service: textAt(routing, 'service') }),
-    ...convertRouteName(at(ingress, 'name'), textAt(ingress, 'classType') || 'nginx'),
-    ...fatesIn(ingress, [['classType', carried, '`route`']]),
+    mapFieldToConfig(getSubfield(routing, 'service'), { service: readFieldText(routing, 'service') }),
+    ...convertRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
+    ...applyFieldMappings(ingress, [['classType', buildConvertedRow, '`route`']]),
     ...convertRouteName(gateway, 'httproute'),
-    ...itemsOf(at(routing, 'customNetworkRefs')).flatMap((networkRef) =>
-      textAt(networkRef, 'kind') === 'DestinationRule'
-        ? [carried(networkRef, 'Copied for the canary.')]
+    ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap((networkRef) =>
+      readFieldText(networkRef, 'kind') === 'DestinationRule'
+        ? [buildConvertedRow(networkRef, 'Copied for the canary.')]
         : [
-            ...convertRouteName(at(networkRef, 'name'), textAt(networkRef, 'kind').toLowerCase()),
-            ...fatesIn(networkRef, [['apiVersion kind', carried, '`route`']]),
+            ...convertRouteName(getSubfield(networkRef, 'name'), readFieldText(networkRef, 'kind').toLowerCase()),
+            ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedRow, '`route`']]),
           ],
     ),
-    ...fatesIn(routing, [['gracePeriodSeconds', changed, 'Each weight is verified as far as the router allows.']]),
+    ...applyFieldMappings(routing, [
+      ['gracePeriodSeconds', buildChangedRow, 'Each weight is verified as far as the router allows.'],
+    ]),
   ];
 };
 
-const convertKruiseMatch = (condition: Field, isFirst: boolean): Row => {
-  const [header, ...otherHeaders] = itemsOf(at(condition, 'headers'));
+const convertKruiseMatch = (condition: SourceField, isFirst: boolean): ConversionRow => {
+  const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
   const isSingleHeader =
-    isFirst && header !== undefined && otherHeaders.length === 0 && partsOf(condition).length === 1;
+    isFirst && header !== undefined && otherHeaders.length === 0 && listChildFields(condition).length === 1;
   const match =
-    isSingleHeader && ['', 'Exact'].includes(textAt(header, 'type'))
-      ? cohortOf('header', textAt(header, 'name'), textAt(header, 'value'))
+    isSingleHeader && ['', 'Exact'].includes(readFieldText(header, 'type'))
+      ? formatCohortIfValid('header', readFieldText(header, 'name'), readFieldText(header, 'value'))
       : null;
   return match === null
-    ? byHand(condition, `Not converted. ${ONE_COHORT} Matched users get the canary in the first step.`)
-    : becomes(condition, { match });
+    ? buildManualStepRow(
+        condition,
+        `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`,
+      )
+    : mapFieldToConfig(condition, { match });
 };
 
-const convertKruiseSteps = (stepsField: Field, splitsByReplicas: boolean): readonly Row[] => {
-  const steps: Held[] = [];
-  const rows = itemsOf(stepsField).flatMap((step, index, allSteps) => {
-    const matches = itemsOf(at(step, 'matches')).map((condition) =>
+const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean): readonly ConversionRow[] => {
+  const steps: ConvertedStep[] = [];
+  const rows = listFieldItems(stepsField).flatMap((step, index, allSteps) => {
+    const matches = listFieldItems(getSubfield(step, 'matches')).map((condition) =>
       convertKruiseMatch(condition, index === 0 && allSteps.length > 1),
     );
     const weightText =
-      textAt(step, 'traffic') || textAt(step, 'weight') || (/^\d+%$/.exec(textAt(step, 'replicas'))?.[0] ?? '');
-    const weight = matches.some(({ fate }) => fate === 'carried') ? 0 : numberIn(weightText.replace(/%$/, '')) || null;
+      readFieldText(step, 'traffic') ||
+      readFieldText(step, 'weight') ||
+      (/^\d+%$/.exec(readFieldText(step, 'replicas'))?.[0] ?? '');
+    const weight = matches.some(({ fate }) => fate === 'carried')
+      ? 0
+      : parseFiniteNumber(weightText.replace(/%$/, '')) || null;
     if (weight === null || weight === steps.at(-1)?.weight)
-      return [lost(step, 'Not converted, because it sets no new weight.')];
-    const weightProblem = unfit(weight, steps, splitsByReplicas);
-    if (weightProblem !== null) return [lost(step, weightProblem)];
-    const duration = durationAt(step, 'pause', 'duration');
+      return [buildUnsupportedRow(step, 'Not converted, because it sets no new weight.')];
+    const weightProblem = findStepWeightProblem(weight, steps, splitsByReplicas);
+    if (weightProblem !== null) return [buildUnsupportedRow(step, weightProblem)];
+    const duration = readFieldDuration(step, 'pause', 'duration');
     steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
     return [
       ...matches,
-      duration === null ? changed(at(step, 'pause'), APPROVAL) : carried(at(step, 'pause', 'duration'), '`interval`'),
-      ...fatesIn(step, [
-        ['traffic weight', carried, 'The weights.'],
-        ['replicas', changed, 'The canary is scaled to match its weight.'],
-        ['requestHeaderModifier', lost, 'Request headers cannot be modified for the canary.'],
+      duration === null
+        ? buildChangedRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE)
+        : buildConvertedRow(getSubfield(step, 'pause', 'duration'), '`interval`'),
+      ...applyFieldMappings(step, [
+        ['traffic weight', buildConvertedRow, 'The weights.'],
+        ['replicas', buildChangedRow, 'The canary is scaled to match its weight.'],
+        ['requestHeaderModifier', buildUnsupportedRow, 'Request headers cannot be modified for the canary.'],
       ]),
     ];
   });
-  return [...rows, ...courseRows(stepsField, steps)];
+  return [...rows, ...convertStepsToConfigRows(stepsField, steps)];
 };
 
-const convertKruiseSpec = (spec: Field, context: World): readonly Row[] => {
-  const reference = [at(spec, 'workloadRef'), at(spec, 'objectRef', 'workloadRef')].find(isGiven);
-  if (reference === undefined) return [partial(spec, '`workloadRef`')];
-  const unsupportedRow = otherWorkload(reference);
+const convertKruiseSpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const reference = [getSubfield(spec, 'workloadRef'), getSubfield(spec, 'objectRef', 'workloadRef')].find(isFieldSet);
+  if (reference === undefined) return [buildIncompleteObjectRow(spec, '`workloadRef`')];
+  const unsupportedRow = checkWorkloadKindSupported(reference);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const strategy = [at(spec, 'strategy', 'blueGreen')].find(isGiven) ?? at(spec, 'strategy', 'canary');
-  const routings = at(strategy, 'trafficRoutings');
-  const splitsByReplicas = itemsOf(routings).length === 0;
+  const strategy =
+    [getSubfield(spec, 'strategy', 'blueGreen')].find(isFieldSet) ?? getSubfield(spec, 'strategy', 'canary');
+  const routings = getSubfield(strategy, 'trafficRoutings');
+  const splitsByReplicas = listFieldItems(routings).length === 0;
   return [
-    ...deploymentRows(reference, context),
-    namespaceRow(spec.source),
-    ...(splitsByReplicas ? [byPodsRow(routings)] : itemsOf(routings).flatMap(convertKruiseTrafficRouting)),
-    ...convertKruiseSteps(at(strategy, 'steps'), splitsByReplicas),
-    ...fatesIn(strategy, STRATEGY_FIELD_MAPPINGS),
-    ...fatesIn(spec, [['disabled strategy.paused', changed, 'Disable the workflow, or send `command: pause`.']]),
+    ...convertDeploymentReference(reference, context),
+    convertSourceNamespace(spec.source),
+    ...(splitsByReplicas
+      ? [buildReplicaSplitRow(routings)]
+      : listFieldItems(routings).flatMap(convertKruiseTrafficRouting)),
+    ...convertKruiseSteps(getSubfield(strategy, 'steps'), splitsByReplicas),
+    ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
+    ...applyFieldMappings(spec, [
+      ['disabled strategy.paused', buildChangedRow, 'Disable the workflow, or send `command: pause`.'],
+    ]),
   ];
 };
 
-export const fromKruise = (source: Source, context: World): Release => ({
+export const convertKruiseRollout = (source: SourceObject, context: MigrationContext): SourceRelease => ({
   tool: 'OpenKruise',
-  field: specOf(source),
-  rows: convertKruiseSpec(specOf(source), context),
+  field: getSpecField(source),
+  rows: convertKruiseSpec(getSpecField(source), context),
 });

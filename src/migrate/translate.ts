@@ -1,29 +1,37 @@
 import type { ConfigFile } from '../config/file.ts';
 import { problem } from '../util/units.ts';
-import { fromRollout } from './argo/rollout.ts';
-import { fromCanary } from './flagger/canary.ts';
-import { providerOf } from './flagger/provider.ts';
-import { fromWorkflow } from './k8s-deploy.ts';
-import { fromKruise } from './kruise.ts';
-import { leaveArgo } from './leave/argo.ts';
-import { leaveFlagger } from './leave/flagger.ts';
-import type { Leaving } from './leave/order.ts';
-import { filesOf } from './print/files.ts';
-import { keysOf, settle } from './print/settle.ts';
-import { keyOf, partsOf, placeOf, type Source, specOf, titleOf, wholeOf } from './read/field.ts';
+import { convertArgoRollout } from './argo/rollout.ts';
+import { convertFlaggerCanary } from './flagger/canary.ts';
+import { detectFlaggerMeshProvider } from './flagger/provider.ts';
+import { convertK8sDeployWorkflow } from './k8s-deploy.ts';
+import { convertKruiseRollout } from './kruise.ts';
+import { planArgoCutover } from './leave/argo.ts';
+import { planFlaggerCutover } from './leave/flagger.ts';
+import type { CutoverResult } from './leave/order.ts';
+import { buildMigrationFiles } from './print/files.ts';
+import { mergeAndValidateRows, mergeRowsIntoConfig } from './print/settle.ts';
 import {
-  CANARY,
-  EXPERIMENT,
-  isA,
-  KRUISE_ROLLOUT,
-  NAMED_KINDS,
-  type Read,
-  ROLLOUT,
-  type Skipped,
-  WORKFLOW,
+  formatFieldLocation,
+  formatSourceTitle,
+  getFieldKey,
+  getRootField,
+  getSpecField,
+  listChildFields,
+  type SourceObject,
+} from './read/field.ts';
+import {
+  ARGO_EXPERIMENT_KIND,
+  ARGO_ROLLOUT_KIND,
+  FLAGGER_CANARY_KIND,
+  isSourceOfKind,
+  KRUISE_ROLLOUT_KIND,
+  REFERENCED_KINDS,
+  type SkippedSource,
+  type SourceReadResult,
+  WORKFLOW_SOURCE_TYPE,
 } from './read/sources.ts';
-import type { Release, World } from './release.ts';
-import { type Row, unaccounted } from './row.ts';
+import type { MigrationContext, SourceRelease } from './release.ts';
+import { buildUnrecognisedFieldRows, type ConversionRow } from './row.ts';
 
 export interface MigrationRequest {
   /** The Deployment whose release is converted. Null converts all releases. */
@@ -31,15 +39,15 @@ export interface MigrationRequest {
   readonly namespace: string | null;
   /** The reference to this action for `uses:` in the generated workflows. */
   readonly action: string;
-  readonly catalogue: World['catalogue'];
+  readonly catalogue: MigrationContext['catalogue'];
 }
 
-export interface Found extends Read {
+export interface MigrationSources extends SourceReadResult {
   /** For each namespace, the resources that the cutover script depends on but that could not be listed. */
   readonly unlisted?: ReadonlyMap<string, readonly string[]>;
 }
 
-export interface Migration extends Release {
+export interface ConvertedRelease extends SourceRelease {
   readonly name: string;
   /** The generated files. Empty if the release cannot be converted, in which case its rows give the reason. */
   readonly files: readonly ConfigFile[];
@@ -49,35 +57,39 @@ export interface Migration extends Release {
    * The cutover plan. Null if the source was not read from the cluster, or if there is no Flagger or Argo Rollouts
    * controller to remove.
    */
-  readonly leaving: Leaving | null;
+  readonly leaving: CutoverResult | null;
 }
 
-export interface Translation {
-  readonly migrations: readonly Migration[];
-  readonly skipped: readonly Skipped[];
+export interface MigrationResult {
+  readonly migrations: readonly ConvertedRelease[];
+  readonly skipped: readonly SkippedSource[];
 }
 
-const convertSourceToReleases = (source: Source, context: World): readonly Release[] => {
-  if (isA(source, CANARY)) return [fromCanary(source, context)];
-  if (isA(source, ROLLOUT)) return [fromRollout(source, context)];
-  if (isA(source, KRUISE_ROLLOUT)) return [fromKruise(source, context)];
-  return source.type === WORKFLOW ? fromWorkflow(source, context) : [];
+const convertSourceToReleases = (source: SourceObject, context: MigrationContext): readonly SourceRelease[] => {
+  if (isSourceOfKind(source, FLAGGER_CANARY_KIND)) return [convertFlaggerCanary(source, context)];
+  if (isSourceOfKind(source, ARGO_ROLLOUT_KIND)) return [convertArgoRollout(source, context)];
+  if (isSourceOfKind(source, KRUISE_ROLLOUT_KIND)) return [convertKruiseRollout(source, context)];
+  return source.type === WORKFLOW_SOURCE_TYPE ? convertK8sDeployWorkflow(source, context) : [];
 };
 
 const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
 
 /** Adds rows for the unrecognised fields of every object that is part of the release. */
-const withUnrecognisedFieldRows = (rows: readonly Row[]): readonly Row[] => [
+const withUnrecognisedFieldRows = (rows: readonly ConversionRow[]): readonly ConversionRow[] => [
   ...rows,
   ...[...new Set(rows.map(({ field }) => field.source))]
-    .filter(({ type }) => type !== WORKFLOW)
-    .flatMap((source) => partsOf(wholeOf(source)))
-    .filter((field) => !NON_SETTING_KEYS.includes(keyOf(field)))
-    .flatMap((field) => unaccounted(field, rows)),
+    .filter(({ type }) => type !== WORKFLOW_SOURCE_TYPE)
+    .flatMap((source) => listChildFields(getRootField(source)))
+    .filter((field) => !NON_SETTING_KEYS.includes(getFieldKey(field)))
+    .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
 ];
 
-const planCutover = (source: Source, context: World, { unlisted }: Found): Leaving | null => {
-  if (source.file !== null || !isA(source, CANARY, ROLLOUT)) return null;
+const planCutover = (
+  source: SourceObject,
+  context: MigrationContext,
+  { unlisted }: MigrationSources,
+): CutoverResult | null => {
+  if (source.file !== null || !isSourceOfKind(source, FLAGGER_CANARY_KIND, ARGO_ROLLOUT_KIND)) return null;
   const unlistedResources = unlisted?.get(source.namespace ?? '') ?? [];
   if (unlistedResources.length > 0)
     return problem(
@@ -87,45 +99,55 @@ const planCutover = (source: Source, context: World, { unlisted }: Found): Leavi
     ...context,
     sources: context.sources.filter(({ namespace }) => namespace === source.namespace),
   };
-  return isA(source, CANARY)
-    ? leaveFlagger(source, namespaceContext, providerOf(specOf(source), context.sources))
-    : leaveArgo(source, namespaceContext);
+  return isSourceOfKind(source, FLAGGER_CANARY_KIND)
+    ? planFlaggerCutover(source, namespaceContext, detectFlaggerMeshProvider(getSpecField(source), context.sources))
+    : planArgoCutover(source, namespaceContext);
 };
 
-const explainUnusedSource = (source: Source): string | null => {
-  if (isA(source, ...NAMED_KINDS)) return 'is not used by any converted release';
-  if (isA(source, EXPERIMENT)) return 'is not supported. Every step compares the canary with stable instead';
+const explainUnusedSource = (source: SourceObject): string | null => {
+  if (isSourceOfKind(source, ...REFERENCED_KINDS)) return 'is not used by any converted release';
+  if (isSourceOfKind(source, ARGO_EXPERIMENT_KIND))
+    return 'is not supported. Every step compares the canary with stable instead';
   return /^(?:Canary|Rollout)\b/.test(source.type)
     ? `is a \`${source.type}\`, which is not from a supported API group`
     : null;
 };
 
-const listUnusedSources = (sources: readonly Source[], releases: readonly Release[]): readonly Skipped[] => {
+const listUnusedSources = (
+  sources: readonly SourceObject[],
+  releases: readonly SourceRelease[],
+): readonly SkippedSource[] => {
   const usedSources = new Set(releases.flatMap(({ rows }) => rows.map(({ field }) => field.source)));
   return sources.flatMap((source) => {
     const why = usedSources.has(source) ? null : explainUnusedSource(source);
-    return why === null ? [] : [{ place: placeOf(wholeOf(source)), why: `\`${titleOf(source)}\` ${why}` }];
+    return why === null
+      ? []
+      : [{ place: formatFieldLocation(getRootField(source)), why: `\`${formatSourceTitle(source)}\` ${why}` }];
   });
 };
 
-const getReleaseName = ({ rows, field }: Release): string =>
-  String(keysOf(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
+const getReleaseName = ({ rows, field }: SourceRelease): string =>
+  String(mergeRowsIntoConfig(rows).config['deployment'] ?? field.source.name).replace(/^ksvc\//, '') || 'app';
 
-const isReleaseRequested = (release: Release, { deployment, namespace }: MigrationRequest): boolean => {
+const isReleaseRequested = (release: SourceRelease, { deployment, namespace }: MigrationRequest): boolean => {
   const { source } = release.field;
   const isInNamespace = namespace === null || (source.namespace ?? namespace) === namespace;
   return isInNamespace && (deployment === null || [getReleaseName(release), source.name].includes(deployment));
 };
 
 /** Converts each requested release to a config file and workflows that pass this action's validation. */
-export const translate = (migrationSources: Found, request: MigrationRequest): Translation => {
+export const convertAllReleases = (migrationSources: MigrationSources, request: MigrationRequest): MigrationResult => {
   const context = { sources: migrationSources.sources, catalogue: request.catalogue };
   const releases = migrationSources.sources.flatMap((source) => convertSourceToReleases(source, context));
   const validatedReleases = releases
     .filter((release) => isReleaseRequested(release, request))
-    .map((release) => ({ ...release, name: getReleaseName(release), ...settle(release.rows, request.catalogue) }));
+    .map((release) => ({
+      ...release,
+      name: getReleaseName(release),
+      ...mergeAndValidateRows(release.rows, request.catalogue),
+    }));
   const convertibleReleases = validatedReleases.filter(({ keys }) => keys !== null);
-  const migrations = validatedReleases.map((release): Migration => {
+  const migrations = validatedReleases.map((release): ConvertedRelease => {
     const { keys, rows, name, ...rest } = release;
     if (keys === null)
       return { ...rest, name, rows: rows.filter(({ fate }) => fate !== 'carried'), files: [], leaving: null };
@@ -139,7 +161,7 @@ export const translate = (migrationSources: Found, request: MigrationRequest): T
       ...rest,
       name,
       rows: withUnrecognisedFieldRows(rows),
-      files: filesOf(
+      files: buildMigrationFiles(
         keys.config,
         keys.inputs,
         naming,

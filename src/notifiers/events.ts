@@ -1,12 +1,12 @@
 /** Sends CloudEvents 1.0 over HTTP in structured mode. The whole event is in the body, so any webhook can read it. */
 
-import type { Receiver } from '../ports/receiver.ts';
-import { type Notification, pathOf, type ReleaseEvent } from '../rollout/model/notification.ts';
+import type { NotificationTarget } from '../ports/receiver.ts';
+import { formatDeploymentPath, type Notification, type ReleaseEvent } from '../rollout/model/notification.ts';
 
 const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
   specversion: '1.0',
   id: `${facts.id}-${key}`,
-  source: `/canary-rollout/${encodeURI(pathOf(facts))}`,
+  source: `/canary-rollout/${encodeURI(formatDeploymentPath(facts))}`,
   type: `io.github.canary-rollout.${kind}`,
   subject: facts.id,
   time: new Date(at).toISOString(),
@@ -14,7 +14,7 @@ const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, 
   data: { text, needsAttention: calls, step: step ?? null, rollout: facts },
 });
 
-export const events: Receiver = {
+export const cloudEventsTarget: NotificationTarget = {
   name: 'events',
   title: 'the events webhook',
   advice: 'Check `events-webhook` and `events-headers`',

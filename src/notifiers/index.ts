@@ -1,20 +1,20 @@
-import type { Receiver } from '../ports/receiver.ts';
-import { events } from './events.ts';
-import { grafana } from './grafana.ts';
-import { otlpMetrics } from './otlp/metrics.ts';
-import { otlpTraces } from './otlp/traces.ts';
-import { pagerDuty } from './pagerduty.ts';
-import { slack, slackWebhook } from './slack.ts';
-import { teams } from './teams.ts';
+import type { NotificationTarget } from '../ports/receiver.ts';
+import { cloudEventsTarget } from './events.ts';
+import { grafanaTarget } from './grafana.ts';
+import { otlpMetricsTarget } from './otlp/metrics.ts';
+import { otlpTracesTarget } from './otlp/traces.ts';
+import { pagerDutyTarget } from './pagerduty.ts';
+import { slackBotTarget, slackWebhookTarget } from './slack.ts';
+import { teamsTarget } from './teams.ts';
 
 /** All supported notification targets. */
-export const RECEIVERS: readonly Receiver[] = [
-  slack,
-  slackWebhook,
-  teams,
-  events,
-  pagerDuty,
-  grafana,
-  otlpTraces,
-  otlpMetrics,
+export const NOTIFICATION_TARGETS: readonly NotificationTarget[] = [
+  slackBotTarget,
+  slackWebhookTarget,
+  teamsTarget,
+  cloudEventsTarget,
+  pagerDutyTarget,
+  grafanaTarget,
+  otlpTracesTarget,
+  otlpMetricsTarget,
 ];

@@ -1,27 +1,27 @@
 import type { Clock } from '../ports/clock.ts';
 import type { Http } from '../ports/http.ts';
-import type { Given, Notifier, Receiver } from '../ports/receiver.ts';
+import type { NotificationTarget, NotificationTargetContext, Notifier } from '../ports/receiver.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import type { StateStore } from '../ports/state-store.ts';
-import { notificationOf } from '../report/notification/notification.ts';
-import { activitiesOf, newTimeline } from '../report/notification/timeline.ts';
-import { rolloutOf, type Situation } from '../report/subject.ts';
-import { isTerminal } from '../rollout/machine/stage.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import { buildReleaseNotification } from '../report/notification/notification.ts';
+import { createReleaseTimeline, listCurrentActivities } from '../report/notification/timeline.ts';
+import { findReportedRollout, type ReportSubject } from '../report/subject.ts';
+import { isTerminalPhase } from '../rollout/machine/stage.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import { canonical } from '../util/shape.ts';
+import { toCanonicalJson } from '../util/shape.ts';
 import type { Ms } from '../util/units.ts';
-import { RECEIVERS } from './index.ts';
-import { type Audience, createAudience, type Reach } from './shared/audience.ts';
+import { NOTIFICATION_TARGETS } from './index.ts';
+import { createNotificationDispatcher, type DeliveryContext, type NotificationDispatcher } from './shared/audience.ts';
 
-interface NotifierOptions extends Given {
+interface NotifierOptions extends NotificationTargetContext {
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
-  readonly run: Run;
+  readonly run: RunInfo;
   readonly cancelled: AbortSignal;
 }
 
-type GetDispatcher = (rollout: Rollout | null, id?: string) => Audience;
+type GetDispatcher = (rollout: Rollout | null, id?: string) => NotificationDispatcher;
 
 /**
  * GitHub kills a cancelled step after 10s, by which time it must have released its lock and written its outputs. These
@@ -38,17 +38,17 @@ const createDelayedCancelSignal = ({ cancelled, clock }: NotifierOptions, delayM
   return controller.signal;
 };
 
-const createDeliveryContext = (options: NotifierOptions): Reach => {
+const createDeliveryContext = (options: NotifierOptions): DeliveryContext => {
   const warnedKeys = new Set<string>();
   const warnOnce = (key: string, text: string): void => {
     if (!warnedKeys.has(key)) options.warn(text);
     warnedKeys.add(key);
   };
-  const receivers = RECEIVERS.flatMap((target) => {
+  const receivers = NOTIFICATION_TARGETS.flatMap((target) => {
     const notify = target.open({ ...options, warn: (text) => warnOnce(text, text) });
     return notify === null ? [] : [{ receiver: target, notify }];
   });
-  const warnDeliveryFailed = ({ name, title }: Receiver, why: string): void =>
+  const warnDeliveryFailed = ({ name, title }: NotificationTarget, why: string): void =>
     warnOnce(name, `Could not notify ${title}: ${why}. The release is not affected.`);
   return { receivers, http: options.http, clock: options.clock, complain: warnDeliveryFailed };
 };
@@ -67,21 +67,21 @@ const withNotifierStateSaved = (
     const dispatcher = getDispatcher(rollout);
     const memos = dispatcher.memos();
     const saveResult = await store.save({ ...rollout, memos }, signal);
-    if (saveResult.kind !== 'saved' || !isTerminal(rollout.phase)) return saveResult;
+    if (saveResult.kind !== 'saved' || !isTerminalPhase(rollout.phase)) return saveResult;
     await dispatcher.settled(giveUpSignal);
-    if (canonical(dispatcher.memos()) !== canonical(memos))
+    if (toCanonicalJson(dispatcher.memos()) !== toCanonicalJson(memos))
       await store.save({ ...rollout, memos: dispatcher.memos() }, signal);
     return saveResult;
   },
 });
 
-const dispatchNotification = (subject: Situation, options: NotifierOptions, getDispatcher: GetDispatcher): void => {
-  const notification = notificationOf(subject, options.run, options.clock.now());
+const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, getDispatcher: GetDispatcher): void => {
+  const notification = buildReleaseNotification(subject, options.run, options.clock.now());
   if (notification === null) return;
-  const rollout = rolloutOf(subject);
+  const rollout = findReportedRollout(subject);
   const dispatcher = getDispatcher(rollout, notification.facts.id);
   // A first release has no rollout state, and therefore no activities to record.
-  if (rollout !== null) dispatcher.doing(activitiesOf(rollout));
+  if (rollout !== null) dispatcher.doing(listCurrentActivities(rollout));
   // After losing the lock, this run sends nothing more, because the lock's new holder updates the messages.
   if (notification.facts.reasonCode === 'lock-lost') dispatcher.close();
   else dispatcher.notify(notification);
@@ -91,7 +91,7 @@ const dispatchNotification = (subject: Situation, options: NotifierOptions, getD
  * Combines all configured notification targets into one reporter, or returns null if there are none. Each release is
  * delivered separately, because a sweep reports on many at once.
  */
-export const openReceivers = (options: NotifierOptions): (Reporter & Notifier) | null => {
+export const createNotificationReporter = (options: NotifierOptions): (Reporter & Notifier) | null => {
   const deliveryContext = createDeliveryContext(options);
   if (deliveryContext.receivers.length === 0) return null;
   const jobStartedAt = options.clock.now();
@@ -99,10 +99,14 @@ export const openReceivers = (options: NotifierOptions): (Reporter & Notifier) |
     createDelayedCancelSignal(options, CANCEL_GRACE_MS.memos),
     createDelayedCancelSignal(options, CANCEL_GRACE_MS.lastWord),
   ];
-  const dispatchers = new Map<string, Audience>();
-  const getDispatcher = (rollout: Rollout | null, id = rollout?.plan.target.rolloutId ?? ''): Audience => {
+  const dispatchers = new Map<string, NotificationDispatcher>();
+  const getDispatcher = (
+    rollout: Rollout | null,
+    id = rollout?.plan.target.rolloutId ?? '',
+  ): NotificationDispatcher => {
     const dispatcher =
-      dispatchers.get(id) ?? createAudience(deliveryContext, rollout?.memos ?? {}, newTimeline(rollout, jobStartedAt));
+      dispatchers.get(id) ??
+      createNotificationDispatcher(deliveryContext, rollout?.memos ?? {}, createReleaseTimeline(rollout, jobStartedAt));
     dispatchers.set(id, dispatcher);
     return dispatcher;
   };
@@ -110,7 +114,7 @@ export const openReceivers = (options: NotifierOptions): (Reporter & Notifier) |
     dispatchNotification({ kind: 'running', rollout }, options, getDispatcher);
   return {
     name: 'notifications',
-    turned: (rollout) => getDispatcher(rollout).doing(activitiesOf(rollout)),
+    turned: (rollout) => getDispatcher(rollout).doing(listCurrentActivities(rollout)),
     withMemos: (store) => withNotifierStateSaved(store, getDispatcher, stateSaveDeadline),
     memos: (rollout) => getDispatcher(rollout).memos(),
     parting: (rollout) =>

@@ -3,27 +3,32 @@
  * https://github.com/PagerDuty/developer-docs
  */
 
-import type { Receiver } from '../ports/receiver.ts';
-import { cut } from '../report/escape.ts';
-import { type Facts, isEnd, pathOf, type ReleaseEvent } from '../rollout/model/notification.ts';
+import type { NotificationTarget } from '../ports/receiver.ts';
+import { truncateWithEllipsis } from '../report/escape.ts';
+import {
+  formatDeploymentPath,
+  isFinalOrHaltedEvent,
+  type ReleaseEvent,
+  type ReleaseFacts,
+} from '../rollout/model/notification.ts';
 
 const MAX_SUMMARY_LENGTH = 1_024;
 
-const buildPagerDutyChangeEvent = (facts: Facts, event: ReleaseEvent): object => {
+const buildPagerDutyChangeEvent = (facts: ReleaseFacts, event: ReleaseEvent): object => {
   const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
   const details = { rollout: id, status: event.kind, fromImages, toImages, repository, commit, environment };
   return {
     payload: {
-      summary: cut(event.text, MAX_SUMMARY_LENGTH),
-      source: pathOf(facts),
+      summary: truncateWithEllipsis(event.text, MAX_SUMMARY_LENGTH),
+      source: formatDeploymentPath(facts),
       timestamp: new Date(event.at).toISOString(),
-      custom_details: isEnd(event) ? { ...details, reason } : details,
+      custom_details: isFinalOrHaltedEvent(event) ? { ...details, reason } : details,
     },
     links: runUrl === null ? [] : [{ href: runUrl, text: 'Workflow run' }],
   };
 };
 
-export const pagerDuty: Receiver = {
+export const pagerDutyTarget: NotificationTarget = {
   name: 'pagerduty',
   title: 'PagerDuty',
   advice: 'Check that `pagerduty-key` is the integration key of a service, and that `pagerduty-url` matches its region',
@@ -32,7 +37,7 @@ export const pagerDuty: Receiver = {
     // PagerDuty's integration page shows the URL for alerts next to the URL for change events, so either is accepted.
     const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
     return async ({ facts, moments }, outbox) => {
-      for (const event of moments.filter((moment) => moment.kind === 'started' || isEnd(moment)))
+      for (const event of moments.filter((moment) => moment.kind === 'started' || isFinalOrHaltedEvent(moment)))
         await outbox.once(event.key, () =>
           outbox.post(url, { routing_key: key, ...buildPagerDutyChangeEvent(facts, event) }),
         );

@@ -3,19 +3,25 @@
  * follow @slack/types 3.2.0, block-kit/block-elements.d.ts.
  */
 
-import type { Outbox, Receiver } from '../ports/receiver.ts';
-import { words } from '../report/notification/blocks.ts';
-import { type Block, plainLine, type Words } from '../rollout/model/notification.ts';
-import { type Fields, jsonFields, textOf } from '../util/shape.ts';
-import { below } from './shared/address.ts';
-import { type Chat, fitted, inOneMessage, type Message, merged } from './shared/chat.ts';
-import { htmlText } from './shared/html.ts';
+import type { NotificationOutbox, NotificationTarget } from '../ports/receiver.ts';
+import { createTextSpan } from '../report/notification/blocks.ts';
+import { type NotificationBlock, type TextSpan, toPlainTextLine } from '../rollout/model/notification.ts';
+import { asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
+import { appendUrlPath } from './shared/address.ts';
+import {
+  buildPayloadWithinSize,
+  type ChatClient,
+  type ChatMessage,
+  createChatNotifier,
+  mergeAdjacentTextSpans,
+} from './shared/chat.ts';
+import { escapeHtmlText } from './shared/html.ts';
 import { DeliveryError } from './shared/outbox.ts';
 
 const MAX_PAYLOAD_BYTES = 12_000;
 
 /** Slack does not parse markup in `rich_text` elements, so their text cannot create mentions or links. */
-const toSlackTextElement = ({ text, isBold, isCode, url }: Words): object => ({
+const toSlackTextElement = ({ text, isBold, isCode, url }: TextSpan): object => ({
   ...(url === null ? { type: 'text' } : { type: 'link', url }),
   text,
   ...(isBold || isCode ? { style: { bold: isBold, code: isCode } } : {}),
@@ -33,20 +39,22 @@ const buildRichTextBlock = (type: string, elements: readonly object[]): object =
   elements: [{ type, elements }],
 });
 
-const toSlackBlock = (block: Block): object =>
+const toSlackBlock = (block: NotificationBlock): object =>
   block.kind === 'code'
-    ? buildRichTextBlock('rich_text_preformatted', [toSlackTextElement(words(block.text))])
+    ? buildRichTextBlock('rich_text_preformatted', [toSlackTextElement(createTextSpan(block.text))])
     : buildRichTextBlock(
         'rich_text_section',
-        merged(block.lines.flatMap((line) => [words('\n'), ...line]).slice(1)).map(toSlackTextElement),
+        mergeAdjacentTextSpans(block.lines.flatMap((line) => [createTextSpan('\n'), ...line]).slice(1)).map(
+          toSlackTextElement,
+        ),
       );
 
 const MAX_BLOCKS = 50;
 
-const buildSlackPayload = (message: Message, mention: string | undefined): object =>
-  fitted(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, calls }) => {
+const buildSlackPayload = (message: ChatMessage, mention: string | undefined): object =>
+  buildPayloadWithinSize(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, calls }) => {
     const mentions = (calls ? (mention?.split(' ') ?? []) : []).flatMap((mentionId) => [
-      toSlackTextElement(words(' ')),
+      toSlackTextElement(createTextSpan(' ')),
       toSlackMention(mentionId),
     ]);
     const headlineBlock = buildRichTextBlock('rich_text_section', [
@@ -56,7 +64,7 @@ const buildSlackPayload = (message: Message, mention: string | undefined): objec
     return {
       // Slack shows `text` in push notifications. `parse` is set explicitly, because its default differs between posts
       // and updates.
-      text: htmlText(plainLine(headline)),
+      text: escapeHtmlText(toPlainTextLine(headline)),
       parse: 'none',
       blocks: [headlineBlock, ...blocks.map(toSlackBlock)].slice(0, MAX_BLOCKS),
     };
@@ -77,9 +85,9 @@ const TRANSIENT_ERROR_PATTERN = /^(?:rate_?limited|service_unavailable|internal_
 const UNEDITABLE_ERROR_PATTERN = /^(?:message_not_found|edit_window_closed|cant_update_message)$/;
 
 /** Slack's API reports errors with HTTP status 200, so the body's `ok` field is checked. */
-const assertSlackResponseOk = (response: Fields): Fields => {
+const assertSlackResponseOk = (response: UnknownRecord): UnknownRecord => {
   if (response['ok'] === true) return response;
-  const error = /^[a-z_]{1,50}$/.exec(textOf(response['error']) ?? '')?.[0];
+  const error = /^[a-z_]{1,50}$/.exec(asString(response['error']) ?? '')?.[0];
   if (error === undefined)
     throw new DeliveryError('the response is not from the Slack API. Check `slack-url`', 'refused');
   const advice = ADVICE_BY_ERROR.find(([errors]) => errors.test(error))?.[1];
@@ -87,11 +95,25 @@ const assertSlackResponseOk = (response: Fields): Fields => {
   throw new DeliveryError(message, TRANSIENT_ERROR_PATTERN.test(error) ? 'passing' : 'refused');
 };
 
-const createSlackBotClient = (api: string, token: string, targetChannel: string, mention: string | undefined): Chat => {
+const createSlackBotClient = (
+  api: string,
+  token: string,
+  targetChannel: string,
+  mention: string | undefined,
+): ChatClient => {
   const headers = [['authorization', `Bearer ${token}`]] as const;
-  const callApi = async (outbox: Outbox, method: string, message: Message, extraFields: object): Promise<Fields> =>
-    jsonFields(
-      await outbox.post(below(api, method), { ...buildSlackPayload(message, mention), ...extraFields }, { headers }),
+  const callApi = async (
+    outbox: NotificationOutbox,
+    method: string,
+    message: ChatMessage,
+    extraFields: object,
+  ): Promise<UnknownRecord> =>
+    parseJsonObject(
+      await outbox.post(
+        appendUrlPath(api, method),
+        { ...buildSlackPayload(message, mention), ...extraFields },
+        { headers },
+      ),
     );
   return {
     secret: token,
@@ -101,12 +123,12 @@ const createSlackBotClient = (api: string, token: string, targetChannel: string,
       const { channel, ts } = assertSlackResponseOk(
         await callApi(outbox, 'chat.postMessage', message, { channel: targetChannel, ...NO_LINK_PREVIEWS }),
       );
-      return /^\w{1,40} [\d.]{1,40}$/.exec(`${textOf(channel) ?? ''} ${textOf(ts) ?? ''}`)?.[0] ?? null;
+      return /^\w{1,40} [\d.]{1,40}$/.exec(`${asString(channel) ?? ''} ${asString(ts) ?? ''}`)?.[0] ?? null;
     },
     edit: async (messageId, message, outbox) => {
       const [channel, ts] = messageId.split(' ');
       const response = await callApi(outbox, 'chat.update', message, { channel, ts });
-      if (UNEDITABLE_ERROR_PATTERN.test(textOf(response['error']) ?? '')) return false;
+      if (UNEDITABLE_ERROR_PATTERN.test(asString(response['error']) ?? '')) return false;
       assertSlackResponseOk(response);
       return true;
     },
@@ -119,24 +141,24 @@ const createSlackBotClient = (api: string, token: string, targetChannel: string,
   };
 };
 
-export const slack: Receiver = {
+export const slackBotTarget: NotificationTarget = {
   name: 'slack',
   title: 'Slack',
   advice: TOKEN_ADVICE,
   open: ({ values }) => {
     const { 'slack-token': token, 'slack-channel': channel, 'slack-url': api = 'https://slack.com/api' } = values;
     if (token === undefined || channel === undefined) return null;
-    return inOneMessage(createSlackBotClient(api, token, channel, values['slack-mention']));
+    return createChatNotifier(createSlackBotClient(api, token, channel, values['slack-mention']));
   },
 };
 
-export const slackWebhook: Receiver = {
+export const slackWebhookTarget: NotificationTarget = {
   name: 'slack-webhook',
   title: 'the Slack webhook',
   advice: 'Check that the incoming webhook in `slack-webhook` still exists, and that its channel is not archived',
   open: ({ values: { 'slack-webhook': url, 'slack-mention': mention } }) => {
     if (url === undefined) return null;
-    return inOneMessage({
+    return createChatNotifier({
       secret: url,
       post: (message, outbox) =>
         outbox.post(url, { ...buildSlackPayload(message, mention), ...NO_LINK_PREVIEWS }).then(() => null),

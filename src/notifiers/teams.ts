@@ -3,11 +3,16 @@
  * KB: https://learn.microsoft.com/en-us/connectors/teams/
  */
 
-import type { Outbox, Receiver } from '../ports/receiver.ts';
-import { words } from '../report/notification/blocks.ts';
-import { type Block, type Line, plainLine, type Words } from '../rollout/model/notification.ts';
-import { jsonFields } from '../util/shape.ts';
-import { fitted, inOneMessage, type Message, merged } from './shared/chat.ts';
+import type { NotificationOutbox, NotificationTarget } from '../ports/receiver.ts';
+import { createTextSpan } from '../report/notification/blocks.ts';
+import {
+  type NotificationBlock,
+  type NotificationLine,
+  type TextSpan,
+  toPlainTextLine,
+} from '../rollout/model/notification.ts';
+import { parseJsonObject } from '../util/shape.ts';
+import { buildPayloadWithinSize, type ChatMessage, createChatNotifier, mergeAdjacentTextSpans } from './shared/chat.ts';
 
 const MAX_CARD_BYTES = 20_000;
 
@@ -17,7 +22,7 @@ const MAX_CARD_BYTES = 20_000;
  */
 const escapeTeamsMarkup = (text: string): string => text.replace(/\{(?=\{)|<(?=\/?at\b)/gi, '$&\u200b');
 
-const toTeamsTextRun = ({ text, isBold, isCode, url }: Words): object => ({
+const toTeamsTextRun = ({ text, isBold, isCode, url }: TextSpan): object => ({
   type: 'TextRun',
   text: escapeTeamsMarkup(text),
   ...(isBold ? { weight: 'Bolder' } : {}),
@@ -25,40 +30,47 @@ const toTeamsTextRun = ({ text, isBold, isCode, url }: Words): object => ({
   ...(url === null ? {} : { color: 'Accent', selectAction: { type: 'Action.OpenUrl', url } }),
 });
 
-const getBlockLines = (block: Block): readonly Line[] =>
-  block.kind === 'lines' ? block.lines : block.text.split(/\n+/).map((text) => [words(text, { isCode: true })]);
+const getBlockLines = (block: NotificationBlock): readonly NotificationLine[] =>
+  block.kind === 'lines'
+    ? block.lines
+    : block.text.split(/\n+/).map((text) => [createTextSpan(text, { isCode: true })]);
 
-const toRichTextBlocks = (lines: readonly Line[]): readonly object[] =>
+const toRichTextBlocks = (lines: readonly NotificationLine[]): readonly object[] =>
   lines.map((line, index) => ({
     type: 'RichTextBlock',
     spacing: index === 0 ? 'Default' : 'None',
-    inlines: merged(line).map(toTeamsTextRun),
+    inlines: mergeAdjacentTextSpans(line).map(toTeamsTextRun),
   }));
 
-const buildAdaptiveCard = ({ headline, blocks }: Message): object => ({
+const buildAdaptiveCard = ({ headline, blocks }: ChatMessage): object => ({
   type: 'AdaptiveCard',
   version: '1.4',
-  speak: escapeTeamsMarkup(plainLine(headline)),
+  speak: escapeTeamsMarkup(toPlainTextLine(headline)),
   msteams: { width: 'Full' },
   body: [[headline.map((span) => ({ ...span, isBold: true }))], ...blocks.map(getBlockLines)].flatMap(toRichTextBlocks),
 });
 
-export const teams: Receiver = {
+export const teamsTarget: NotificationTarget = {
   name: 'teams',
   title: 'Teams',
   advice: 'Check that the flow is turned on, that anyone can trigger it, and that `teams-webhook` is its full URL',
   open: ({ values: { 'teams-webhook': url } }) => {
     if (url === undefined) return null;
-    const send = async (outbox: Outbox, message: Message, action: string, messageId?: string): Promise<string> => {
-      const content = fitted(message, MAX_CARD_BYTES, buildAdaptiveCard);
+    const send = async (
+      outbox: NotificationOutbox,
+      message: ChatMessage,
+      action: string,
+      messageId?: string,
+    ): Promise<string> => {
+      const content = buildPayloadWithinSize(message, MAX_CARD_BYTES, buildAdaptiveCard);
       const attachments = [{ contentType: 'application/vnd.microsoft.card.adaptive', contentUrl: null, content }];
       return outbox.post(url, { type: 'message', attachments, action, messageId });
     };
-    return inOneMessage({
+    return createChatNotifier({
       secret: url,
       // Teams' default flow template returns no body. If a flow returns a message id, it is assumed to support edits.
       post: async (message, outbox) => {
-        const { messageId = '' } = jsonFields(await send(outbox, message, 'post'));
+        const { messageId = '' } = parseJsonObject(await send(outbox, message, 'post'));
         return /^\d{1,40}$/.exec(String(messageId))?.[0] ?? null;
       },
       edit: (messageId, message, outbox) => send(outbox, message, 'update', messageId).then(() => true),

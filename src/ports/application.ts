@@ -1,6 +1,6 @@
 import type { ApplicationStep } from '../rollout/model/application.ts';
 import type { Rollout, WriteOutcome } from '../rollout/model/rollout.ts';
-import type { Environment } from './host.ts';
+import type { EnvironmentVariables } from './host.ts';
 
 export type ProgramResult =
   | { readonly kind: 'exited'; readonly code: number; readonly stdout: string; readonly stderr: string }
@@ -16,7 +16,7 @@ export type Program = 'helm' | 'kubectl' | 'kustomize';
 export interface RunOptions {
   readonly stdin?: string;
   /** Environment variables for the program, in addition to those of the job. */
-  readonly environment?: Environment;
+  readonly environment?: EnvironmentVariables;
 }
 
 /** A temporary folder that only this user can read. */
@@ -36,7 +36,7 @@ export interface PrivateFolder {
 
 /** Gives access to the programs and files of the machine that runs the release. */
 export interface Tools {
-  readonly environment: Environment;
+  readonly environment: EnvironmentVariables;
   /** The path of the Node.js executable that runs the action. */
   readonly node: string;
   /** Runs a program in the workspace, without a shell. `helm` gets the action's cluster and credentials. */

@@ -9,7 +9,7 @@ import type { Http } from './http.ts';
 export type Authenticate = (spec: AuthSpec) => Http;
 
 /** The expiry of metrics provider credentials that cannot be refreshed. */
-export interface CredentialEnd {
+export interface CredentialExpiry {
   /** The name of the input that holds the credentials, or the host that they are sent to. */
   readonly where: string;
   /** The expiry time, in milliseconds since the Unix epoch. */

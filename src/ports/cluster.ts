@@ -1,4 +1,4 @@
-import type { KubeObject, ListRef, ObjectRef, Request, ResourceKind } from '../kube/objects/objects.ts';
+import type { KubeObject, ListRef, ObjectRef, ResourceKind, WriteRequest } from '../kube/objects/objects.ts';
 
 /** The cause of a failure on the runner itself, before any request reached the API server. */
 export type LocalFault = 'credential-plugin' | 'kubeconfig-file';
@@ -38,7 +38,7 @@ export type CallProblem =
  */
 export type CallResult<Value> = { readonly kind: 'ok'; readonly value: Value } | CallProblem;
 
-export interface AccessQuestion {
+export interface AccessReviewRequest {
   readonly verb: string;
   readonly group: string;
   readonly resource: string;
@@ -75,7 +75,7 @@ export interface Cluster {
    * may return a Status instead.
    */
   send(
-    request: Request,
+    request: WriteRequest,
     options: { readonly dryRun: boolean; readonly signal: AbortSignal },
   ): Promise<CallResult<KubeObject>>;
   /**
@@ -120,7 +120,7 @@ export interface Cluster {
     signal: AbortSignal,
   ): Promise<CallResult<{ readonly status: number; readonly bytes: number } | null>>;
   /** Checks RBAC permissions with SelfSubjectAccessReviews. Returns one boolean for each request, in order. */
-  can(questions: readonly AccessQuestion[], signal: AbortSignal): Promise<CallResult<readonly boolean[]>>;
+  can(questions: readonly AccessReviewRequest[], signal: AbortSignal): Promise<CallResult<readonly boolean[]>>;
   /**
    * Returns the apiVersions (such as `apps/v1`) in which the cluster serves each kind, preferred version first. The
    * list is empty for a kind that is not served.

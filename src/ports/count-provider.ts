@@ -8,12 +8,12 @@ import type { Ms, Result } from '../util/units.ts';
 export interface CountProvider extends ProviderKind {
   ask(range: ProviderQueryRange): ProviderRequest;
   /** Parses the body of a successful response. May throw if the body is not in the vendor's format. */
-  read(body: string, range: ProviderQueryRange): Result<readonly Row[], Refusal>;
+  read(body: string, range: ProviderQueryRange): Result<readonly BucketCountRow[], ProviderQueryError>;
   /**
    * Interprets an HTTP error status that has a special meaning for this provider. Returns null if the usual meaning
    * applies.
    */
-  refusalOf?(status: number, body: string): Refusal | null;
+  refusalOf?(status: number, body: string): ProviderQueryError | null;
   /** A hint for users: the usual reason why a query returns no data from this provider, and the fix. */
   readonly emptyHint?: string;
 }
@@ -49,7 +49,7 @@ export interface ProviderRequest {
  * One count from a provider's response. Rows with the same query, pod and time bucket are summed. Rows outside the
  * queried time range are dropped.
  */
-export interface Row {
+export interface BucketCountRow {
   /** The index of the row's query in `queries`. */
   readonly query: number;
   readonly pod: string | null;
@@ -69,7 +69,7 @@ export interface Row {
  * - `not-found`: the provider does not know the metric.
  * - `denied` and `limited`: the equivalents of HTTP 403 and 429.
  */
-export interface Refusal {
+export interface ProviderQueryError {
   readonly kind: 'partial' | 'invalid' | 'not-found' | 'denied' | 'limited';
   readonly words: string;
 }

@@ -6,13 +6,13 @@ import type {
   ObjectRef,
   Permission,
   ReadRef,
-  Request,
   ResourceKind,
+  WriteRequest,
 } from '../kube/objects/objects.ts';
 import type { CommandName } from '../rollout/model/command.ts';
-import type { ControllerStatus, ControllerStep } from '../rollout/model/external.ts';
-import type { Revision } from '../rollout/model/external-note.ts';
-import type { Arm, Ms, Result } from '../util/units.ts';
+import type { ControllerStep, ExternalReleaseStatus } from '../rollout/model/external.ts';
+import type { FollowedRevision } from '../rollout/model/external-note.ts';
+import type { Ms, Result, VersionRole } from '../util/units.ts';
 
 /** A Flagger Canary or Argo Rollout, together with the related objects that were read after it. */
 export interface ControllerSnapshot {
@@ -21,7 +21,7 @@ export interface ControllerSnapshot {
   readonly seen: ObjectCache;
 }
 
-export interface ControllerArm {
+export interface ControllerVersion {
   /** The Deployment or ReplicaSet that owns this version's pods, or null if there is none at the moment. */
   readonly owner: KubeObject | null;
   /** The value of the `{{deployment}}` placeholder in queries. `service` is the value of `{{service}}`. */
@@ -67,30 +67,30 @@ export interface ExternalController {
   steps(snapshot: ControllerSnapshot): readonly ControllerStep[];
   /** Returns how long the controller may take to notice a change. */
   paceMs(snapshot: ControllerSnapshot): Ms;
-  arms(snapshot: ControllerSnapshot): Readonly<Record<Arm, ControllerArm>>;
+  arms(snapshot: ControllerSnapshot): Readonly<Record<VersionRole, ControllerVersion>>;
   /** Returns the value of the `{{route}}` placeholder in queries. */
   route(snapshot: ControllerSnapshot): string;
-  baseline(snapshot: ControllerSnapshot): Revision['baseline'];
+  baseline(snapshot: ControllerSnapshot): FollowedRevision['baseline'];
   /**
    * Returns true if the pod template seems to have a change that the controller's status does not show yet. The
    * controller will detect it at its next interval.
    */
   mayHaveMissed?(snapshot: ControllerSnapshot): boolean;
   /** Returns the revision annotation for a pod template with these images. `id` is unique to this release. */
-  markFor(snapshot: ControllerSnapshot, images: Revision['images'], id: string): string | null;
+  markFor(snapshot: ControllerSnapshot, images: FollowedRevision['images'], id: string): string | null;
   /**
    * Reads the controller's status for this revision. A status that refers to another revision is never attributed to
    * this one.
    */
-  read(snapshot: ControllerSnapshot, revision: Revision): ControllerStatus;
+  read(snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus;
   /**
    * Returns the API requests that carry out a command, in order, or none if it is already in effect. Fails with a
    * sentence if the controller cannot carry it out.
    */
-  steer(snapshot: ControllerSnapshot, command: CommandName): Result<readonly Request[], string>;
+  steer(snapshot: ControllerSnapshot, command: CommandName): Result<readonly WriteRequest[], string>;
   /**
    * Returns the API requests that remove a command's changes from the object's spec, so that they do not affect the
    * next release.
    */
-  undo(snapshot: ControllerSnapshot, command: CommandName): readonly Request[];
+  undo(snapshot: ControllerSnapshot, command: CommandName): readonly WriteRequest[];
 }

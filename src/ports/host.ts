@@ -1,15 +1,15 @@
 // The interfaces that the commands need from a front end, which is either the GitHub Action or the CLI.
-import type { Entry } from '../rollout/model/journal.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import type { JournalEntry } from '../rollout/model/journal.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import type { Notifier } from './receiver.ts';
-import type { Holder } from './state-store.ts';
+import type { LockHolder } from './state-store.ts';
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
 export interface Log {
-  entry(entry: Entry): void;
+  entry(entry: JournalEntry): void;
   /** Logs a warning without adding it to the rollout's journal. */
   warning(text: string): void;
 }
@@ -23,7 +23,7 @@ export interface SavedRun {
 }
 
 /** The person or job that sent a control command to an open rollout. */
-export interface Sender {
+export interface CommandSender {
   readonly by: string | null;
   /** An id that is unique to this command. */
   readonly commandId: string;
@@ -48,8 +48,8 @@ export interface Host {
     readonly saveRun: (savedRun: SavedRun) => void;
   };
   readonly identity: {
-    readonly run: Run;
-    readonly holder: Holder;
+    readonly run: RunInfo;
+    readonly holder: LockHolder;
     /** The id of a rollout that this process starts or finishes. */
     readonly rolloutId: string;
   };

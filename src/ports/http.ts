@@ -2,17 +2,17 @@
  * An HTTP client that does not follow redirects, limits the size of responses, and redacts secrets from error messages.
  */
 export interface Http<Body = string> {
-  get(url: string, options: HttpOptions): Promise<HttpAnswer>;
+  get(url: string, options: HttpOptions): Promise<HttpResult>;
   /**
    * Sends a request with a body, whose `Content-Type` must be among the headers. A failed request may still have taken
    * effect, so it is not retried unless `retries` is set.
    */
-  send(method: 'POST' | 'PUT' | 'PATCH', url: string, body: Body, options: HttpOptions): Promise<HttpAnswer>;
+  send(method: 'POST' | 'PUT' | 'PATCH', url: string, body: Body, options: HttpOptions): Promise<HttpResult>;
 }
 
 export interface AnyMethodHttp {
   /** Sends a request with any HTTP method, and never retries it. */
-  request(method: string, url: string, body: string | null, options: HttpOptions): Promise<HttpAnswer>;
+  request(method: string, url: string, body: string | null, options: HttpOptions): Promise<HttpResult>;
 }
 
 export interface HttpOptions {
@@ -27,7 +27,7 @@ export interface HttpOptions {
   readonly retries?: number;
 }
 
-export type HttpAnswer =
+export type HttpResult =
   | { readonly kind: 'answer'; readonly status: number; readonly body: string; readonly retryAfterMs: number | null }
   | { readonly kind: 'unreachable'; readonly message: string; readonly cause?: HttpFailure };
 

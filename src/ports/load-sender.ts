@@ -1,4 +1,4 @@
-import type { LoadResponse, PlannedLoad, Unsent } from '../rollout/model/load.ts';
+import type { LoadResponse, PlannedLoad, UnsentLoadRequest } from '../rollout/model/load.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
 
 export type LoadTarget =
@@ -14,5 +14,10 @@ export interface LoadSender {
   /** Describes the inputs that this job is missing to send the planned load. Returns null if none are missing. */
   lacks(load: PlannedLoad): string | null;
   /** Sends one request, without retries. `request` is its index in the planned load. The promise never rejects. */
-  send(load: PlannedLoad, request: number, target: LoadTarget, signal: AbortSignal): Promise<LoadResponse | Unsent>;
+  send(
+    load: PlannedLoad,
+    request: number,
+    target: LoadTarget,
+    signal: AbortSignal,
+  ): Promise<LoadResponse | UnsentLoadRequest>;
 }

@@ -2,7 +2,7 @@ import type { Finding } from '../findings/finding.ts';
 import type { DirectScrape } from '../rollout/model/plan.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { Ms } from '../util/units.ts';
-import type { CredentialEnd } from './auth.ts';
+import type { CredentialExpiry } from './auth.ts';
 
 /**
  * Runs metric queries, and leaves the analysis to the caller. Secrets never appear in its findings, samples or logs.
@@ -12,7 +12,7 @@ export interface MetricsProvider {
    * Runs each query once against stable, as a pre-flight check. It reports separate findings for an unreachable
    * provider, rejected credentials, an unknown metric, multiple series and PromQL errors (with their position).
    */
-  check(queries: readonly BoundQuery[], signal: AbortSignal): Promise<SourceCheck>;
+  check(queries: readonly BoundQuery[], signal: AbortSignal): Promise<ProviderCheckResult>;
   /**
    * Polls all queries for stable and the canary at the same time, `to`. A counter query returns its raw points since
    * `from`, and a measured query returns one value.
@@ -36,10 +36,10 @@ export interface MetricsProvider {
    * Lists the provider's credentials that cannot be refreshed, with their expiry. The list is only known after `check`
    * has run.
    */
-  readonly credentialEnds?: () => readonly CredentialEnd[];
+  readonly credentialEnds?: () => readonly CredentialExpiry[];
 }
 
-export interface SourceCheck {
+export interface ProviderCheckResult {
   readonly findings: readonly Finding[];
   /** Informational findings that are shown only by `command: plan`, because every release would repeat them. */
   readonly notices?: readonly Finding[];

@@ -37,7 +37,7 @@ export interface Preset {
  * `{{route}}` may expand to several names, so it appears only as a group in a regular expression. If `{{namespace}}` is
  * the last placeholder before it, that is the route's namespace.
  */
-export interface Selected {
+export interface PresetSelectors {
   readonly requests: string;
   readonly failures: string;
   /** The selector for the `_bucket` series of a classic histogram. */
@@ -45,14 +45,14 @@ export interface Selected {
 }
 
 /** One set of metric and label names under which a preset's series may be exported. */
-export interface PresetVariant extends Selected {
+export interface PresetVariant extends PresetSelectors {
   /** The protocol whose failures this variant's status codes reveal. */
   readonly calls: 'http' | 'grpc' | 'any';
   /**
    * The canary's selectors, if it is identified by different labels than stable. If unset, the canary uses stable's
    * selectors with its own names.
    */
-  readonly canary?: Selected;
+  readonly canary?: PresetSelectors;
   /**
    * The status code that the router records when a client disconnects before the response. It counts as a failure in
    * addition to `"5.."`. Unset if the router has no such code.

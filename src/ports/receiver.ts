@@ -1,4 +1,4 @@
-import type { Notification, ReceiverSettings, TimelineSpan } from '../rollout/model/notification.ts';
+import type { Notification, NotifierSettings, TimelineSpan } from '../rollout/model/notification.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { HttpOptions } from './http.ts';
 import type { StateStore } from './state-store.ts';
@@ -7,7 +7,7 @@ import type { StateStore } from './state-store.ts';
  * A service outside GitHub that is notified of releases, such as Slack. Its adapter only decides what to send. Shared
  * code handles waiting, retries and warnings.
  */
-export interface Receiver {
+export interface NotificationTarget {
   /** The key under which this target's memos are saved in the rollout state. It must never change. */
   readonly name: string;
   /** The target's name for use in messages, such as `Slack`. */
@@ -15,10 +15,10 @@ export interface Receiver {
   /** Advice for the user if the service rejects the URL or the credentials. */
   readonly advice: string;
   /** Creates the function that sends this target's notifications. Returns null if the target is not configured. */
-  open(context: Given): Notify | null;
+  open(context: NotificationTargetContext): Notify | null;
 }
 
-export interface Given extends ReceiverSettings {
+export interface NotificationTargetContext extends NotifierSettings {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Warns about invalid environment variables, which input validation does not cover. */
   readonly warn: (text: string) => void;
@@ -28,10 +28,14 @@ export interface Given extends ReceiverSettings {
  * Sends the latest notification to a target. Calls for one release never overlap, and a call is repeated after a
  * transient error. `timeline` lists all spans that ended during this job, oldest first.
  */
-export type Notify = (notification: Notification, outbox: Outbox, timeline: readonly TimelineSpan[]) => Promise<void>;
+export type Notify = (
+  notification: Notification,
+  outbox: NotificationOutbox,
+  timeline: readonly TimelineSpan[],
+) => Promise<void>;
 
 /** Sends the requests of one notification target for one release, and records which were delivered. */
-export interface Outbox {
+export interface NotificationOutbox {
   /** Sends a POST and returns the body of a 2xx response, or throws. An object is sent as JSON. */
   post(url: string, body: object | Uint8Array, options?: PostOptions): Promise<string>;
   /**

@@ -4,7 +4,7 @@ import type { ResourceKind } from '../kube/objects/objects.ts';
  * A mesh or ingress that can split traffic, but that this action does not support. Pre-flight checks report it and
  * suggest an alternative.
  */
-export interface RefusedRoute {
+export interface UnsupportedRouter {
   /** The product's name for use in messages, such as `Open Service Mesh`. */
   readonly name: string;
   /** The lower-case names that a user may write for this product before the slash in `route`. */

@@ -1,5 +1,5 @@
-import type { Entry } from '../rollout/model/journal.ts';
-import type { Outcome, PodNote } from '../rollout/model/outcome.ts';
+import type { JournalEntry } from '../rollout/model/journal.ts';
+import type { PodNote, RunOutcome } from '../rollout/model/outcome.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 
 export type { PodNote };
@@ -11,7 +11,7 @@ export type { PodNote };
 export interface Reporter {
   readonly name: string;
   /** Reports progress after each step and each phase change. The rollout never waits for it. */
-  report(rollout: Rollout, journal: readonly Entry[]): Promise<void>;
+  report(rollout: Rollout, journal: readonly JournalEntry[]): Promise<void>;
   /** Reports the outcome once, when the rollout has ended. */
-  conclude(outcome: Outcome, journal: readonly Entry[], pods: readonly PodNote[]): Promise<void>;
+  conclude(outcome: RunOutcome, journal: readonly JournalEntry[], pods: readonly PodNote[]): Promise<void>;
 }

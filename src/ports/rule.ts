@@ -6,7 +6,7 @@ import type { Spec } from '../rollout/model/spec.ts';
 import type { TrafficRouter } from './traffic-router.ts';
 
 /** A kind of object that can route user traffic to a Service, in an API version that the cluster serves. */
-export interface PathKind {
+export interface TrafficPathKind {
   readonly type: ResourceKind;
   /** The name of a router that handles this kind. Several routers may handle the same kind. */
   readonly router: string;
@@ -19,15 +19,15 @@ export interface PathKind {
 }
 
 /** The input of the pre-flight cluster checks. They run after discovery, and before anything is written. */
-export interface Situation {
+export interface RuleContext {
   readonly spec: Spec;
   readonly target: Target;
   /** The rollout's plan, or null if none could be made. Findings that need a plan are then left for the next run. */
   readonly plan: Plan | null;
-  /** The fields that the router writes, as listed by `TrafficRouter.fields` and keyed by the route's `refKey`. */
+  /** The fields that the router writes, as listed by `TrafficRouter.fields` and keyed by the route's `toCacheKey`. */
   readonly fields: Readonly<Record<string, readonly string[]>>;
   /** Every route kind that a router handles and the cluster serves. */
-  readonly paths: readonly PathKind[];
+  readonly paths: readonly TrafficPathKind[];
 }
 
 /**
@@ -36,7 +36,7 @@ export interface Situation {
  * Each of its lists is read separately. A kind that the cluster does not serve gives an empty list. A list that RBAC
  * forbids is missing from `cache.lists`, and is reported as not checked.
  */
-export interface ClusterRule {
+export interface ClusterCheck {
   /** The check's name in kebab-case. The e2e suite `clusters` uses the same name. */
   readonly name: string;
   /** Set if the check also runs when the released workload is not a Deployment. */
@@ -50,14 +50,14 @@ export interface ClusterRule {
    * Returns the lists that the check needs, in addition to the workload's and router's objects in `cache`. The
    * namespace `''` lists the whole cluster.
    */
-  readonly reads: (context: Situation, cache: ObjectCache) => readonly ListRef[];
+  readonly reads: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /** Returns lists that RBAC often forbids. If one is missing from `cache.lists`, `find` reports that itself. */
-  readonly optional?: (context: Situation, cache: ObjectCache) => readonly ListRef[];
+  readonly optional?: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /** The RBAC permissions for the generated Role. All are `optional`, because a forbidden read is only reported. */
   readonly permissions: readonly Permission[];
   /**
    * Runs the check. Errors that users can override have `allow` set. `cache` holds the objects read for all checks, the
    * router and the workload.
    */
-  readonly find: (context: Situation, cache: ObjectCache) => readonly Finding[];
+  readonly find: (context: RuleContext, cache: ObjectCache) => readonly Finding[];
 }

@@ -1,4 +1,4 @@
-import type { Command } from '../rollout/model/command.ts';
+import type { RolloutCommand } from '../rollout/model/command.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { CallProblem, CallResult } from './cluster.ts';
@@ -7,12 +7,12 @@ import type { CallProblem, CallResult } from './cluster.ts';
  * The identity of the run that holds the lock. The id is random, so that a post step can prove that it belongs to the
  * same run.
  */
-export interface Holder {
+export interface LockHolder {
   readonly id: string;
   readonly runUrl: string | null;
 }
 
-export type Acquired =
+export type AcquireLockResult =
   | {
       readonly kind: 'acquired' /** The lock was acquired. Its fencing `token` changes with every takeover. */;
       readonly token: string;
@@ -32,13 +32,13 @@ export type SavedRollout =
   | { readonly kind: 'rollout'; readonly rollout: Rollout }
   | { readonly kind: 'unreadable'; readonly why: string };
 
-export type Saved =
+export type StateWriteResult =
   | { readonly kind: 'saved' }
   /** The lock was lost. `how` is a clause for messages, such as `https://… took the lock`. */
   | { readonly kind: 'lost'; readonly how: string }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
-export type { Command };
+export type { RolloutCommand };
 
 /** A Deployment that has rollout state in the cluster, because a rollout is in progress or was orphaned. */
 export interface OpenRollout {
@@ -55,7 +55,10 @@ export interface OpenRollout {
  * Lists the open rollouts in a namespace, or in all readable namespaces if it is null. It returns only names, so each
  * rollout must be loaded through its own state store.
  */
-export type ListOpen = (namespace: string | null, signal: AbortSignal) => Promise<CallResult<readonly OpenRollout[]>>;
+export type ListOpenRollouts = (
+  namespace: string | null,
+  signal: AbortSignal,
+) => Promise<CallResult<readonly OpenRollout[]>>;
 
 /** Keeps a rollout's state in a ConfigMap and its lock in a Lease. Both are named `canary-rollout-<deployment>`. */
 export interface StateStore {
@@ -65,16 +68,20 @@ export interface StateStore {
      * There is no saved state. A `lock` belongs to a run that has just started, or that died before its first save or
      * after it finished.
      */
-    | { readonly kind: 'none'; readonly lock: (Acquired & { kind: 'held' }) | null }
-    | { readonly kind: 'open'; readonly saved: SavedRollout; readonly lock: (Acquired & { kind: 'held' }) | null }
+    | { readonly kind: 'none'; readonly lock: (AcquireLockResult & { kind: 'held' }) | null }
+    | {
+        readonly kind: 'open';
+        readonly saved: SavedRollout;
+        readonly lock: (AcquireLockResult & { kind: 'held' }) | null;
+      }
     | { readonly kind: 'failed'; readonly problem: CallProblem }
   >;
-  acquire(holder: Holder, signal: AbortSignal): Promise<Acquired>;
+  acquire(holder: LockHolder, signal: AbortSignal): Promise<AcquireLockResult>;
   /**
    * Renews the Lease, and recreates it if a person deleted it. Returns `lost` if another run holds the Lease or has
    * held it in the meantime.
    */
-  renew(signal: AbortSignal): Promise<Saved>;
+  renew(signal: AbortSignal): Promise<StateWriteResult>;
   /**
    * Returns the time until which no other run can take the lock: the Lease duration after the last successful renewal
    * was sent. Returns null if the lock is not held or was lost.
@@ -84,19 +91,19 @@ export interface StateStore {
    */
   heldUntil(): Ms | null;
   /** Saves the rollout state. This run must hold the lock. */
-  save(rollout: Rollout, signal: AbortSignal): Promise<Saved>;
+  save(rollout: Rollout, signal: AbortSignal): Promise<StateWriteResult>;
   /** Releases the lock. If `keepState` is false, the ConfigMap and the Lease are deleted, with preconditions. */
-  release(keepState: boolean, signal: AbortSignal): Promise<Saved>;
+  release(keepState: boolean, signal: AbortSignal): Promise<StateWriteResult>;
   /**
    * Yields each control command once, within 2 seconds of its annotation being set. Ends when the signal is aborted.
    */
-  commands(signal: AbortSignal): AsyncIterable<Command>;
+  commands(signal: AbortSignal): AsyncIterable<RolloutCommand>;
   /**
    * Returns the pending control command, and marks it as received in the cluster. The value is null if there is no
    * valid command.
    */
-  pending(signal: AbortSignal): Promise<CallResult<Command | null>>;
+  pending(signal: AbortSignal): Promise<CallResult<RolloutCommand | null>>;
   /** Stores a control command for the run that holds the lock. Returns `missing` if no rollout is open. */
-  hand(command: Omit<Command, 'raw'>, signal: AbortSignal): Promise<CallResult<Command>>;
-  acknowledge(command: Command, signal: AbortSignal): Promise<Saved>;
+  hand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
+  acknowledge(command: RolloutCommand, signal: AbortSignal): Promise<StateWriteResult>;
 }

@@ -1,16 +1,16 @@
 import type { Finding } from '../findings/finding.ts';
-import type { Guard } from '../kube/objects/fencing-tokens.ts';
+import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
 import type {
   KubeObject,
   ObjectCache,
   ObjectRef,
   Permission,
   ReadRef,
-  Request,
   ResourceKind,
+  WriteRequest,
 } from '../kube/objects/objects.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import type { Capabilities, Traffic, Verification } from '../rollout/model/traffic.ts';
+import type { RouterCapabilities, Traffic, Verification } from '../rollout/model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 
 /**
@@ -23,7 +23,7 @@ export interface StableService extends Pick<Target, 'subsets'> {
 }
 
 /** A route kind that a router supports, with the names that users may write for it before the slash in `route`. */
-export interface RouteKind extends ResourceKind {
+export interface SupportedRouteKind extends ResourceKind {
   /** The lower-case names for this kind in `route`, such as `httproute` and `httproutes`. Messages show the first. */
   readonly aliases: readonly string[];
   /** The supported API versions in order of preference. The first that the cluster serves is used. */
@@ -40,10 +40,10 @@ export interface RouteKind extends ResourceKind {
 /**
  * A related kind that routes to Services but is never split, because it has no weights or its weights are unsupported.
  */
-export type UnsplitKind = Omit<RouteKind, 'aliases' | 'yields'>;
+export type UnsplittableKind = Omit<SupportedRouteKind, 'aliases' | 'yields'>;
 
 /** Describes a limit on how fine weights can be, because some controllers of the route misapply finer ones. */
-export interface Coarser {
+export interface GranularityLimit {
   /** The smallest weight increment that all of these controllers apply correctly. */
   readonly granularity: BasisPoints;
   /**
@@ -81,7 +81,7 @@ export interface TrafficRouter {
   readonly name: string;
   /** A one-line description of the router, for tables. */
   readonly title: string;
-  readonly kinds: readonly RouteKind[];
+  readonly kinds: readonly SupportedRouteKind[];
   /**
    * The name of the only workload type that this router supports, because the routes are that workload's own objects.
    * If unset, the router supports Deployments.
@@ -93,8 +93,8 @@ export interface TrafficRouter {
    * Related kinds that can route to the Service but cannot be split. Pre-flight checks report such an object if it
    * bypasses the split.
    */
-  readonly unsplit?: readonly UnsplitKind[];
-  readonly abilities: Capabilities;
+  readonly unsplit?: readonly UnsplittableKind[];
+  readonly abilities: RouterCapabilities;
   /**
    * The router's support for sending preview requests (`target.preview`) to the new version regardless of the weights.
    * Unset if it has none.
@@ -158,19 +158,19 @@ export interface TrafficRouter {
     cache: ObjectCache,
     target: Target,
     desiredTraffic: Traffic,
-    guard: Guard,
+    guard: FencingGuard,
     original: Json,
-  ): Result<readonly Request[], string>;
+  ): Result<readonly WriteRequest[], string>;
   /**
    * Returns the API requests that send all traffic back to stable, or none if it already has it. They keep the canary
    * backend. They test the rollback token and the backend names, but not the generation.
    */
-  wayBack(cache: ObjectCache, target: Target, guard: Guard, original: Json): readonly Request[];
+  wayBack(cache: ObjectCache, target: Target, guard: FencingGuard, original: Json): readonly WriteRequest[];
   /**
    * Returns rollback patches that the watchdog can send later, whatever the weight is by then. There is one for each
    * object with a canary backend, even at weight 0. They test the rollback token and the backend names.
    */
-  returns(cache: ObjectCache, target: Target, guard: Guard): readonly Request[];
+  returns(cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[];
   /**
    * Lists routes that reference the canary but can no longer be parsed. Neither rollback nor `restore` can change them,
    * and their controller may keep serving the previous weights. Unset if this cannot happen.
@@ -180,7 +180,7 @@ export interface TrafficRouter {
    * Returns the API requests that remove the canary from the routes and restore their original fields, or none if that
    * is done. They test the backend names and the lock holder's fencing token.
    */
-  restore(cache: ObjectCache, target: Target, original: Json, guard: Guard): readonly Request[];
+  restore(cache: ObjectCache, target: Target, original: Json, guard: FencingGuard): readonly WriteRequest[];
   /**
    * Returns the verification level that the desired traffic split has reached, without using metrics. The result is
    * `pending` until the controller's status reflects the change.
@@ -195,17 +195,17 @@ export interface TrafficRouter {
    * Adjusts the router's capabilities to the controller that the routes' status names. Unset if all controllers behave
    * alike.
    */
-  readonly narrowAbilities?: (abilities: Capabilities, cache: ObjectCache, target: Target) => Capabilities;
+  readonly narrowAbilities?: (abilities: RouterCapabilities, cache: ObjectCache, target: Target) => RouterCapabilities;
   /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */
   readonly hints?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns a limit if the routes' controller is not known to apply weights as fine as `abilities` states, and null
    * otherwise. It is called before the rollout starts.
    */
-  readonly coarser?: (cache: ObjectCache, target: Target) => Coarser | null;
+  readonly coarser?: (cache: ObjectCache, target: Target) => GranularityLimit | null;
   /**
    * Lists the fields that `plan` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result is keyed
-   * by `refKey`.
+   * by `toCacheKey`.
    */
   fields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
   /**

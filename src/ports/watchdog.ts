@@ -1,7 +1,7 @@
-import type { Guard } from '../kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectCache, ObjectRef, Permission, Request } from '../kube/objects/objects.ts';
+import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
+import type { KubeObject, ObjectCache, ObjectRef, Permission, WriteRequest } from '../kube/objects/objects.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
-import type { Progress } from '../rollout/model/rollout.ts';
+import type { StageProgress } from '../rollout/model/rollout.ts';
 
 /**
  * The patches that the watchdog sends if the runner stops renewing the Lease. They are planned when the watchdog
@@ -9,14 +9,14 @@ import type { Progress } from '../rollout/model/rollout.ts';
  */
 export interface WatchdogOrders {
   readonly plan: Plan;
-  readonly guard: Guard;
+  readonly guard: FencingGuard;
   /** The router's rollback patches, which are JSON Patches that test the rollback token. */
-  readonly returns: readonly Request[];
+  readonly returns: readonly WriteRequest[];
   /**
    * A fallback JSON Patch that points the canary Service's selector at stable's pods, and tests that Service's fencing
    * token. Null if no such patch applies.
    */
-  readonly lastResort: Request | null;
+  readonly lastResort: WriteRequest | null;
 }
 
 export type WatchdogHealth =
@@ -53,18 +53,18 @@ export interface Watchdog {
    * Returns the API requests that create the Job, even if one exists. `stateUid` is the uid of the ConfigMap that owns
    * it. Returns none if neither the plan nor this job configures a watchdog.
    */
-  creation(orders: WatchdogOrders, stateUid: string): readonly Request[];
+  creation(orders: WatchdogOrders, stateUid: string): readonly WriteRequest[];
   /**
    * Returns the API requests that start the watchdog, replacing a dead Job or one from an earlier rollout. Returns none
    * if it is running, there is no state to watch, or no watchdog is configured.
    */
-  start(cache: ObjectCache, orders: WatchdogOrders): readonly Request[];
+  start(cache: ObjectCache, orders: WatchdogOrders): readonly WriteRequest[];
   /** Returns the API requests that delete the watchdog Job, with preconditions. Returns none if it is already gone. */
-  remove(cache: ObjectCache, target: Target): readonly Request[];
+  remove(cache: ObjectCache, target: Target): readonly WriteRequest[];
   /** Reads the watchdog's health from the Job's status. A Job left by an earlier rollout counts as `absent`. */
   health(cache: ObjectCache, target: Target): WatchdogHealth;
   /** Reports whether a newly started watchdog has read the Lease, and the reason if it has not. */
-  startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): Progress;
+  startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): StageProgress;
   /**
    * Returns the Role and RoleBinding that the watchdog's ServiceAccount needs, as YAML. Returns null if no watchdog is
    * configured.

@@ -1,7 +1,7 @@
 import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
 
 /** A request for one run of a GitHub workflow, at one point in a rollout. */
-export interface WorkflowQuestion {
+export interface WorkflowRunRequest {
   /** The workflow's file name in `.github/workflows`. */
   readonly file: string;
   /** The branch or tag that the workflow runs on. */
@@ -12,7 +12,7 @@ export interface WorkflowQuestion {
   readonly inputs: Readonly<Record<string, string>>;
 }
 
-export type WorkflowFound =
+export type WorkflowLookupResult =
   /** The workflow exists and would run on `ref`. `file` is null if its definition cannot be read. */
   | { readonly kind: 'there'; readonly ref: string; readonly file: WorkflowFile | null; readonly isDisabled: boolean }
   /**
@@ -32,7 +32,7 @@ export type WorkflowFound =
  */
 export interface Workflows {
   /** Looks up a workflow without starting it. */
-  find(file: string): Promise<WorkflowFound>;
+  find(file: string): Promise<WorkflowLookupResult>;
   /**
    * Explains why this job may not start workflows, without starting one. Returns null if it may, or if GitHub did not
    * reveal that.
@@ -41,8 +41,8 @@ export interface Workflows {
   /** True if a workflow run can only be found when its `run-name` contains the request's id. */
   readonly needsRunName: boolean;
   /** Starts a workflow run, unless one already exists for this request. */
-  start(request: WorkflowQuestion): Promise<WorkflowOutcome>;
+  start(request: WorkflowRunRequest): Promise<WorkflowOutcome>;
   /** Polls a workflow run. If `run` is null because GitHub did not return it on dispatch, the run is searched for. */
-  look(request: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome>;
-  cancel(request: WorkflowQuestion, run: WorkflowRun | null): Promise<WorkflowOutcome>;
+  look(request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome>;
+  cancel(request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome>;
 }

@@ -1,5 +1,5 @@
 import type { Finding } from '../findings/finding.ts';
-import type { Guard } from '../kube/objects/fencing-tokens.ts';
+import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
 import type {
   KubeObject,
   ListRef,
@@ -7,14 +7,14 @@ import type {
   ObjectRef,
   Permission,
   ReadRef,
-  Request,
+  WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { Peak } from '../rollout/model/outcome.ts';
+import type { PeakResources } from '../rollout/model/outcome.ts';
 import type { CopiedResource, Plan, Target, UnroutedTarget } from '../rollout/model/plan.ts';
-import type { ArmStatus, Progress, WorkloadStage } from '../rollout/model/rollout.ts';
+import type { StageProgress, VersionStatus, WorkloadStage } from '../rollout/model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
-import type { Arm, Json, Result } from '../util/units.ts';
+import type { Json, Result, VersionRole } from '../util/units.ts';
 
 /**
  * The version to release: stable's pod template with new images, a template from a manifest, or stable's previous
@@ -77,7 +77,7 @@ export interface Workload {
   offer(
     cache: ObjectCache,
     request: WorkloadRequest,
-  ): { readonly write: Request | null; readonly findings: readonly Finding[] };
+  ): { readonly write: WriteRequest | null; readonly findings: readonly Finding[] };
   /**
    * Lists workloads of other kinds that the name might refer to. They are read only if the Deployment does not exist,
    * and unreadable ones are skipped.
@@ -118,12 +118,17 @@ export interface Workload {
    * Returns the API requests that bring the workload to this stage, or none if it is already there. They never change
    * anything that the rollout does not own.
    */
-  plan(cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Result<readonly Request[], string>;
+  plan(
+    cache: ObjectCache,
+    target: Target,
+    stage: WorkloadStage,
+    guard: FencingGuard,
+  ): Result<readonly WriteRequest[], string>;
   /**
    * Builds a Pod from the canary's template, for a dry run only. Admission control then rejects it up front, instead of
    * rejecting the ReplicaSet's pods later.
    */
-  samplePod(cache: ObjectCache, target: Target): Request;
+  samplePod(cache: ObjectCache, target: Target): WriteRequest;
   /**
    * Describes the outside changes that this stage leaves in place, based on the same cache that the stage was planned
    * from.
@@ -133,26 +138,26 @@ export interface Workload {
    * Computes the peak capacity that the plan uses at one time, or null if it cannot be determined. `cache` may hold the
    * sample pod from the admission dry run.
    */
-  peak(cache: ObjectCache, plan: Plan): Peak | null;
-  progress(cache: ObjectCache, target: Target, stage: WorkloadStage): Progress;
-  observe(cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>>;
+  peak(cache: ObjectCache, plan: Plan): PeakResources | null;
+  progress(cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress;
+  observe(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, VersionStatus | null>>;
   /**
    * Returns each version's RE2 pattern for `{{pods}}`, built from its ReplicaSets' names. It lists exact pod names if a
    * pattern could match another workload's pods, and is null for a version without pods.
    */
-  podsExpression(cache: ObjectCache, target: Target): Readonly<Record<Arm, string | null>>;
+  podsExpression(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, string | null>>;
   /**
    * Returns true if a version is ready but scaled to zero because it gets no requests. Its lack of counted requests is
    * then not missing data.
    */
-  isAsleep?(cache: ObjectCache, target: Target, arm: Arm): boolean;
+  isAsleep?(cache: ObjectCache, target: Target, arm: VersionRole): boolean;
   /** Returns the list request that selects exactly the pods of one version. */
-  podsOf(cache: ObjectCache, target: Target, arm: Arm): ListRef;
+  podsOf(cache: ObjectCache, target: Target, arm: VersionRole): ListRef;
   /**
    * Explains why stable cannot be updated to the new version now, or returns null if it can. Unset if stable is never
    * updated.
    */
-  cannotUpdate?(cache: ObjectCache, target: Target, guard: Guard): string | null;
+  cannotUpdate?(cache: ObjectCache, target: Target, guard: FencingGuard): string | null;
   /** Lists the names of stable's revisions that run the released version. */
   revisionsOfRelease?(cache: ObjectCache, target: Target): readonly string[];
   /** Returns the reference to the workload that the user releases. */
@@ -165,5 +170,5 @@ export interface Workload {
    */
   marked(target: Target): readonly ObjectRef[];
   /** Lists the cached pods of one version, newest first, for reading their logs. */
-  pods(cache: ObjectCache, target: Target, arm: Arm): readonly KubeObject[];
+  pods(cache: ObjectCache, target: Target, arm: VersionRole): readonly KubeObject[];
 }

@@ -1,30 +1,37 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { crossesNamespaces } from '../kube/objects/cross-namespace.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { canRouteAcrossNamespaces } from '../kube/objects/cross-namespace.ts';
 import {
+  createListRef,
+  createObjectRef,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type ReadRef,
-  refText,
   SERVICE,
 } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { RefusedRoute } from '../ports/refused-route.ts';
-import type { PathKind } from '../ports/rule.ts';
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../ports/refused-route.ts';
+import type { TrafficPathKind } from '../ports/rule.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
-import type { Routing } from '../rollout/reconciler/context.ts';
-import { EMPTY_CACHE, mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
-import { nearest, someOf } from '../util/nearest.ts';
+import type { RouteSupport } from '../rollout/reconciler/context.ts';
+import { EMPTY_CACHE, mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { findClosestName, formatNameList } from '../util/nearest.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import { type Chosen, findRoute, refusedMesh, refusedSameName, servedOf, type Wanted } from './find-route.ts';
+import {
+  checkRouteInUnsupportedGroup,
+  checkUnsupportedMesh,
+  discoverRoute,
+  discoverServedKinds,
+  type RequestedRoutes,
+  type RouteSelection,
+} from './find-route.ts';
 
 // Resolves the input `route` to a router and its objects.
 
@@ -32,7 +39,10 @@ import { type Chosen, findRoute, refusedMesh, refusedSameName, servedOf, type Wa
  * Returns the router that the `route` input names, without reading the cluster. Returns null if the router must be
  * discovered, as for `ingress/NAME`.
  */
-export const routerNamed = (routers: readonly TrafficRouter[], choice: RouteChoice | null): TrafficRouter | null => {
+export const findRouterForChoice = (
+  routers: readonly TrafficRouter[],
+  choice: RouteChoice | null,
+): TrafficRouter | null => {
   if (choice === null) return null;
   if (choice.kind !== 'objects') return routers.find(({ name }) => name === choice.kind) ?? null;
   const firstKind = choice.routes[0]?.kind;
@@ -42,25 +52,25 @@ export const routerNamed = (routers: readonly TrafficRouter[], choice: RouteChoi
   );
 };
 
-const getRequestedRoutes = (choice: RouteChoice | null): Wanted | null =>
+const getRequestedRoutes = (choice: RouteChoice | null): RequestedRoutes | null =>
   choice?.kind === 'objects' ? choice.routes : null;
 
 /** Finds the routes that the user named, or else the only route that points to the Service. */
 export const chooseRoute = async (
   cluster: Cluster,
-  routing: Routing,
+  routing: RouteSupport,
   choice: RouteChoice | null,
   service: { readonly namespace: string; readonly name: string | null } & Pick<Target, 'subsets'>,
   signal: AbortSignal,
-): Promise<Result<Chosen, Finding>> => {
+): Promise<Result<RouteSelection, Finding>> => {
   const { namespace, name } = service;
-  const router = routerNamed(routing.routers, choice);
+  const router = findRouterForChoice(routing.routers, choice);
   if (choice?.kind === 'replicas' && router !== null) return ok({ router, routes: [], words: [], findings: [] });
   if (choice?.kind === 'selector' && router !== null && name !== null)
-    return ok({ router, routes: [objectRef(SERVICE, namespace, name)], words: [], findings: [] });
+    return ok({ router, routes: [createObjectRef(SERVICE, namespace, name)], words: [], findings: [] });
   if (name === null && (router === null || choice?.kind === 'selector')) {
     return problem(
-      finding(
+      createFinding(
         'route-without-service',
         'route',
         'The pods have no Service, so no route can reach them.',
@@ -71,13 +81,13 @@ export const chooseRoute = async (
   const selection =
     choice?.kind === 'objects' && router !== null
       ? await resolveNamedRoutes(cluster, router, choice, namespace, signal)
-      : await findRoute(cluster, routing, { ...service, name: name ?? '' }, signal, getRequestedRoutes(choice));
+      : await discoverRoute(cluster, routing, { ...service, name: name ?? '' }, signal, getRequestedRoutes(choice));
   if (!selection.ok && selection.problem.code === 'route-not-found')
     return problem(
       (await checkUnsupportedRouteGroup(cluster, routing, choice, namespace, signal)) ?? selection.problem,
     );
   if (!selection.ok) return selection;
-  const meshFinding = await refusedMesh(cluster, routing.refused, selection.value.routes, signal);
+  const meshFinding = await checkUnsupportedMesh(cluster, routing.refused, selection.value.routes, signal);
   return meshFinding === null ? selection : problem(meshFinding);
 };
 
@@ -85,8 +95,8 @@ export const chooseRoute = async (
  * Chooses the workload's route. If several routes point to a Service that several versions share, ignores the routes
  * that point only to other versions' subsets.
  */
-export const routeOf = async (
-  input: Routing & {
+export const chooseRouteForWorkload = async (
+  input: RouteSupport & {
     readonly spec: Spec;
     readonly namespace: string;
     readonly cluster: Cluster;
@@ -112,15 +122,17 @@ export const routeOf = async (
  */
 const checkUnsupportedRouteGroup = async (
   cluster: Cluster,
-  { routers, refused }: Routing,
+  { routers, refused }: RouteSupport,
   choice: RouteChoice | null,
   namespace: string,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
   const [namedRoute] = getRequestedRoutes(choice) ?? [];
-  const type = routerNamed(routers, choice)?.kinds.find(({ aliases }) => aliases.includes(namedRoute?.kind ?? ''));
+  const type = findRouterForChoice(routers, choice)?.kinds.find(({ aliases }) =>
+    aliases.includes(namedRoute?.kind ?? ''),
+  );
   if (namedRoute === undefined || type === undefined) return null;
-  return refusedSameName(cluster, refused, { kind: type.kind, namespace, name: namedRoute.name }, signal);
+  return checkRouteInUnsupportedGroup(cluster, refused, { kind: type.kind, namespace, name: namedRoute.name }, signal);
 };
 
 const resolveNamedRoutes = async (
@@ -129,13 +141,13 @@ const resolveNamedRoutes = async (
   choice: Extract<RouteChoice, { kind: 'objects' }>,
   namespace: string,
   signal: AbortSignal,
-): Promise<Result<Chosen, Finding>> => {
-  const kinds: RouteKind[] = [];
+): Promise<Result<RouteSelection, Finding>> => {
+  const kinds: SupportedRouteKind[] = [];
   for (const namedRoute of choice.routes) {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(namedRoute.kind));
     if (kind === undefined) {
       return problem(
-        finding(
+        createFinding(
           'route-mixed-routers',
           'route',
           `Route ${namedRoute.kind}/${namedRoute.name} does not belong to router ${router.name}. All routes of a rollout must use the same router.`,
@@ -144,7 +156,7 @@ const resolveNamedRoutes = async (
     }
     kinds.push(kind);
   }
-  const servedKinds = await servedOf(cluster, kinds, signal);
+  const servedKinds = await discoverServedKinds(cluster, kinds, signal);
   if (!servedKinds.ok) return servedKinds;
   const routes: ObjectRef[] = [];
   for (const [index, namedRoute] of choice.routes.entries()) {
@@ -152,7 +164,7 @@ const resolveNamedRoutes = async (
     if (type === null) {
       const { plural = '', versions = [] } = kinds[index] ?? {};
       return problem(
-        finding(
+        createFinding(
           'route-kind-not-served',
           `${namedRoute.kind}/${namedRoute.name}`,
           `This cluster does not serve ${plural} in ${versions.join(' or ')}.`,
@@ -160,46 +172,46 @@ const resolveNamedRoutes = async (
         ),
       );
     }
-    routes.push(objectRef(type, namedRoute.namespace ?? namespace, namedRoute.name));
+    routes.push(createObjectRef(type, namedRoute.namespace ?? namespace, namedRoute.name));
   }
   return ok({ router, routes, words: choice.routes.map(({ kind }) => kind), findings: [] });
 };
 
 /** Lists the names of routes of the same kind in the namespace. Returns an empty list if the request fails. */
 const listRouteNames = async (cluster: Cluster, ref: ObjectRef, signal: AbortSignal): Promise<readonly string[]> => {
-  const response = await cluster.list(listRef(ref, ref.namespace), signal);
+  const response = await cluster.list(createListRef(ref, ref.namespace), signal);
   return response.kind === 'ok' ? response.value.map(({ metadata }) => metadata.name) : [];
 };
 
 /** Returns a finding for each named route that does not exist. */
-export const missingRoutes = (
+export const checkMissingRoutes = (
   cluster: Cluster,
   routes: readonly ObjectRef[],
   exists: (ref: ObjectRef) => boolean,
   signal: AbortSignal,
-  kinds: readonly RouteKind[] = [],
-  refused: readonly RefusedRoute[] = [],
+  kinds: readonly SupportedRouteKind[] = [],
+  refused: readonly UnsupportedRouter[] = [],
 ): Promise<readonly Finding[]> =>
   Promise.all(
     routes
       .filter((ref) => !exists(ref))
       .map(async (ref) => {
-        const groupFinding = await refusedSameName(cluster, refused, ref, signal);
+        const groupFinding = await checkRouteInUnsupportedGroup(cluster, refused, ref, signal);
         if (groupFinding !== null) return groupFinding;
         const names = await listRouteNames(cluster, ref, signal);
-        const nearestName = nearest(ref.name, names);
-        const existingNamesText = names.length === 0 ? '' : ` (found: ${someOf(names)})`;
+        const nearestName = findClosestName(ref.name, names);
+        const existingNamesText = names.length === 0 ? '' : ` (found: ${formatNameList(names)})`;
         const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
         const advice =
           nearestName === null
-            ? `Check the name${existingNamesText}, or omit \`route\`. ${crossesNamespaces(ref) ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`' : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
+            ? `Check the name${existingNamesText}, or omit \`route\`. ${canRouteAcrossNamespaces(ref) ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`' : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
             : `Did you mean "${nearestName}"?`;
-        return finding('route-missing', refText(ref), `${refText(ref)} does not exist.`, advice);
+        return createFinding('route-missing', formatObjectRef(ref), `${formatObjectRef(ref)} does not exist.`, advice);
       }),
   );
 
 /** Adds the chosen routes to the target, and the objects that the router creates next to them. */
-export const withRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: Chosen): Target => {
+export const withRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: RouteSelection): Target => {
   const target: Target = { ...unroutedTarget, router: router.name, routes };
   const createdRefs = router.creates?.(target) ?? [];
   return createdRefs.length === 0 ? target : { ...target, made: createdRefs };
@@ -208,14 +220,14 @@ export const withRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: C
 interface ServiceInferenceInput {
   readonly spec: Spec;
   readonly routers: readonly TrafficRouter[];
-  readonly paths: readonly PathKind[];
+  readonly paths: readonly TrafficPathKind[];
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
 }
 
 interface RouteSource {
-  readonly path: PathKind;
+  readonly path: TrafficPathKind;
   readonly ref: ReadRef;
   readonly objects: (cache: ObjectCache) => readonly KubeObject[];
 }
@@ -226,18 +238,20 @@ const listRouteSources = (
   choice: RouteChoice | null,
   namespace: string,
 ): readonly RouteSource[] => {
-  const router = routerNamed(routers, choice);
+  const router = findRouterForChoice(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
     return paths.map((path) => {
-      const ref = listRef(path.type, namespace);
-      return { path, ref, objects: (cache) => listIn(cache, ref) };
+      const ref = createListRef(path.type, namespace);
+      return { path, ref, objects: (cache) => getCachedList(cache, ref) };
     });
   return choice.routes.flatMap(({ kind: alias, name, namespace: routeNamespace }) => {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(alias))?.kind;
     const path = paths.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
     if (path === undefined) return [];
-    const ref = objectRef(path.type, routeNamespace ?? namespace, name);
-    return [{ path, ref, objects: (cache: ObjectCache) => [objectIn(cache, ref)].filter((object) => object !== null) }];
+    const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
+    return [
+      { path, ref, objects: (cache: ObjectCache) => [getCachedObject(cache, ref)].filter((object) => object !== null) },
+    ];
   });
 };
 
@@ -254,13 +268,15 @@ export const withInferredService = async (
   const names = service === null && unit === 'requests' ? input.workload.services(discoveryCache, request) : [];
   if (names.length < 2) return request;
   const sources = listRouteSources(input, input.spec.route, namespace);
-  const responses = await Promise.all(sources.map(({ ref }) => readAll(input.cluster, [ref], input.signal)));
+  const responses = await Promise.all(
+    sources.map(({ ref }) => readObjectsIntoCache(input.cluster, [ref], input.signal)),
+  );
   const cache = responses.reduce(
     (merged, response) => (response.kind === 'read' ? mergeCaches(merged, response.seen) : merged),
     EMPTY_CACHE,
   );
   const filterServiceNames = (
-    test: (path: PathKind, object: KubeObject, service: ServiceHost) => boolean,
+    test: (path: TrafficPathKind, object: KubeObject, service: ServiceHost) => boolean,
   ): readonly string[] =>
     names.filter((name) =>
       sources.some(({ path, objects }) => objects(cache).some((object) => test(path, object, { namespace, name }))),

@@ -1,34 +1,41 @@
 // Sends every write of a rollout with `dryRun=All`.
 
-import { type Finding, finding } from '../findings/finding.ts';
-import { changedPaths } from '../kube/objects/changed-paths.ts';
-import type { Guard } from '../kube/objects/fencing-tokens.ts';
-import { addAt } from '../kube/objects/json-patch.ts';
-import { type KubeObject, type ObjectCache, objectIn, type Request, refKey, refText } from '../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { listChangedPaths } from '../kube/objects/changed-paths.ts';
+import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { buildAddOperation } from '../kube/objects/json-patch.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+  toCacheKey,
+  type WriteRequest,
+} from '../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { WorkloadStage } from '../rollout/model/rollout.ts';
-import { weightOnly } from '../rollout/model/traffic.ts';
-import { kindOf } from '../rollout/model/workload-kind.ts';
-import { claimRequest, withoutMarkTests } from '../rollout/reconciler/fencing.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
-import { madeRefs, sendableDry } from '../rollout/reconciler/router-objects.ts';
-import { watchdogCreation } from '../rollout/reconciler/watchdog.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { canonical, type Fields, isFields } from '../util/shape.ts';
+import { toWeightOnlyTraffic } from '../rollout/model/traffic.ts';
+import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+import { buildClaimRequest, withoutFencingTokenTests } from '../rollout/reconciler/fencing.ts';
+import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { listRouterCreatedRefs, selectDryRunnableRequests } from '../rollout/reconciler/router-objects.ts';
+import { buildWatchdogDryRunRequests } from '../rollout/reconciler/watchdog.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 
 /** The fencing token for dry runs. */
-export const DRY_TOKEN = 'dry-run';
+export const DRY_RUN_TOKEN = 'dry-run';
 
 export interface DryRunInput {
   readonly cluster: Cluster;
   readonly router: TrafficRouter;
   readonly workload: Workload;
   readonly watchdog: Watchdog | null;
-  readonly guard: Guard;
+  readonly guard: FencingGuard;
   readonly seen: ObjectCache;
   readonly plan: Plan;
 }
@@ -37,24 +44,24 @@ const listWorkloadStages = ({ target, abilities, steps }: Plan): readonly Worklo
   ...(target.autoscaler === null ? [] : [{ kind: 'hold-autoscaler' } as const]),
   ...(target.canaryService === null ? [] : [{ kind: 'canary-service' } as const]),
   ...(target.companions.length === 0 ? [] : [{ kind: 'companions' } as const]),
-  ...(kindOf(target).updatesStable ? [] : [{ kind: 'pin' } as const]),
+  ...(getWorkloadKind(target).updatesStable ? [] : [{ kind: 'pin' } as const]),
   ...(target.preview?.own == null ? [] : [{ kind: 'preview' } as const]),
   { kind: 'canary', replicas: abilities.unit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) },
-  ...(kindOf(target).updatesStable ? [{ kind: 'update-stable' } as const] : []),
+  ...(getWorkloadKind(target).updatesStable ? [{ kind: 'update-stable' } as const] : []),
 ];
 
 /**
  * Builds every kind of write that a rollout makes, from the current cluster state: fencing tokens, new objects, weights
  * and stable's update.
  */
-export const plannedWrites = ({
+export const buildPlannedWrites = ({
   router,
   workload,
   watchdog,
   guard,
   seen,
   plan,
-}: DryRunInput): { readonly requests: readonly Request[]; readonly findings: readonly Finding[] } => {
+}: DryRunInput): { readonly requests: readonly WriteRequest[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
   // A selector switch writes nothing at weight 0, so the dry run uses its last step.
   const step = target.selectors === undefined ? steps[0] : steps.at(-1);
@@ -67,27 +74,27 @@ export const plannedWrites = ({
           router.plan(
             seen,
             target,
-            { ...weightOnly(step.weight), cohort: target.preview?.cohort ?? null },
+            { ...toWeightOnlyTraffic(step.weight), cohort: target.preview?.cohort ?? null },
             guard,
             original,
           ),
         ];
   const results = [...workloadResults, ...weightResults];
   const claims = [...target.routes, ...workload.marked(target)]
-    .map((ref) => claimRequest(seen, ref, [guard.holder, guard.wayBack]))
+    .map((ref) => buildClaimRequest(seen, ref, [guard.holder, guard.wayBack]))
     .filter((request) => request !== null);
   return {
     requests: [
       ...claims,
-      ...sendableDry(
+      ...selectDryRunnableRequests(
         results.flatMap((result) => (result.ok ? result.value : [])),
         seen,
         target,
       ),
-      ...watchdogCreation({ router, watchdog, guard }, plan, seen),
+      ...buildWatchdogDryRunRequests({ router, watchdog, guard }, plan, seen),
     ],
     findings: results.flatMap((result) =>
-      result.ok ? [] : [finding('route-write-impossible', 'plan', result.problem)],
+      result.ok ? [] : [createFinding('route-write-impossible', 'plan', result.problem)],
     ),
   };
 };
@@ -99,14 +106,18 @@ const MAX_DRY_RUN_ATTEMPTS = 3;
  * Sends all planned writes with `dryRun=All`, so that admission control, quotas and webhooks reject them before the
  * rollout starts.
  */
-export const dryRun = async (input: DryRunInput, signal: AbortSignal): Promise<readonly Finding[]> => {
+export const dryRunPlannedWrites = async (input: DryRunInput, signal: AbortSignal): Promise<readonly Finding[]> => {
   const { cluster, router, workload, plan } = input;
   let { seen } = input;
   for (let attempt = 1; ; attempt += 1) {
     const { findings, isTransient } = await sendDryRunRequests({ ...input, seen }, signal);
     if (!isTransient || attempt === MAX_DRY_RUN_ATTEMPTS || signal.aborted) return findings;
-    const refs = [...router.reads(plan.target), ...madeRefs(plan.target), ...workload.reads(plan.target, true)];
-    const reread = await readAll(cluster, refs, signal);
+    const refs = [
+      ...router.reads(plan.target),
+      ...listRouterCreatedRefs(plan.target),
+      ...workload.reads(plan.target, true),
+    ];
+    const reread = await readObjectsIntoCache(cluster, refs, signal);
     if (reread.kind === 'read') seen = mergeCaches(seen, reread.seen);
   }
 };
@@ -116,11 +127,13 @@ const sendDryRunRequests = async (
   input: DryRunInput,
   signal: AbortSignal,
 ): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
-  const { requests, findings } = plannedWrites(input);
+  const { requests, findings } = buildPlannedWrites(input);
   const pod = input.workload.samplePod(input.seen, input.plan.target);
   // The sample pod may already have been dry-run, because the cluster checks need the pod as admission leaves it.
-  const isPodAdmitted = objectIn(input.seen, pod.ref) !== null;
-  const unfencedRequests = requests.map((request) => withAnnotationsMap(withoutMarkTests(request, input), input.seen));
+  const isPodAdmitted = getCachedObject(input.seen, pod.ref) !== null;
+  const unfencedRequests = requests.map((request) =>
+    withAnnotationsMap(withoutFencingTokenTests(request, input), input.seen),
+  );
   const sentRequests = [...unfencedRequests, ...(isPodAdmitted ? [] : [pod])];
   const responses = await Promise.all(
     sentRequests.map((request) => input.cluster.send(request, { dryRun: true, signal })),
@@ -128,7 +141,9 @@ const sendDryRunRequests = async (
   const refusals = responses.flatMap((response, index) => {
     const request = sentRequests[index];
     if (request === undefined || response.kind === 'ok' || isWatchdogNameConflict(request, response)) return [];
-    return [problemFinding(response, `${request.verb} ${refText(request.ref)} (dry run)`, input.cluster.server)];
+    return [
+      toApiErrorFinding(response, `${request.verb} ${formatObjectRef(request.ref)} (dry run)`, input.cluster.server),
+    ];
   });
   const isTransient = responses.some(
     ({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled',
@@ -144,19 +159,19 @@ const sendDryRunRequests = async (
  * Creates `metadata.annotations` first if the patch writes a weight annotation and the map is missing. In a real
  * rollout, the fencing token has created the map by then.
  */
-const withAnnotationsMap = (request: Request, cache: ObjectCache): Request => {
+const withAnnotationsMap = (request: WriteRequest, cache: ObjectCache): WriteRequest => {
   const annotationsPath = '/metadata/annotations';
-  const object = objectIn(cache, request.ref);
+  const object = getCachedObject(cache, request.ref);
   if (!Array.isArray(request.body) || object === null || object.metadata.annotations !== undefined) return request;
-  const paths = request.body.map((operation) => (isFields(operation) ? String(operation['path']) : ''));
+  const paths = request.body.map((operation) => (isRecord(operation) ? String(operation['path']) : ''));
   if (paths.includes(annotationsPath) || !paths.some((path) => path.startsWith(`${annotationsPath}/`))) return request;
-  return { ...request, body: [addAt(annotationsPath, {}), ...request.body] };
+  return { ...request, body: [buildAddOperation(annotationsPath, {}), ...request.body] };
 };
 
 /**
  * True if the previous rollout's watchdog Job still exists. This is not an error, because the new watchdog replaces it.
  */
-const isWatchdogNameConflict = (request: Request, response: CallResult<unknown>): boolean =>
+const isWatchdogNameConflict = (request: WriteRequest, response: CallResult<unknown>): boolean =>
   request.verb === 'create' && request.ref.kind === 'Job' && response.kind === 'conflict';
 
 /**
@@ -165,28 +180,29 @@ const isWatchdogNameConflict = (request: Request, response: CallResult<unknown>)
  */
 const checkAdmissionRewritesTemplate = (
   { seen, plan, workload, guard }: DryRunInput,
-  requests: readonly Request[],
+  requests: readonly WriteRequest[],
   responses: readonly CallResult<KubeObject>[],
 ): readonly Finding[] => {
   // If the canary itself becomes stable, as a Knative revision does, the canary's template is checked instead.
-  const stage: WorkloadStage = kindOf(plan.target).updatesStable
+  const stage: WorkloadStage = getWorkloadKind(plan.target).updatesStable
     ? { kind: 'update-stable' }
     : { kind: 'canary', replicas: 1 };
   const update = workload.plan(seen, plan.target, stage, guard);
   const [request] = update.ok ? update.value : [];
-  const response = responses[requests.findIndex((candidate) => canonical(candidate) === canonical(request))];
+  const response =
+    responses[requests.findIndex((candidate) => toCanonicalJson(candidate) === toCanonicalJson(request))];
   if (request === undefined || response?.kind !== 'ok') return [];
   const cacheAfterWrite = mergeCaches(seen, {
-    objects: new Map([[refKey(request.ref), response.value]]),
+    objects: new Map([[toCacheKey(request.ref), response.value]]),
     lists: new Map(),
   });
   const remainingWrites = workload.plan(cacheAfterWrite, plan.target, stage, guard);
   if (!remainingWrites.ok || remainingWrites.value.length === 0) return [];
   return [
-    finding(
+    createFinding(
       'admission-rewrites-template',
-      refText(request.ref),
-      `The API server modifies the pod template that promotion would write to ${refText(request.ref)}.`,
+      formatObjectRef(request.ref),
+      `The API server modifies the pod template that promotion would write to ${formatObjectRef(request.ref)}.`,
       'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
     ),
   ];
@@ -198,23 +214,23 @@ const checkAdmissionRewritesTemplate = (
  */
 const checkAdmissionRewritesRoute = (
   { seen, plan, router }: DryRunInput,
-  sentRequests: readonly Request[],
+  sentRequests: readonly WriteRequest[],
   responses: readonly CallResult<KubeObject>[],
 ): readonly Finding[] => {
-  const createdKeys = madeRefs(plan.target).map(refKey);
+  const createdKeys = listRouterCreatedRefs(plan.target).map(toCacheKey);
   const createdObjects = sentRequests.flatMap(({ verb, ref }, index) => {
     const response = responses[index];
-    const isCreated = verb === 'create' && createdKeys.includes(refKey(ref)) && response?.kind === 'ok';
-    return isCreated ? [[refKey(ref), response.value] as const] : [];
+    const isCreated = verb === 'create' && createdKeys.includes(toCacheKey(ref)) && response?.kind === 'ok';
+    return isCreated ? [[toCacheKey(ref), response.value] as const] : [];
   });
   const cacheAfterWrite = mergeCaches(seen, { objects: new Map(createdObjects), lists: new Map() });
   const currentTraffic =
     createdObjects.length === 0 ? null : router.current(cacheAfterWrite, plan.target, plan.original);
   if (currentTraffic === null || currentTraffic.ok) return [];
   return [
-    finding(
+    createFinding(
       'admission-rewrites-route',
-      plan.target.routes.map(refText).join(', '),
+      plan.target.routes.map(formatObjectRef).join(', '),
       `The API server modifies the canary's part of the route: ${currentTraffic.problem}`,
       'A cluster default or an admission webhook causes this. If the same controller serves both, add the same values to your own route object.',
     ),
@@ -225,9 +241,9 @@ const checkAdmissionRewritesRoute = (
  * Lists the fields that a request writes, for the plan report: the paths of a patch, or the `spec` fields of a new
  * object.
  */
-export const fieldsOfRequest = (request: Request): readonly string[] => {
+export const listWrittenFields = (request: WriteRequest): readonly string[] => {
   if (Array.isArray(request.body)) {
-    const operations = request.body.filter(isFields);
+    const operations = request.body.filter(isRecord);
     return [
       ...new Set(
         operations
@@ -236,7 +252,7 @@ export const fieldsOfRequest = (request: Request): readonly string[] => {
       ),
     ];
   }
-  return isFields(request.body) && isFields(request.body['spec'])
+  return isRecord(request.body) && isRecord(request.body['spec'])
     ? Object.keys(request.body['spec']).map((field) => `spec.${field}`)
     : [];
 };
@@ -247,11 +263,11 @@ const MAX_LISTED_FIELDS = 20;
  * Lists the paths that a JSON Patch operation writes. If it replaces a whole object after a `test` of the old value,
  * lists only the fields that change.
  */
-const listPatchedPaths = (operation: Fields, operations: readonly Fields[]): readonly string[] => {
+const listPatchedPaths = (operation: UnknownRecord, operations: readonly UnknownRecord[]): readonly string[] => {
   const path = formatJsonPointer(String(operation['path']));
   const testOperation = operations.find((other) => other['op'] === 'test' && other['path'] === operation['path']);
-  if (!isFields(testOperation?.['value']) || !isFields(operation['value'])) return [path];
-  const paths = changedPaths(testOperation['value'], operation['value'], path);
+  if (!isRecord(testOperation?.['value']) || !isRecord(operation['value'])) return [path];
+  const paths = listChangedPaths(testOperation['value'], operation['value'], path);
   const omittedCount = paths.length - MAX_LISTED_FIELDS;
   return omittedCount > 0 ? [...paths.slice(0, MAX_LISTED_FIELDS), `${path} (${omittedCount} more fields)`] : paths;
 };
@@ -292,6 +308,6 @@ export const withSamplePod = async (
   const request = workload.samplePod(cache, target);
   const response = await cluster.send(request, { dryRun: true, signal });
   return response.kind === 'ok'
-    ? mergeCaches(cache, { objects: new Map([[refKey(request.ref), response.value]]), lists: new Map() })
+    ? mergeCaches(cache, { objects: new Map([[toCacheKey(request.ref), response.value]]), lists: new Map() })
     : cache;
 };

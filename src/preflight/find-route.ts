@@ -1,34 +1,34 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { sentence } from '../findings/sentence.ts';
-import { crossesNamespaces } from '../kube/objects/cross-namespace.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { toSentence } from '../findings/sentence.ts';
+import { canRouteAcrossNamespaces } from '../kube/objects/cross-namespace.ts';
 import {
-  groupOf,
+  createListRef,
+  createObjectRef,
+  formatObjectRef,
+  getApiGroup,
   type KubeObject,
   type ListRef,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectRef,
   type ResourceKind,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../kube/objects/objects.ts';
-import { namesService } from '../kube/objects/service-host.ts';
+import { specMentionsService } from '../kube/objects/service-host.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { RefusedRoute } from '../ports/refused-route.ts';
-import type { RouteKind, StableService, TrafficRouter } from '../ports/traffic-router.ts';
-import type { Routing } from '../rollout/reconciler/context.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
+import type { UnsupportedRouter } from '../ports/refused-route.ts';
+import type { StableService, SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import type { RouteSupport } from '../rollout/reconciler/context.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 
 // Route discovery: finds the route that points to the Service when `route` does not name one.
 
-export interface Chosen {
+export interface RouteSelection {
   readonly router: TrafficRouter;
   readonly routes: readonly ObjectRef[];
   /** The `route` prefix of each chosen route, such as `httproute`. */
   readonly words: readonly string[];
-  /** The objects that discovery listed, keyed by the `refKey` of each list. */
+  /** The objects that discovery listed, keyed by the `toCacheKey` of each list. */
   readonly lists?: ObjectCache['lists'];
   readonly findings: readonly Finding[];
 }
@@ -44,17 +44,17 @@ interface RouteCandidate {
  * Returns each route kind in the most preferred API version that the cluster serves, or null if it serves none. One
  * discovery call covers all kinds.
  */
-export const servedOf = async (
+export const discoverServedKinds = async (
   cluster: Cluster,
-  kinds: readonly RouteKind[],
+  kinds: readonly SupportedRouteKind[],
   signal: AbortSignal,
 ): Promise<Result<readonly (ResourceKind | null)[], Finding>> => {
   const response = await cluster.discover(kinds, signal);
-  if (response.kind !== 'ok') return problem(problemFinding(response, 'route kinds', cluster.server));
+  if (response.kind !== 'ok') return problem(toApiErrorFinding(response, 'route kinds', cluster.server));
   return ok(
     kinds.map((kind, index) => {
       const versions = response.value[index] ?? [];
-      const supportedVersions = kind.versions.map((version) => `${groupOf(kind)}/${version}`);
+      const supportedVersions = kind.versions.map((version) => `${getApiGroup(kind)}/${version}`);
       const apiVersion = supportedVersions.find((version) => versions.includes(version));
       return apiVersion === undefined ? null : { apiVersion, kind: kind.kind, plural: kind.plural };
     }),
@@ -73,22 +73,25 @@ const listRouteObjects = async (
   refs: readonly ListRef[],
   signal: AbortSignal,
 ): Promise<Result<RouteLists, Finding>> => {
-  const uniqueRefs = [...new Map(refs.map((ref) => [refKey(ref), ref])).values()];
+  const uniqueRefs = [...new Map(refs.map((ref) => [toCacheKey(ref), ref])).values()];
   const responses = await Promise.all(
     uniqueRefs.map(async (ref) => ({ ref, answer: await cluster.list(ref, signal) })),
   );
   const objects = new Map<string, readonly KubeObject[]>();
   for (const { ref, answer } of responses) {
-    if (answer.kind === 'ok') objects.set(refKey(ref), answer.value);
+    if (answer.kind === 'ok') objects.set(toCacheKey(ref), answer.value);
     else if (answer.kind !== 'missing' && answer.kind !== 'forbidden')
-      return problem(problemFinding(answer, `${ref.plural} in ${ref.namespace}`, cluster.server));
+      return problem(toApiErrorFinding(answer, `${ref.plural} in ${ref.namespace}`, cluster.server));
   }
   const unlisted = responses.flatMap(({ ref, answer }) => (answer.kind === 'forbidden' ? [ref] : []));
   return ok({ objects, unlisted });
 };
 
-const findRouteKind = ({ kinds }: TrafficRouter, ref: Pick<ObjectRef, 'apiVersion' | 'plural'>): RouteKind | null =>
-  kinds.find((kind) => kind.plural === ref.plural && groupOf(kind) === groupOf(ref)) ?? null;
+const findRouteKind = (
+  { kinds }: TrafficRouter,
+  ref: Pick<ObjectRef, 'apiVersion' | 'plural'>,
+): SupportedRouteKind | null =>
+  kinds.find((kind) => kind.plural === ref.plural && getApiGroup(kind) === getApiGroup(ref)) ?? null;
 
 const isFallbackRouteKind = (
   routers: readonly TrafficRouter[],
@@ -111,16 +114,16 @@ const listRouteCandidates = async (
 ): Promise<Result<RouteCandidates, Finding>> => {
   const kinds = routers.flatMap((router) => router.kinds.map((kind) => ({ router, kind })));
   const types = kinds.map(({ kind }) => kind);
-  const servedKinds = await servedOf(cluster, types, signal);
+  const servedKinds = await discoverServedKinds(cluster, types, signal);
   if (!servedKinds.ok) return servedKinds;
   const lists = kinds.flatMap(({ router }, index) => {
     const type = servedKinds.value[index] ?? null;
-    return type === null ? [] : [{ router, type, ref: listRef(type, service.namespace) }];
+    return type === null ? [] : [{ router, type, ref: createListRef(type, service.namespace) }];
   });
   const refs = lists.map(({ ref }) => ref);
   const listResult = await listRouteObjects(cluster, refs, signal);
   if (!listResult.ok) return listResult;
-  const getListedObjects = (ref: ListRef): readonly KubeObject[] => listResult.value.objects.get(refKey(ref)) ?? [];
+  const getListedObjects = (ref: ListRef): readonly KubeObject[] => listResult.value.objects.get(toCacheKey(ref)) ?? [];
   const objects = [...listResult.value.objects.values()].flat();
   const createCandidate = (router: TrafficRouter, ref: ObjectRef): RouteCandidate => ({
     router,
@@ -136,8 +139,8 @@ const listRouteCandidates = async (
   const candidates = preferredCandidates.length === 0 ? allCandidates : preferredCandidates;
   const passedOver = lists.flatMap(({ router, type, ref }) =>
     getListedObjects(ref)
-      .filter((object) => namesService(object, service))
-      .map(({ metadata }) => createCandidate(router, objectRef(type, service.namespace, metadata.name))),
+      .filter((object) => specMentionsService(object, service))
+      .map(({ metadata }) => createCandidate(router, createObjectRef(type, service.namespace, metadata.name))),
   );
   const forbiddenLists = listResult.value.unlisted.filter(
     (ref) => preferredCandidates.length === 0 || !isFallbackRouteKind(routers, ref),
@@ -159,14 +162,17 @@ const areRoutesSplitTogether = (candidates: readonly RouteCandidate[], service: 
   );
 
 /** Routes named by kind only, such as `ingress/NAME`, which does not identify the router. */
-export type Wanted = readonly { readonly kind: string; readonly name: string }[];
+export type RequestedRoutes = readonly { readonly kind: string; readonly name: string }[];
 
-const isRequestedRoute = ({ ref }: RouteCandidate, requestedRoutes: Wanted | null): boolean =>
+const isRequestedRoute = ({ ref }: RouteCandidate, requestedRoutes: RequestedRoutes | null): boolean =>
   requestedRoutes === null ||
   requestedRoutes.some(({ kind, name }) => name === ref.name && kind === ref.kind.toLowerCase());
 
 /** True if every requested route matches exactly one router, and it is the same router for all. */
-const matchesRequestedRoutes = (candidates: readonly RouteCandidate[], requestedRoutes: Wanted | null): boolean =>
+const matchesRequestedRoutes = (
+  candidates: readonly RouteCandidate[],
+  requestedRoutes: RequestedRoutes | null,
+): boolean =>
   candidates.length === requestedRoutes?.length &&
   findRoutesWithSeveralRouters(candidates).length === 0 &&
   candidates.every(({ router }) => router === candidates[0]?.router);
@@ -175,13 +181,13 @@ const matchesRequestedRoutes = (candidates: readonly RouteCandidate[], requested
  * Discovers the only route that points to the Service, or several routes that must be split together.
  * `requestedRoutes`, if set, limits the candidates.
  */
-export const findRoute = async (
+export const discoverRoute = async (
   cluster: Cluster,
-  { routers, refused }: Routing,
+  { routers, refused }: RouteSupport,
   service: StableService,
   signal: AbortSignal,
-  requestedRoutes: Wanted | null = null,
-): Promise<Result<Chosen, Finding>> => {
+  requestedRoutes: RequestedRoutes | null = null,
+): Promise<Result<RouteSelection, Finding>> => {
   const listResult = await listRouteCandidates(cluster, routers, service, signal);
   if (!listResult.ok) return problem(withSkipDiscoveryAdvice(listResult.problem));
   const { unlisted, lists } = listResult.value;
@@ -216,12 +222,12 @@ const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => ({
 
 const describeMissingListPermissions = (refs: readonly ListRef[], namespace: string): string | null => {
   if (refs.length === 0) return null;
-  const names = refs.map((ref) => `${ref.plural}.${groupOf(ref)}`).join(', ');
+  const names = refs.map((ref) => `${ref.plural}.${getApiGroup(ref)}`).join(', ');
   return `Missing RBAC permission to list ${names} in namespace ${namespace}, so routes of these kinds were not discovered.`;
 };
 
 const buildUnlistedKindsFinding = (unlisted: string): Finding =>
-  finding('route-kinds-unlisted', 'route', unlisted, 'Set `route: KIND/NAME` to skip route discovery.');
+  createFinding('route-kinds-unlisted', 'route', unlisted, 'Set `route: KIND/NAME` to skip route discovery.');
 
 const buildAmbiguousRouteFinding = (
   candidates: readonly RouteCandidate[],
@@ -234,7 +240,7 @@ const buildAmbiguousRouteFinding = (
     .join('');
   const prefixAdvice = duplicatesText === '' ? '' : ' Use the prefix of the controller that serves it.';
   const unlistedNote = unlisted === null ? '' : ` ${unlisted}`;
-  return finding(
+  return createFinding(
     'route-ambiguous',
     'route',
     `Several routes point to Service ${service.name}: ${names}.${duplicatesText}${prefixAdvice}${unlistedNote}`,
@@ -244,8 +250,8 @@ const buildAmbiguousRouteFinding = (
 
 /** Finds the objects that several routers claim, such as an Ingress with annotations for two controllers. */
 const findRoutesWithSeveralRouters = (candidates: readonly RouteCandidate[]): readonly (readonly RouteCandidate[])[] =>
-  [...new Set(candidates.map(({ ref }) => refKey(ref)))]
-    .map((key) => candidates.filter(({ ref }) => refKey(ref) === key))
+  [...new Set(candidates.map(({ ref }) => toCacheKey(ref)))]
+    .map((key) => candidates.filter(({ ref }) => toCacheKey(ref) === key))
     .filter((duplicates) => duplicates.length > 1);
 
 const formatRouteName = ({ word, ref }: RouteCandidate): string => `${word}/${ref.name}`;
@@ -272,9 +278,9 @@ const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =
  * that cannot split traffic.
  */
 const describeSkippedRoutes = (passedOver: readonly RouteCandidate[]): readonly string[] => {
-  const keys = [...new Set(passedOver.map(({ ref }) => refKey(ref)))].slice(0, MAX_NAMED_ROUTES);
+  const keys = [...new Set(passedOver.map(({ ref }) => toCacheKey(ref)))].slice(0, MAX_NAMED_ROUTES);
   return keys.map((key) => {
-    const duplicates = passedOver.filter(({ ref }) => refKey(ref) === key);
+    const duplicates = passedOver.filter(({ ref }) => toCacheKey(ref) === key);
     const [hint] = listUnsupportedControllerHints(duplicates);
     if (hint !== undefined) return `${duplicates[0]?.ref.kind} ${duplicates[0]?.ref.name} ${hint.whose}`;
     const words = duplicates.map((candidate) => `\`${formatRouteName(candidate)}\``).join(' or ');
@@ -298,8 +304,8 @@ const findRoutesInOtherNamespaces = async (
 ): Promise<readonly string[]> => {
   const routeNames = await Promise.all(
     routers.flatMap((router) =>
-      router.kinds.filter(crossesNamespaces).map(async (kind) => {
-        const response = await cluster.list(listRef(kind, ''), signal);
+      router.kinds.filter(canRouteAcrossNamespaces).map(async (kind) => {
+        const response = await cluster.list(createListRef(kind, ''), signal);
         return router
           .candidates(response.kind === 'ok' ? response.value : [], service)
           .filter(({ namespace }) => namespace !== service.namespace)
@@ -312,7 +318,7 @@ const findRoutesInOtherNamespaces = async (
 
 const buildNoRouteFinding = async (
   cluster: Cluster,
-  { routers, refused }: Routing,
+  { routers, refused }: RouteSupport,
   service: StableService,
   { unlisted, passedOver }: RouteCandidates,
   signal: AbortSignal,
@@ -324,7 +330,7 @@ const buildNoRouteFinding = async (
   ]);
   if (otherNamespaceRoutes.length > 0) {
     const message = `No route in namespace ${service.namespace} points to Service ${service.name}, but ${otherNamespaceRoutes.length === 1 ? 'a route in another namespace does' : 'routes in other namespaces do'}.`;
-    return finding(
+    return createFinding(
       'route-none-found',
       'route',
       message,
@@ -349,12 +355,12 @@ const buildNoRouteFinding = async (
     ...generalAdvice,
     ...unsupportedRoutes.map(({ route }) => `${route.name}: ${route.wayOut}`),
   ]
-    .map(sentence)
+    .map(toSentence)
     .join(' ');
-  return finding(
+  return createFinding(
     'route-none-found',
     'route',
-    clauses.map(sentence).join(' '),
+    clauses.map(toSentence).join(' '),
     advice,
     unlisted === null ? {} : { code: 'forbidden' },
   );
@@ -365,7 +371,7 @@ const buildNoRouteFinding = async (
 const MAX_NAMED_ROUTES = 3;
 
 interface InstalledUnsupportedRoute {
-  readonly route: RefusedRoute;
+  readonly route: UnsupportedRouter;
   readonly evidence: string;
 }
 
@@ -375,7 +381,7 @@ interface InstalledUnsupportedRoute {
  */
 const findUnsupportedRouteKinds = async (
   cluster: Cluster,
-  refused: readonly RefusedRoute[],
+  refused: readonly UnsupportedRouter[],
   service: StableService,
   signal: AbortSignal,
 ): Promise<readonly InstalledUnsupportedRoute[]> => {
@@ -394,7 +400,7 @@ const findUnsupportedRouteKinds = async (
       route,
       kind,
       names: listNamesReferencingService(
-        await cluster.list(listRef(kind, kind.isNamespaced ? service.namespace : ''), signal),
+        await cluster.list(createListRef(kind, kind.isNamespaced ? service.namespace : ''), signal),
         service,
       ),
     })),
@@ -406,8 +412,8 @@ const findUnsupportedRouteKinds = async (
     if (first === undefined || (objects.length === 0 && route.isUsual === true)) return [];
     const evidence =
       objects.length === 0
-        ? `This cluster serves ${first.kind.plural}.${groupOf(first.kind)}`
-        : `${objects.slice(0, MAX_NAMED_ROUTES).join(', ')} (${groupOf(first.kind)}) ${objects.length === 1 ? 'references' : 'reference'} the Service`;
+        ? `This cluster serves ${first.kind.plural}.${getApiGroup(first.kind)}`
+        : `${objects.slice(0, MAX_NAMED_ROUTES).join(', ')} (${getApiGroup(first.kind)}) ${objects.length === 1 ? 'references' : 'reference'} the Service`;
     return [{ route, evidence }];
   });
 };
@@ -417,18 +423,18 @@ const listNamesReferencingService = (
   service: StableService,
 ): readonly string[] =>
   response.kind === 'ok'
-    ? response.value.filter((object) => namesService(object, service)).map(({ metadata }) => metadata.name)
+    ? response.value.filter((object) => specMentionsService(object, service)).map(({ metadata }) => metadata.name)
     : [];
 
 /** Returns a finding if an unsupported mesh is installed that also reads this kind of route, and otherwise null. */
-export const refusedMesh = async (
+export const checkUnsupportedMesh = async (
   cluster: Cluster,
-  refused: readonly RefusedRoute[],
+  refused: readonly UnsupportedRouter[],
   routes: readonly ObjectRef[],
   signal: AbortSignal,
 ): Promise<Finding | null> => {
   const meshKinds = refused.flatMap((route) => {
-    const affectedRoute = routes.find((ref) => route.takes.includes(`${ref.plural}.${groupOf(ref)}`));
+    const affectedRoute = routes.find((ref) => route.takes.includes(`${ref.plural}.${getApiGroup(ref)}`));
     return affectedRoute === undefined ? [] : route.kinds.map((kind) => ({ route, kind, taken: affectedRoute }));
   });
   if (meshKinds.length === 0) return null;
@@ -436,37 +442,37 @@ export const refusedMesh = async (
     meshKinds.map(({ kind }) => kind),
     signal,
   );
-  if (response.kind !== 'ok') return problemFinding(response, 'route kinds', cluster.server);
+  if (response.kind !== 'ok') return toApiErrorFinding(response, 'route kinds', cluster.server);
   const installedMesh = meshKinds.find((_, index) => (response.value[index]?.length ?? 0) > 0);
   if (installedMesh === undefined) return null;
   const { route, kind, taken } = installedMesh;
-  return finding(
+  return createFinding(
     'route-mesh-unsupported',
-    refText(taken),
-    `This cluster serves ${kind.plural}.${groupOf(kind)}, and ${route.why}.`,
-    `${sentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
+    formatObjectRef(taken),
+    `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
+    `${toSentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
   );
 };
 
 /**
  * Returns a finding if the named route exists in an unsupported API group, and otherwise null. Read errors are ignored.
  */
-export const refusedSameName = async (
+export const checkRouteInUnsupportedGroup = async (
   cluster: Cluster,
-  refused: readonly RefusedRoute[],
+  refused: readonly UnsupportedRouter[],
   { kind, namespace, name }: Pick<ObjectRef, 'kind' | 'namespace' | 'name'>,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
   for (const route of refused)
     for (const type of route.kinds.filter((refusedKind) => refusedKind.kind === kind && refusedKind.isNamespaced)) {
-      const response = await cluster.list(listRef(type, namespace), signal);
+      const response = await cluster.list(createListRef(type, namespace), signal);
       if (response.kind !== 'ok' || !response.value.some(({ metadata }) => metadata.name === name)) continue;
       const where = `${kind} ${namespace}/${name}`;
-      return finding(
+      return createFinding(
         'route-group-unsupported',
         where,
-        `${where} belongs to API group ${groupOf(type)}, and ${route.why}.`,
-        sentence(route.wayOut),
+        `${where} belongs to API group ${getApiGroup(type)}, and ${route.why}.`,
+        toSentence(route.wayOut),
       );
     }
   return null;
@@ -496,4 +502,4 @@ const describeUnsupportedApiVersions = async (
   });
 };
 
-const formatGroupResource = (kind: RouteKind): string => `${kind.plural}.${groupOf(kind)}`;
+const formatGroupResource = (kind: SupportedRouteKind): string => `${kind.plural}.${getApiGroup(kind)}`;

@@ -1,35 +1,35 @@
-import { allowing } from '../findings/allow.ts';
-import { type Finding, finding, hasErrors } from '../findings/finding.ts';
-import { asKind, type PodTemplate } from '../kube/objects/built-in.ts';
-import { fitName } from '../kube/objects/fencing-tokens.ts';
-import { repositoryOf } from '../kube/objects/image-name.ts';
-import { DEPLOYMENT, listRef, objectRef, POD, refText } from '../kube/objects/objects.ts';
-import { rolesYaml } from '../kube/objects/rbac.ts';
-import type { FirstRelease, Subject } from '../rollout/model/outcome.ts';
-import type { FirstReady } from '../rollout/reconciler/first-release.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { fieldsOf } from '../util/shape.ts';
+import { downgradeAllowedErrors } from '../findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
+import { asBuiltInKind, type PodTemplate } from '../kube/objects/built-in.ts';
+import { truncateNameWithHash } from '../kube/objects/fencing-tokens.ts';
+import { getImageRepository } from '../kube/objects/image-name.ts';
+import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, POD } from '../kube/objects/objects.ts';
+import { formatRolesPerNamespace } from '../kube/objects/rbac.ts';
+import type { FirstRelease, ReleaseSubject } from '../rollout/model/outcome.ts';
+import type { PreparedFirstRelease } from '../rollout/reconciler/first-release.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { asRecord } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
-import { checkTemplate, type TemplateInput, withPlaceInFile } from './validate-references.ts';
+import { checkPodTemplate, type TemplateCheckInput, withManifestLocationAdvice } from './validate-references.ts';
 
 const MAX_POD_NAME_LENGTH = 63;
 
 /** Checks a Deployment that does not exist yet. Routes and metrics are skipped, because there is no canary analysis. */
-export const checkFirst = async (
-  input: TemplateInput,
-  firstRelease: Omit<FirstReady, 'kind'>,
+export const checkFirstRelease = async (
+  input: TemplateCheckInput,
+  firstRelease: Omit<PreparedFirstRelease, 'kind'>,
   allow: readonly string[] = [],
-): Promise<FirstReady | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }> => {
+): Promise<PreparedFirstRelease | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }> => {
   const { version } = firstRelease.request;
   const template = version.kind === 'manifest' ? version.template : null;
   if (template === null || hasErrors(firstRelease.findings))
     return { kind: 'rejected', findings: firstRelease.findings };
   const findings = [
     ...firstRelease.findings,
-    ...allowing(await checkAppAlreadyRunning(input, firstRelease.request.deployment, template), allow),
-    ...(await checkTemplate(input, template)),
+    ...downgradeAllowedErrors(await checkAppAlreadyRunning(input, firstRelease.request.deployment, template), allow),
+    ...(await checkPodTemplate(input, template)),
     ...(await dryRunSamplePod(input, firstRelease, template)).map((podFinding) =>
-      withPlaceInFile(podFinding, input.spec.manifest),
+      withManifestLocationAdvice(podFinding, input.spec.manifest),
     ),
   ];
   return hasErrors(findings) ? { kind: 'rejected', findings } : { ...firstRelease, kind: 'first', findings };
@@ -40,44 +40,44 @@ export const checkFirst = async (
  * the Deployment's creation.
  */
 const dryRunSamplePod = async (
-  { cluster, namespace, signal }: TemplateInput,
-  { request }: Omit<FirstReady, 'kind'>,
+  { cluster, namespace, signal }: TemplateCheckInput,
+  { request }: Omit<PreparedFirstRelease, 'kind'>,
   template: Json,
 ): Promise<readonly Finding[]> => {
-  const name = fitName(`${request.deployment}-sample`, MAX_POD_NAME_LENGTH);
-  const { metadata, spec } = fieldsOf(template);
-  const ref = objectRef(POD, namespace, name);
+  const name = truncateNameWithHash(`${request.deployment}-sample`, MAX_POD_NAME_LENGTH);
+  const { metadata, spec } = asRecord(template);
+  const ref = createObjectRef(POD, namespace, name);
   const body = {
     apiVersion: POD.apiVersion,
     kind: POD.kind,
-    metadata: { ...fieldsOf(metadata), name, namespace },
+    metadata: { ...asRecord(metadata), name, namespace },
     spec,
   } as Json;
   const response = await cluster.send(
     { verb: 'create', ref, contentType: 'application/json', body },
     { dryRun: true, signal },
   );
-  return response.kind === 'ok' ? [] : [problemFinding(response, refText(ref), cluster.server)];
+  return response.kind === 'ok' ? [] : [toApiErrorFinding(response, formatObjectRef(ref), cluster.server)];
 };
 
 /** Builds the outcome of `command: plan` for a first release, which writes nothing. */
-export const plannedFirst = (
-  { creation, findings, permissions }: FirstReady,
-  subject: Subject,
+export const buildFirstReleasePlan = (
+  { creation, findings, permissions }: PreparedFirstRelease,
+  subject: ReleaseSubject,
   rolloutId: string,
 ): FirstRelease => ({
   kind: 'first-release',
   status: 'planned',
   reason: {
     code: 'planned',
-    text: `${refText(creation.ref)} does not exist. It would be created from the manifest without canary steps, because there is no stable version to compare with.`,
+    text: `${formatObjectRef(creation.ref)} does not exist. It would be created from the manifest without canary steps, because there is no stable version to compare with.`,
     metric: null,
   },
   subject,
   rolloutId,
   times: null,
   findings,
-  role: rolesYaml(permissions, creation.ref.namespace),
+  role: formatRolesPerNamespace(permissions, creation.ref.namespace),
 });
 
 /**
@@ -89,7 +89,7 @@ const MAX_NAMED_DEPLOYMENTS = 3;
 
 /** Treats the first container as the app, because many different apps share the same sidecars. */
 const getAppImageRepository = (template: PodTemplate | undefined): string =>
-  repositoryOf(template?.spec?.containers[0]?.image ?? '');
+  getImageRepository(template?.spec?.containers[0]?.image ?? '');
 
 /**
  * Reports a first release whose image already runs under another Deployment name. This may be a worker next to its web
@@ -97,15 +97,15 @@ const getAppImageRepository = (template: PodTemplate | undefined): string =>
  * Helm's default release name needs an `allow`.
  */
 const checkAppAlreadyRunning = async (
-  { cluster, namespace, signal }: TemplateInput,
+  { cluster, namespace, signal }: TemplateCheckInput,
   deployment: string,
   template: unknown,
 ): Promise<readonly Finding[]> => {
   // The dry run has already validated the pod template, so the cast is safe.
   const appRepository = getAppImageRepository(template as PodTemplate);
-  const response = await cluster.list(listRef(DEPLOYMENT, namespace), signal);
+  const response = await cluster.list(createListRef(DEPLOYMENT, namespace), signal);
   const names = (response.kind === 'ok' ? response.value : [])
-    .filter((object) => getAppImageRepository(asKind('Deployment', object).spec?.template) === appRepository)
+    .filter((object) => getAppImageRepository(asBuiltInKind('Deployment', object).spec?.template) === appRepository)
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return [];
   const hasHelmDefaultName =
@@ -113,14 +113,14 @@ const checkAppAlreadyRunning = async (
   const message = `Deployment ${deployment} is new, but the same app already runs as ${names.slice(0, MAX_NAMED_DEPLOYMENTS).join(', ')}, which this release does not update.`;
   return [
     hasHelmDefaultName
-      ? finding(
+      ? createFinding(
           'helm-release-name',
           'manifest',
           message,
           "`release-name` is Helm's default release name. Render the chart with `helm template RELEASE CHART`.",
           { allow: 'release-name' },
         )
-      : finding(
+      : createFinding(
           'app-already-running',
           'manifest',
           message,

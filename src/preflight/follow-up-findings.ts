@@ -1,37 +1,44 @@
 // Adds the errors that the next run would hit to a rejection, so that the user can fix them all at once.
 
-import { allowing } from '../findings/allow.ts';
+import { downgradeAllowedErrors } from '../findings/allow.ts';
 import type { RuleId } from '../findings/catalog/index.ts';
 import type { Finding } from '../findings/finding.ts';
-import { sentence } from '../findings/sentence.ts';
-import { asKind } from '../kube/objects/built-in.ts';
-import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
-import { DEPLOYMENT, type KubeObject, listIn, listRef, type ObjectCache, SERVICE } from '../kube/objects/objects.ts';
-import { type ServiceHost, serviceOfHost } from '../kube/objects/service-host.ts';
+import { toSentence } from '../findings/sentence.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../kube/objects/managed.ts';
+import {
+  createListRef,
+  DEPLOYMENT,
+  getCachedList,
+  type KubeObject,
+  type ObjectCache,
+  SERVICE,
+} from '../kube/objects/objects.ts';
+import { parseServiceHost, type ServiceHost } from '../kube/objects/service-host.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { ClusterRule, Situation } from '../ports/rule.ts';
+import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
-import { fittingWeights, tooCoarse } from '../rollout/model/pod-share.ts';
+import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../rollout/model/pod-share.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { kindOf } from '../rollout/model/workload-kind.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
+import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { withRoutes } from './choose-route.ts';
-import type { Chosen } from './find-route.ts';
-import { runRules } from './run-rules.ts';
+import type { RouteSelection } from './find-route.ts';
+import { runClusterChecks } from './run-rules.ts';
 
 const listCachedServices = (discoveryCache: ObjectCache, namespace: string): readonly KubeObject[] =>
-  listIn(discoveryCache, listRef(SERVICE, namespace));
+  getCachedList(discoveryCache, createListRef(SERVICE, namespace));
 
 /**
  * Reports a route that still points to an unmanaged Service with the canary's name, so that the user does not delete a
  * Service that has traffic. The reason code stays `object-exists`, which workflows rely on.
  */
-export const routeToTakenName = async (
+export const checkRouteToConflictingService = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
   unroutedTarget: UnroutedTarget,
-  selection: Chosen,
+  selection: RouteSelection,
   discoveryCache: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const conflictingService = listCachedServices(discoveryCache, unroutedTarget.namespace).find(
@@ -39,12 +46,12 @@ export const routeToTakenName = async (
   );
   if (
     conflictingService === undefined ||
-    conflictingService.metadata.labels?.[MANAGED_BY] === MANAGER ||
-    kindOf(unroutedTarget).canary === 'borrowed'
+    conflictingService.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE ||
+    getWorkloadKind(unroutedTarget).canary === 'borrowed'
   )
     return [];
   const target = withRoutes(unroutedTarget, selection);
-  const readResult = await readAll(cluster, selection.router.reads(target), signal);
+  const readResult = await readObjectsIntoCache(cluster, selection.router.reads(target), signal);
   if (readResult.kind === 'failed') return [];
   return selection.router
     .check(mergeCaches(discoveryCache, readResult.seen), target)
@@ -61,12 +68,14 @@ const withExternalNameAdvice = (
 ): Finding => {
   const isStableService = (host: ServiceHost | null): boolean => host?.name === name && host.namespace === namespace;
   const alias = listCachedServices(discoveryCache, namespace).find((service) =>
-    isStableService(serviceOfHost((asKind('Service', service).spec?.externalName ?? '').replace(/\.$/, ''), namespace)),
+    isStableService(
+      parseServiceHost((asBuiltInKind('Service', service).spec?.externalName ?? '').replace(/\.$/, ''), namespace),
+    ),
   );
   if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
   return {
     ...finding,
-    message: `${sentence(finding.message)} Service ${alias.metadata.name} is an ExternalName alias for it, and traffic to an alias is not split.`,
+    message: `${toSentence(finding.message)} Service ${alias.metadata.name} is an ExternalName alias for it, and traffic to an alias is not split.`,
     advice: [`Point the route to Service ${name} instead of ${alias.metadata.name}.`, finding.advice ?? []]
       .flat()
       .join(' '),
@@ -86,7 +95,7 @@ const RULES_THAT_SUGGEST_REPLICAS: readonly RuleId[] = [
  */
 const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps'>, podCount: number): Finding => {
   if (finding.advice === null || !RULES_THAT_SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;
-  const isTooFine = podCount > 0 && tooCoarse(steps[0]?.weight || ALL_TRAFFIC, podCount) !== null;
+  const isTooFine = podCount > 0 && findCoarseFirstWeightProblem(steps[0]?.weight || ALL_TRAFFIC, podCount) !== null;
   const limits = [
     ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)
       ? [
@@ -98,20 +107,22 @@ const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps
       : []),
     ...(isTooFine
       ? [
-          `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${fittingWeights(podCount)}.`,
+          `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${suggestReplicaWeights(podCount)}.`,
         ]
       : []),
   ];
-  return limits.length === 0 ? finding : { ...finding, advice: [sentence(finding.advice), ...limits].join(' ') };
+  return limits.length === 0 ? finding : { ...finding, advice: [toSentence(finding.advice), ...limits].join(' ') };
 };
 
 const countStableReplicas = (discoveryCache: ObjectCache, namespace: string, name: string): number => {
-  const stable = listIn(discoveryCache, listRef(DEPLOYMENT, namespace)).find(({ metadata }) => metadata.name === name);
-  return (stable && asKind('Deployment', stable).spec?.replicas) ?? 0;
+  const stable = getCachedList(discoveryCache, createListRef(DEPLOYMENT, namespace)).find(
+    ({ metadata }) => metadata.name === name,
+  );
+  return (stable && asBuiltInKind('Deployment', stable).spec?.replicas) ?? 0;
 };
 
 /** Explains why no route was chosen. Returns nothing if the cause is an ambiguous Service that was already reported. */
-export const noRoute = (
+export const explainRouteFailure = (
   problem: Finding,
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
   service: string | null,
@@ -129,10 +140,10 @@ export const noRoute = (
       ];
 
 /** Runs the cluster checks that do not depend on the route, and returns their errors. */
-export const errorsWithoutRoute = async (
-  input: Pick<Situation, 'spec' | 'paths'> & {
+export const findRouteIndependentErrors = async (
+  input: Pick<RuleContext, 'spec' | 'paths'> & {
     readonly cluster: Cluster;
-    readonly checks: readonly ClusterRule[];
+    readonly checks: readonly ClusterCheck[];
     readonly workload: Workload;
     readonly signal: AbortSignal;
   },
@@ -142,10 +153,16 @@ export const errorsWithoutRoute = async (
   const { cluster, spec, paths, signal } = input;
   if (unroutedTarget === null) return [];
   const target: Target = { ...unroutedTarget, router: '', routes: [] };
-  const readResult = await readAll(cluster, input.workload.reads(target, true), signal);
+  const readResult = await readObjectsIntoCache(cluster, input.workload.reads(target, true), signal);
   if (readResult.kind === 'failed') return [];
   const rules = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
-  const context: Situation = { spec, target, plan: null, fields: {}, paths };
-  const findings = await runRules(cluster, rules, context, mergeCaches(discoveryCache, readResult.seen), signal);
-  return allowing(findings, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
+  const context: RuleContext = { spec, target, plan: null, fields: {}, paths };
+  const findings = await runClusterChecks(
+    cluster,
+    rules,
+    context,
+    mergeCaches(discoveryCache, readResult.seen),
+    signal,
+  );
+  return downgradeAllowedErrors(findings, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
 };

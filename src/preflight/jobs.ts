@@ -1,19 +1,26 @@
 // Validates the Jobs in `checks`.
 
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding } from '../findings/finding.ts';
-import { asKind } from '../kube/objects/built-in.ts';
-import { checkJobCreation } from '../kube/objects/check-job.ts';
-import { DEPLOYMENT, objectIn, objectRef, POD, type Request, SERVICE } from '../kube/objects/objects.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { buildCheckJobCreateRequest } from '../kube/objects/check-job.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  getCachedObject,
+  POD,
+  SERVICE,
+  type WriteRequest,
+} from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { JobCheck, PlannedWorkflow } from '../rollout/model/checks.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { jobValues } from '../rollout/reconciler/jobs.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { type Fields, fieldsOf } from '../util/shape.ts';
-import type { Preflight } from './preflight.ts';
+import { buildJobPlaceholderValues } from '../rollout/reconciler/jobs.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { asRecord, type UnknownRecord } from '../util/shape.ts';
+import type { PreflightResult } from './preflight.ts';
 
-type ReadyPreflight = Extract<Preflight, { kind: 'ready' }>;
+type ReadyPreflight = Extract<PreflightResult, { kind: 'ready' }>;
 
 interface JobCheckInput {
   readonly spec: Pick<Spec, 'command' | 'jobs' | 'surroundings'>;
@@ -22,7 +29,7 @@ interface JobCheckInput {
 }
 
 /** Dry-runs each Job in `checks`. `command: rollback` skips a Job that cannot run. */
-export const withJobs = async (input: JobCheckInput, preflight: Preflight): Promise<Preflight> => {
+export const withCheckJobs = async (input: JobCheckInput, preflight: PreflightResult): Promise<PreflightResult> => {
   const { jobs = [], command, surroundings } = input.spec;
   if (preflight.kind !== 'ready' || jobs.length === 0) return preflight;
   const findingsByJob = await Promise.all(jobs.map((job) => validateCheckJob(input, preflight, job)));
@@ -36,11 +43,12 @@ export const withJobs = async (input: JobCheckInput, preflight: Preflight): Prom
   return {
     ...preflight,
     plan: { ...preflight.plan, workflows: [...(preflight.plan.workflows ?? []), ...plannedJobs] },
-    findings: [...preflight.findings, ...withoutAcknowledged(warnings, surroundings.allow)],
+    findings: [...preflight.findings, ...withoutAllowedWarnings(warnings, surroundings.allow)],
   };
 };
 
-const getJobPodTemplate = ({ body }: Request): Fields => fieldsOf(fieldsOf(fieldsOf(body)['spec'])['template']);
+const getJobPodTemplate = ({ body }: WriteRequest): UnknownRecord =>
+  asRecord(asRecord(asRecord(body)['spec'])['template']);
 
 const validateCheckJob = async (
   input: JobCheckInput,
@@ -48,19 +56,19 @@ const validateCheckJob = async (
   job: JobCheck,
 ): Promise<readonly Finding[]> => {
   const { target } = preflight.plan;
-  const values = jobValues(preflight.plan, -1);
-  const creation = checkJobCreation(job, { target, step: -1, values, stateUid: null });
-  const { namespace = target.namespace } = fieldsOf(fieldsOf(job.manifest)['metadata']);
+  const values = buildJobPlaceholderValues(preflight.plan, -1);
+  const creation = buildCheckJobCreateRequest(job, { target, step: -1, values, stateUid: null });
+  const { namespace = target.namespace } = asRecord(asRecord(job.manifest)['metadata']);
   const selector = findMatchingAppSelector(
     preflight,
-    fieldsOf(fieldsOf(getJobPodTemplate(creation)['metadata'])['labels']),
+    asRecord(asRecord(getJobPodTemplate(creation)['metadata'])['labels']),
   );
   const emptyPlaceholders = (['service', 'preview', 'image'] as const).filter(
     (name) => values[name] === '' && JSON.stringify(job.manifest).includes(`{{${name}}}`),
   );
   return [
     ...emptyPlaceholders.map((name) =>
-      finding(
+      createFinding(
         'check-job-placeholder',
         job.file,
         `\`{{${name}}}\` has no value in this release.`,
@@ -70,7 +78,7 @@ const validateCheckJob = async (
     ...(namespace === target.namespace || namespace === '{{namespace}}'
       ? []
       : [
-          finding(
+          createFinding(
             'check-job-namespace',
             job.file,
             `The Job specifies a different namespace, but it would run in ${target.namespace}.`,
@@ -80,7 +88,7 @@ const validateCheckJob = async (
     ...(selector === null
       ? []
       : [
-          finding(
+          createFinding(
             'check-job-labels',
             job.file,
             `The Job's pods match the app's selector ${selector}, so user traffic could reach the test.`,
@@ -101,12 +109,12 @@ const EMPTY_PLACEHOLDER_ADVICE = {
  * Returns the selector of stable or the canary that matches these labels, as `key=value` text. Returns null if none
  * matches.
  */
-const findMatchingAppSelector = ({ plan: { target }, seen }: ReadyPreflight, labels: Fields): string | null => {
-  const service = objectIn(seen, objectRef(SERVICE, target.namespace, target.service ?? ''));
-  const deployment = objectIn(seen, objectRef(DEPLOYMENT, target.namespace, target.deployment));
+const findMatchingAppSelector = ({ plan: { target }, seen }: ReadyPreflight, labels: UnknownRecord): string | null => {
+  const service = getCachedObject(seen, createObjectRef(SERVICE, target.namespace, target.service ?? ''));
+  const deployment = getCachedObject(seen, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
   const matchingSelector = [
-    service && asKind('Service', service).spec?.selector,
-    deployment && asKind('Deployment', deployment).spec?.selector?.matchLabels,
+    service && asBuiltInKind('Service', service).spec?.selector,
+    deployment && asBuiltInKind('Deployment', deployment).spec?.selector?.matchLabels,
   ]
     .flatMap((selector) => [selector ?? {}, { ...selector, ...target.relabel }])
     .map(Object.entries)
@@ -118,28 +126,28 @@ const findMatchingAppSelector = ({ plan: { target }, seen }: ReadyPreflight, lab
 const dryRunCheckJob = async (
   { cluster, cancelled }: JobCheckInput,
   { file }: JobCheck,
-  creation: Request,
+  creation: WriteRequest,
 ): Promise<readonly Finding[]> => {
   const options = { dryRun: true, signal: cancelled };
   const jobResponse = await cluster.send(creation, options);
-  if (jobResponse.kind !== 'ok') return [problemFinding(jobResponse, file, cluster.server)];
+  if (jobResponse.kind !== 'ok') return [toApiErrorFinding(jobResponse, file, cluster.server)];
   const { namespace, name } = creation.ref;
   const { metadata, spec } = getJobPodTemplate(creation);
   const body = JSON.stringify({
     apiVersion: POD.apiVersion,
     kind: POD.kind,
-    metadata: { ...fieldsOf(metadata), namespace, name },
+    metadata: { ...asRecord(metadata), namespace, name },
     spec,
   });
   const podResponse = await cluster.send(
-    { ...creation, ref: objectRef(POD, namespace, name), body: JSON.parse(body) },
+    { ...creation, ref: createObjectRef(POD, namespace, name), body: JSON.parse(body) },
     options,
   );
   // Only rejections by Kubernetes' built-in admission count, because a webhook may reject a pod just because no Job
   // owns it.
   const podFinding =
     podResponse.kind === 'forbidden' && podResponse.message.startsWith('pods "')
-      ? problemFinding(podResponse, file, cluster.server)
+      ? toApiErrorFinding(podResponse, file, cluster.server)
       : null;
   return podFinding?.code === 'refused-by-cluster' ? [podFinding] : [];
 };

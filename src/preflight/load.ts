@@ -1,27 +1,27 @@
 // Plans the requests in the `load` input, and tries them on stable.
 
-import { errorOf } from '../analysis/load.ts';
-import { type Finding, finding } from '../findings/finding.ts';
-import { predictingRollback } from '../findings/rollback-risk.ts';
-import { isReady } from '../kube/objects/conditions.ts';
+import { describeLoadResponseError } from '../analysis/load.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { withRollbackRisk } from '../findings/rollback-risk.ts';
+import { isReadyConditionTrue } from '../kube/objects/conditions.ts';
 import type { ObjectCache, Permission } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { LoadSender } from '../ports/load-sender.ts';
 import type { Workload } from '../ports/workload.ts';
 import {
-  isSafeMethod,
+  formatLoadRequest,
+  isSafeHttpMethod,
+  LOAD_ROUND_MS,
   type LoadMethod,
   type LoadResponse,
   type PlannedLoad,
   type PlannedRequest,
-  ROUND_MS,
-  requestText,
-  type Unsent,
+  type UnsentLoadRequest,
 } from '../rollout/model/load.ts';
 import type { Plan, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { loadTargetOf } from '../rollout/reconciler/load.ts';
-import { placeOf, withPort } from './smoke.ts';
+import { findLoadTarget } from '../rollout/reconciler/load.ts';
+import { findDefaultHttpPort, withDefaultPort } from './smoke.ts';
 
 /**
  * The RBAC verb that each HTTP method needs:
@@ -36,7 +36,7 @@ const RBAC_VERB_BY_METHOD: Readonly<Record<LoadMethod, string>> = {
   DELETE: 'delete',
 };
 
-export const loadPermissions = ({ load }: Pick<Spec, 'load'>): readonly Permission[] => {
+export const listLoadTestPermissions = ({ load }: Pick<Spec, 'load'>): readonly Permission[] => {
   if (load === undefined || load.url !== null) return [];
   const verbs = [...new Set(load.requests.map(({ method }) => RBAC_VERB_BY_METHOD[method]))];
   return [{ group: '', resource: 'pods/proxy', verbs, why: 'send the HTTP requests in `load` to both versions' }];
@@ -48,20 +48,20 @@ const LOAD_ROUND_LIMITS = { least: 10, most: 60 } as const;
 /**
  * Returns undefined if `load` is not set, or if a request has no port. `checkLoadRequests` reports the missing port.
  */
-export const plannedLoad = (
+export const planLoadTest = (
   { load, steps }: Pick<Spec, 'load' | 'steps'>,
   target: Target,
   cache: ObjectCache,
 ): PlannedLoad | undefined => {
   if (load === undefined) return undefined;
-  const defaultPort = load.url === null ? placeOf(target, cache) : ({ port: '', scheme: 'http' } as const);
-  const requests = load.requests.flatMap(({ body: _body, ...request }) => withPort(request, defaultPort) ?? []);
+  const defaultPort = load.url === null ? findDefaultHttpPort(target, cache) : ({ port: '', scheme: 'http' } as const);
+  const requests = load.requests.flatMap(({ body: _body, ...request }) => withDefaultPort(request, defaultPort) ?? []);
   if (requests.length < load.requests.length) return undefined;
   return {
     requests,
     rounds: Math.min(
       LOAD_ROUND_LIMITS.most,
-      Math.max(LOAD_ROUND_LIMITS.least, Math.ceil((steps[0]?.intervalMs ?? 0) / ROUND_MS)),
+      Math.max(LOAD_ROUND_LIMITS.least, Math.ceil((steps[0]?.intervalMs ?? 0) / LOAD_ROUND_MS)),
     ),
     ...(load.url !== null && { hasUrl: true }),
     ...(load.headers.length > 0 && { hasHeaders: true }),
@@ -78,7 +78,7 @@ interface LoadCheckInput {
 
 interface LoadTrial {
   readonly request: PlannedRequest;
-  readonly response: LoadResponse | Unsent;
+  readonly response: LoadResponse | UnsentLoadRequest;
 }
 
 /** Sends only the GET and HEAD requests to stable, because pre-flight checks must not change anything. */
@@ -91,12 +91,12 @@ const sendTrialRequestsToStable = async (
   const podList = load.hasUrl ? null : await cluster.list(workload.podsOf(cache, target, 'stable'), signal);
   const pod =
     podList?.kind === 'ok'
-      ? podList.value.find((candidate) => isReady(candidate) && !candidate.metadata.deletionTimestamp)
+      ? podList.value.find((candidate) => isReadyConditionTrue(candidate) && !candidate.metadata.deletionTimestamp)
       : undefined;
   if (sender === undefined || (pod === undefined && !load.hasUrl)) return [];
   const trials = load.requests.map(async (request, index): Promise<readonly LoadTrial[]> => {
-    if (!isSafeMethod(request.method)) return [];
-    const destination = loadTargetOf(target, request.port, 'stable', pod);
+    if (!isSafeHttpMethod(request.method)) return [];
+    const destination = findLoadTarget(target, request.port, 'stable', pod);
     if (destination === null)
       return [{ request, response: { kind: 'unsent', why: `the pods have no port named ${request.port}` } }];
     return [{ request, response: await sender.send(load, index, destination, signal) }];
@@ -105,8 +105,8 @@ const sendTrialRequestsToStable = async (
 };
 
 const describeTrialFailure = ({ request, response }: LoadTrial): readonly string[] => {
-  const error = response.kind === 'unsent' ? response.why : errorOf(request, response);
-  return error === null ? [] : [`${requestText(request)}: ${error}`];
+  const error = response.kind === 'unsent' ? response.why : describeLoadResponseError(request, response);
+  return error === null ? [] : [`${formatLoadRequest(request)}: ${error}`];
 };
 
 /** The HTTP status codes that redirect a request: https://www.rfc-editor.org/rfc/rfc9110#name-redirection-3xx */
@@ -119,17 +119,17 @@ const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoad): readonly Finding[] => {
   const redirects = trials.flatMap(({ request, response }) =>
     request.status === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status)
-      ? [`${requestText(request)}: status ${response.status}`]
+      ? [`${formatLoadRequest(request)}: status ${response.status}`]
       : [],
   );
   if (redirects.length === 0) return [];
   const message = `Stable answers requests in \`load\` with a redirect: ${redirects.join('; ')}. Redirects count as successes and are not followed, so the page behind them is not tested.`;
   const authAdvice = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
   const advice = `Request the redirect's target, or pass credentials in \`load-headers\`.${authAdvice} If the redirect is what you test, set \`status\`.`;
-  return [finding('load-redirected', 'load', message, advice)];
+  return [createFinding('load-redirected', 'load', message, advice)];
 };
 
-export const tryLoad = async (
+export const checkLoadRequests = async (
   input: LoadCheckInput,
   { target, load, abilities }: Plan,
   cache: ObjectCache,
@@ -137,24 +137,24 @@ export const tryLoad = async (
   if (input.spec.load === undefined) return [];
   if (load === undefined) {
     const message = 'A request has no port. There is no Service, and the containers do not declare a port.';
-    return [finding('load-no-port', 'load', message, 'Set `port` next to `path`.')];
+    return [createFinding('load-no-port', 'load', message, 'Set `port` next to `path`.')];
   }
   const trials = await sendTrialRequestsToStable(input, target, load, cache);
   const failures = trials.flatMap(describeTrialFailure);
-  const failureFinding = finding(
+  const failureFinding = createFinding(
     'load-fails-on-stable',
     'load',
     `Requests in \`load\` fail on stable: ${failures.join('; ')}.`,
     'Ignore this if only the new version is expected to answer. Otherwise fix the request. If the API server cannot reach the pods, set `load-url`.',
   );
-  const lateAnalysisFinding = finding(
+  const lateAnalysisFinding = createFinding(
     'load-after-first-user',
     'load',
     'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.',
     'To analyse the canary before its first user, use a route that splits requests.',
   );
   return [
-    ...(failures.length === 0 ? [] : [predictingRollback(failureFinding, 'check')]),
+    ...(failures.length === 0 ? [] : [withRollbackRisk(failureFinding, 'check')]),
     ...checkLoadRedirects(trials, load),
     ...(abilities.unit === 'pods' && target.service !== null ? [lateAnalysisFinding] : []),
   ];

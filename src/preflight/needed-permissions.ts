@@ -1,35 +1,45 @@
 // Collects every RBAC permission that a release needs, from its configuration and the objects that the credentials can
 // read.
 
-import { COPIED, copyPermissions } from '../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import {
-  groupOf,
+  createListRef,
+  getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
-  listRef,
   type ObjectCache,
   type Permission,
   type ResourceKind,
   SCALED_OBJECT,
 } from '../kube/objects/objects.ts';
-import { byNamespace, conditional, grantYaml, serviceAccountYaml } from '../kube/objects/rbac.ts';
-import { stateName } from '../kube/objects/state-name.ts';
+import {
+  formatRoleAndBindingYaml,
+  formatServiceAccountYaml,
+  groupPermissionsByNamespace,
+  toConditionalPermission,
+} from '../kube/objects/rbac.ts';
+import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { CopiedKind, Spec } from '../rollout/model/spec.ts';
-import { EMPTY_CACHE, readAll } from '../rollout/reconciler/observe.ts';
-import { routeOf, routerNamed, withInferredService, withRoutes } from './choose-route.ts';
-import type { Chosen } from './find-route.ts';
+import { EMPTY_CACHE, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { chooseRouteForWorkload, findRouterForChoice, withInferredService, withRoutes } from './choose-route.ts';
+import type { RouteSelection } from './find-route.ts';
 import { withPreviewAndMirror } from './preview.ts';
-import { namedRoutePermissions, permissionsOfTarget, previewPermissions, routePermissions } from './rbac.ts';
-import { copiedByDefault, withCopies } from './scraped-copies.ts';
-import { requestOf } from './workload-request.ts';
+import {
+  listNamedRoutePermissions,
+  listPreviewPermissions,
+  listRoutePermissions,
+  listTargetPermissions,
+} from './rbac.ts';
+import { listKindsCopiedByDefault, withCopiedKinds } from './scraped-copies.ts';
+import { buildWorkloadRequest } from './workload-request.ts';
 
-export type NeedsInput = Parameters<typeof requestOf>[0] &
+export type PermissionDiscoveryInput = Parameters<typeof buildWorkloadRequest>[0] &
   Parameters<typeof withInferredService>[0] &
-  Parameters<typeof routeOf>[0] & {
+  Parameters<typeof chooseRouteForWorkload>[0] & {
     readonly watchdog: Watchdog | null;
     readonly sourcePermissions: readonly Permission[];
     readonly controllers?: readonly ExternalController[];
@@ -48,10 +58,10 @@ type Presence = 'none' | 'some' | 'unknown';
 type PresenceLookup = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>) => Presence;
 
 const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
-  `${type.plural}.${groupOf(type)}`;
+  `${type.plural}.${getApiGroup(type)}`;
 
 const discoverKindPresence = async (
-  { cluster, namespace, signal }: NeedsInput,
+  { cluster, namespace, signal }: PermissionDiscoveryInput,
   types: readonly ResourceKind[],
 ): Promise<PresenceLookup> => {
   const uniqueTypes = [...new Map(types.map((type) => [formatGroupResource(type), type])).values()];
@@ -60,7 +70,7 @@ const discoverKindPresence = async (
     uniqueTypes.map(async (type, index): Promise<readonly [string, Presence]> => {
       const [apiVersion] = discovery.kind === 'ok' ? (discovery.value[index] ?? []) : [type.apiVersion];
       if (apiVersion === undefined) return [formatGroupResource(type), 'none'];
-      const response = await cluster.list(listRef({ ...type, apiVersion }, namespace), signal);
+      const response = await cluster.list(createListRef({ ...type, apiVersion }, namespace), signal);
       if (response.kind === 'ok') return [formatGroupResource(type), response.value.length === 0 ? 'none' : 'some'];
       return [formatGroupResource(type), response.kind === 'missing' ? 'none' : 'unknown'];
     }),
@@ -71,7 +81,7 @@ const discoverKindPresence = async (
 
 interface DiscoveredTarget {
   readonly target: Target | null;
-  readonly chosen: Chosen | null;
+  readonly chosen: RouteSelection | null;
   readonly seen: ObjectCache;
 }
 
@@ -79,13 +89,16 @@ interface DiscoveredTarget {
  * Discovers the workload and its route as far as the credentials allow. Errors are ignored here, because the pre-flight
  * checks report them.
  */
-export const discoverTarget = async (input: NeedsInput, initialRequest: WorkloadRequest): Promise<DiscoveredTarget> => {
+export const discoverTarget = async (
+  input: PermissionDiscoveryInput,
+  initialRequest: WorkloadRequest,
+): Promise<DiscoveredTarget> => {
   const { cluster, workload, spec, signal } = input;
-  const readResult = await readAll(cluster, workload.discoveryReads(initialRequest), signal);
+  const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(initialRequest), signal);
   if (readResult.kind === 'failed') return { target: null, chosen: null, seen: EMPTY_CACHE };
   const request = await withInferredService(input, initialRequest, readResult.seen);
   const initialTarget = workload.resolve(readResult.seen, request).target;
-  const route = await routeOf(input, initialTarget?.service ?? spec.service, request, readResult.seen);
+  const route = await chooseRouteForWorkload(input, initialTarget?.service ?? spec.service, request, readResult.seen);
   if (!route.ok)
     return {
       target: initialTarget && { ...initialTarget, router: '', routes: [] },
@@ -110,8 +123,8 @@ const listRouterPermissions = (
   routePrefixes: readonly string[],
   isRouteDiscovered: boolean,
 ): readonly Permission[] => [
-  ...routePermissions(router, routePrefixes, isRouteDiscovered),
-  ...previewPermissions(spec, router, routePrefixes),
+  ...listRoutePermissions(router, routePrefixes, isRouteDiscovered),
+  ...listPreviewPermissions(spec, router, routePrefixes),
 ];
 
 /**
@@ -119,14 +132,17 @@ const listRouterPermissions = (
  * it could be.
  */
 const listPossibleRoutePermissions = (
-  { spec, routers }: NeedsInput,
+  { spec, routers }: PermissionDiscoveryInput,
   { chosen }: DiscoveredTarget,
   getPresence: PresenceLookup,
 ): readonly Permission[] => {
-  const namedRouter = routerNamed(routers, spec.route);
+  const namedRouter = findRouterForChoice(routers, spec.route);
   const routePrefixes = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
   if (namedRouter !== null)
-    return [...namedRoutePermissions(namedRouter, spec.route), ...previewPermissions(spec, namedRouter, routePrefixes)];
+    return [
+      ...listNamedRoutePermissions(namedRouter, spec.route),
+      ...listPreviewPermissions(spec, namedRouter, routePrefixes),
+    ];
   if (chosen !== null) return listRouterPermissions(spec, chosen.router, chosen.words, true);
   return routers.flatMap((router) => {
     // `ingress/NAME` names the route's kind, but not its router.
@@ -137,7 +153,7 @@ const listPossibleRoutePermissions = (
       .filter((kind) => getPresence(kind) !== 'none')
       .flatMap(({ aliases, kind }) =>
         listRouterPermissions(spec, router, aliases, true).map((permission) =>
-          conditional(permission, `if the route is of kind ${kind}`),
+          toConditionalPermission(permission, `if the route is of kind ${kind}`),
         ),
       );
   });
@@ -149,14 +165,14 @@ const AUTOSCALERS = [
 ] as const;
 
 const listAutoscalerPermissions = (
-  { spec }: NeedsInput,
+  { spec }: PermissionDiscoveryInput,
   { target }: DiscoveredTarget,
   getPresence: PresenceLookup,
 ): readonly Permission[] =>
   AUTOSCALERS.filter(({ type }) => spec.workload === undefined && target === null && getPresence(type) !== 'none').map(
     ({ type, verbs }) =>
-      conditional(
-        { group: groupOf(type), resource: type.plural, verbs, why: '' },
+      toConditionalPermission(
+        { group: getApiGroup(type), resource: type.plural, verbs, why: '' },
         `if a ${type.kind} scales the Deployment`,
       ),
   );
@@ -177,43 +193,46 @@ const listPolicyCopyPermissions = (
   getPresence: PresenceLookup,
 ): readonly Permission[] =>
   kinds.flatMap((kind) => {
-    const presence = getPresence(COPIED[kind]);
+    const presence = getPresence(COPIED_RESOURCE_KINDS[kind]);
     if (presence === 'none' || (presence === 'some' && target !== null)) return [];
     const isUnchecked = presence === 'unknown' && !SECURITY_POLICIES.includes(kind);
-    return copyPermissions([kind]).map((permission) =>
+    return listCopyPermissions([kind]).map((permission) =>
       isUnchecked
         ? {
             ...permission,
             verbs: [],
             optional: permission.verbs,
-            why: `copy stable's ${COPIED[kind].kind} for the canary`,
+            why: `copy stable's ${COPIED_RESOURCE_KINDS[kind].kind} for the canary`,
           }
-        : conditional(permission, `if any ${COPIED[kind].kind} covers stable, to copy it for the canary`),
+        : toConditionalPermission(
+            permission,
+            `if any ${COPIED_RESOURCE_KINDS[kind].kind} covers stable, to copy it for the canary`,
+          ),
     );
   });
 
 const listExternalControllerPermissions = (
-  { spec, controllers = [] }: NeedsInput,
+  { spec, controllers = [] }: PermissionDiscoveryInput,
   getPresence: PresenceLookup,
 ): readonly Permission[] =>
   controllers
     .filter(({ kind }) => spec.engine !== 'none' && getPresence(kind) !== 'none')
     .flatMap(({ permissions, title }) =>
-      permissions.map((permission) => conditional(permission, `if ${title} manages the workload`)),
+      permissions.map((permission) => toConditionalPermission(permission, `if ${title} manages the workload`)),
     );
 
 /**
  * A metrics provider's optional permissions are needed if the runner cannot reach the pods, which is only known at run
  * time.
  */
-const listMetricsProviderPermissions = ({ sourcePermissions }: NeedsInput): readonly Permission[] =>
+const listMetricsProviderPermissions = ({ sourcePermissions }: PermissionDiscoveryInput): readonly Permission[] =>
   sourcePermissions
     .filter(({ verbs }) => verbs.length === 0)
-    .map((permission) => conditional(permission, `if the runner cannot reach pod IPs: ${permission.why}`));
+    .map((permission) => toConditionalPermission(permission, `if the runner cannot reach pod IPs: ${permission.why}`));
 
 /** Drops optional permissions on kinds that the cluster does not serve, to keep the Role short. */
 const withoutUnservedKinds = async (
-  { cluster, signal }: NeedsInput,
+  { cluster, signal }: PermissionDiscoveryInput,
   permissions: readonly Permission[],
 ): Promise<readonly Permission[]> => {
   const optionalPermissions = permissions.filter(
@@ -228,17 +247,17 @@ const withoutUnservedKinds = async (
 };
 
 const buildWatchdogRbacYaml = (
-  input: NeedsInput,
+  input: PermissionDiscoveryInput,
   { target, chosen }: DiscoveredTarget,
   routeRbac: readonly Permission[],
 ): string | null => {
   const { spec, namespace, watchdog } = input;
   if (spec.watchdog === null || watchdog === null) return null;
   const { serviceAccount } = spec.watchdog;
-  const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${serviceAccountYaml(serviceAccount, namespace)}---\n`;
+  const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${formatServiceAccountYaml(serviceAccount, namespace)}---\n`;
   if (target !== null && chosen !== null)
     return `${serviceAccountManifest}${watchdog.role({ target, watchdog: spec.watchdog })}`;
-  const statePermission = { name: stateName(spec.deployment), verbs: ['get'], why: '' };
+  const statePermission = { name: buildStateObjectName(spec.deployment), verbs: ['get'], why: '' };
   const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'
       ? [{ group: 'apps', resource: 'deployments' }]
@@ -258,8 +277,8 @@ const buildWatchdogRbacYaml = (
     })),
   ];
   const user = `system:serviceaccount:${namespace}:${serviceAccount}`;
-  const grant = byNamespace(permissions, namespace)
-    .map(([roleNamespace, rolePermissions]) => grantYaml(rolePermissions, roleNamespace, user))
+  const grant = groupPermissionsByNamespace(permissions, namespace)
+    .map(([roleNamespace, rolePermissions]) => formatRoleAndBindingYaml(rolePermissions, roleNamespace, user))
     .join('---\n');
   return `${serviceAccountManifest}# \`command: plan\` prints a narrower Role for it, limited to named objects.\n${grant}`;
 };
@@ -269,26 +288,26 @@ const buildWatchdogRbacYaml = (
  * depend on the cluster. If an object cannot be read, a conditional permission covers each possibility, so that one
  * Role is enough. Writes nothing.
  */
-export const neededPermissions = async (
-  input: NeedsInput,
+export const discoverNeededPermissions = async (
+  input: PermissionDiscoveryInput,
   declaredPermissions: readonly Permission[],
 ): Promise<NeededPermissions> => {
   const { spec, routers, controllers = [] } = input;
-  const request = requestOf(input);
-  const kinds = spec.workload === undefined ? copiedByDefault(request) : [];
+  const request = buildWorkloadRequest(input);
+  const kinds = spec.workload === undefined ? listKindsCopiedByDefault(request) : [];
   const getPresence = await discoverKindPresence(input, [
-    ...kinds.map((kind) => COPIED[kind]),
+    ...kinds.map((kind) => COPIED_RESOURCE_KINDS[kind]),
     ...AUTOSCALERS.map(({ type }) => type),
     ...controllers.map(({ kind }) => kind),
-    ...(routerNamed(routers, spec.route) === null ? routers.flatMap((router) => router.kinds) : []),
+    ...(findRouterForChoice(routers, spec.route) === null ? routers.flatMap((router) => router.kinds) : []),
   ]);
-  const presentKinds = kinds.filter((kind) => getPresence(COPIED[kind]) === 'some');
-  const discovered = await discoverTarget(input, withCopies(request, presentKinds, spec.surroundings.allow));
+  const presentKinds = kinds.filter((kind) => getPresence(COPIED_RESOURCE_KINDS[kind]) === 'some');
+  const discovered = await discoverTarget(input, withCopiedKinds(request, presentKinds, spec.surroundings.allow));
   const routeRbac = listPossibleRoutePermissions(input, discovered, getPresence);
   const permissions = await withoutUnservedKinds(input, [
     ...declaredPermissions,
     ...routeRbac,
-    ...(discovered.target === null ? [] : permissionsOfTarget(discovered.target)),
+    ...(discovered.target === null ? [] : listTargetPermissions(discovered.target)),
     ...listAutoscalerPermissions(input, discovered, getPresence),
     ...listPolicyCopyPermissions(kinds, discovered, getPresence),
     ...listExternalControllerPermissions(input, getPresence),

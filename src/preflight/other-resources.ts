@@ -1,9 +1,9 @@
 // Warns about objects in a manifest that are not released.
-import { type Finding, finding } from '../findings/finding.ts';
-import { writtenTemplate } from '../kube/objects/manifest.ts';
-import { objectRef } from '../kube/objects/objects.ts';
-import { referencesOf } from '../kube/objects/references.ts';
-import { writtenPaths } from '../kube/objects/written-paths.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { getManifestPodTemplate } from '../kube/objects/manifest.ts';
+import { createObjectRef } from '../kube/objects/objects.ts';
+import { listRequiredConfigReferences } from '../kube/objects/references.ts';
+import { listPathsDifferingFromManifest } from '../kube/objects/written-paths.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
 
@@ -16,7 +16,7 @@ type ObjectComparison = { readonly object: ManifestObject; readonly how: 'same' 
  * Warns about manifest objects that are not released: those that differ from the cluster, then those that could not be
  * compared.
  */
-export const checkOthers = async (
+export const checkUnreleasedManifestObjects = async (
   cluster: Cluster,
   namespace: string,
   manifest: Manifest,
@@ -28,7 +28,7 @@ export const checkOthers = async (
       compareWithLiveObject(cluster, namespace, object, index < MAX_COMPARED_OBJECTS, signal),
     ),
   );
-  const podReferences = referencesOf(writtenTemplate(manifest));
+  const podReferences = listRequiredConfigReferences(getManifestPodTemplate(manifest));
   const staleConfigs = comparisons.filter(
     ({ object, how }) =>
       how === 'differs' && podReferences.some(({ kind, name }) => kind === object.kind && name === object.name),
@@ -50,7 +50,7 @@ const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectCom
   staleConfigs.length === 0
     ? []
     : [
-        finding(
+        createFinding(
           'manifest-stale-config',
           file,
           `${formatTruncatedList(staleConfigs.map(formatComparedObject))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`,
@@ -71,7 +71,7 @@ const buildUnreleasedObjectFindings = (file: string, comparisons: readonly Objec
     ...(uncomparedNames.length === 0 ? [] : [`Not compared: ${formatTruncatedList(uncomparedNames)}.`]),
   ];
   return [
-    finding(
+    createFinding(
       changedNames.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects',
       file,
       `Only the Deployment in ${file} is released. ${parts.join(' ')}`,
@@ -84,7 +84,7 @@ const buildUnreleasedObjectFindings = (file: string, comparisons: readonly Objec
  * Reports only the manifest objects that are known to differ from the cluster. Used if the pod template is unchanged,
  * because the user may have meant to release those objects.
  */
-export const checkComparable = async (
+export const checkChangedManifestObjects = async (
   cluster: Cluster,
   namespace: string,
   manifest: Manifest | null,
@@ -92,7 +92,7 @@ export const checkComparable = async (
 ): Promise<readonly Finding[]> =>
   manifest === null
     ? []
-    : (await checkOthers(cluster, namespace, manifest, signal)).filter(
+    : (await checkUnreleasedManifestObjects(cluster, namespace, manifest, signal)).filter(
         ({ rule }) => rule !== 'manifest-uncompared-objects',
       );
 
@@ -107,7 +107,7 @@ const compareWithLiveObject = async (
   // Only kinds with regular plurals have `content`, so the plural can be derived from the kind.
   const { apiVersion, kind } = object;
   const type = { apiVersion, kind, plural: `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}` };
-  const live = await cluster.read(objectRef(type, object.namespace ?? namespace, object.name), signal);
+  const live = await cluster.read(createObjectRef(type, object.namespace ?? namespace, object.name), signal);
   if (live.kind === 'missing') return { object, how: 'missing' };
   if (live.kind !== 'ok') return { object, how: 'unknown' };
   const { content } = object;
@@ -116,13 +116,14 @@ const compareWithLiveObject = async (
   const isSame = members.every((member) =>
     object.kind === 'ConfigMap'
       ? hasSameConfigMapData(live.value[member], content[member])
-      : writtenPaths(live.value[member], content[member] ?? {}, member).length === 0,
+      : listPathsDifferingFromManifest(live.value[member], content[member] ?? {}, member).length === 0,
   );
   return { object, how: isSame ? 'same' : 'differs' };
 };
 
 const hasSameConfigMapData = (live: unknown, desired: unknown): boolean =>
-  writtenPaths(live ?? {}, desired ?? {}, '').length === 0 && writtenPaths(desired ?? {}, live ?? {}, '').length === 0;
+  listPathsDifferingFromManifest(live ?? {}, desired ?? {}, '').length === 0 &&
+  listPathsDifferingFromManifest(desired ?? {}, live ?? {}, '').length === 0;
 
 const formatComparedObject = ({ object: { kind, name, line }, how }: ObjectComparison): string =>
   `${kind} ${name} (line ${line}${how === 'missing' ? ', does not exist' : ''})`;

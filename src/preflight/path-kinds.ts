@@ -1,23 +1,23 @@
 // Discovers which route kinds the cluster serves.
-import { groupOf, type Permission, type ResourceKind } from '../kube/objects/objects.ts';
+import { getApiGroup, type Permission, type ResourceKind } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { PathKind } from '../ports/rule.ts';
-import type { RouteKind, TrafficRouter, UnsplitKind } from '../ports/traffic-router.ts';
+import type { TrafficPathKind } from '../ports/rule.ts';
+import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../ports/traffic-router.ts';
 
 interface RouterKind {
   readonly router: TrafficRouter;
-  readonly kind: UnsplitKind;
+  readonly kind: UnsplittableKind;
   readonly word: string | null;
 }
 
-const getRoutePrefix = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
+const getRoutePrefix = ({ aliases, kind }: SupportedRouteKind): string => aliases[0] ?? kind.toLowerCase();
 
 const listRouterKinds = (router: TrafficRouter): readonly RouterKind[] => [
   ...router.kinds.map((kind) => ({ router, kind, word: getRoutePrefix(kind) })),
   ...(router.unsplit ?? []).map((kind) => ({ router, kind, word: null })),
 ];
 
-const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): PathKind => ({
+const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): TrafficPathKind => ({
   type: { apiVersion, kind: kind.kind, plural: kind.plural },
   router: router.name,
   word,
@@ -30,33 +30,33 @@ const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): Pat
  * Returns the served route kinds of these routers, each in a supported API version if possible. `servedVersions` is
  * null if API discovery failed. All kinds are then returned, and listing them shows which exist.
  */
-export const pathsIn = (
+export const selectServedPathKinds = (
   routers: readonly TrafficRouter[],
   servedVersions: readonly (readonly string[])[] | null,
-): readonly PathKind[] =>
+): readonly TrafficPathKind[] =>
   routers.flatMap(listRouterKinds).flatMap((routerKind, index) => {
     if (servedVersions === null) return [toPathKind(routerKind, routerKind.kind.apiVersion)];
     const kindVersions = servedVersions[index] ?? [];
-    const supportedVersions = routerKind.kind.versions.map((version) => `${groupOf(routerKind.kind)}/${version}`);
+    const supportedVersions = routerKind.kind.versions.map((version) => `${getApiGroup(routerKind.kind)}/${version}`);
     const apiVersion = supportedVersions.find((version) => kindVersions.includes(version)) ?? kindVersions[0];
     return apiVersion === undefined ? [] : [toPathKind(routerKind, apiVersion)];
   });
 
 /** Discovers all route kinds in one call, so that only the kinds that the cluster serves are listed later. */
-export const pathKinds = async (
+export const discoverPathKinds = async (
   cluster: Cluster,
   routers: readonly TrafficRouter[],
   signal: AbortSignal,
-): Promise<readonly PathKind[]> => {
+): Promise<readonly TrafficPathKind[]> => {
   const kinds = routers.flatMap(listRouterKinds).map(({ kind }) => kind);
   const response = await cluster.discover(kinds, signal);
-  return pathsIn(routers, response.kind === 'ok' ? response.value : null);
+  return selectServedPathKinds(routers, response.kind === 'ok' ? response.value : null);
 };
 
 /** Requests the `list` permission only for route kinds that the cluster serves, to keep the printed Role short. */
-export const pathPermissions = (paths: readonly PathKind[]): readonly Permission[] =>
+export const listBypassCheckPermissions = (paths: readonly TrafficPathKind[]): readonly Permission[] =>
   paths.map(({ type }) => ({
-    group: groupOf(type),
+    group: getApiGroup(type),
     resource: type.plural,
     verbs: [],
     optional: ['list'],
@@ -64,13 +64,13 @@ export const pathPermissions = (paths: readonly PathKind[]): readonly Permission
   }));
 
 const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
-  `${type.plural}.${groupOf(type)}`;
+  `${type.plural}.${getApiGroup(type)}`;
 
 /**
  * Wraps the cluster client so that each kind is discovered only once. Several checks need to know which kinds are
  * served.
  */
-export const rememberServed = (cluster: Cluster): Cluster => {
+export const withDiscoveryCache = (cluster: Cluster): Cluster => {
   const versionsByKind = new Map<string, readonly string[]>();
   return {
     ...cluster,

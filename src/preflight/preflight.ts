@@ -1,74 +1,89 @@
-import { allowing, isAllowed, unusedAllowances, withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding, hasErrors } from '../findings/finding.ts';
-import { copyPermissions } from '../kube/objects/copied-kinds.ts';
-import { type Guard, guardOf } from '../kube/objects/fencing-tokens.ts';
 import {
+  checkUnusedAllowEntries,
+  downgradeAllowedErrors,
+  isListedInAllowInput,
+  withoutAllowedWarnings,
+} from '../findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
+import { listCopyPermissions } from '../kube/objects/copied-kinds.ts';
+import { createFencingGuard, type FencingGuard } from '../kube/objects/fencing-tokens.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
   isListRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
   type Permission,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../kube/objects/objects.ts';
-import { routeOwners, settleTime } from '../kube/objects/owner.ts';
-import { OWN_PERMISSIONS } from '../kube/objects/rbac.ts';
+import { getSelfHealWaitMs, listRouteOwners } from '../kube/objects/owner.ts';
+import { BASE_PERMISSIONS } from '../kube/objects/rbac.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
-import type { ClusterRule, Situation } from '../ports/rule.ts';
-import type { Coarser, TrafficRouter } from '../ports/traffic-router.ts';
+import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
+import type { GranularityLimit, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import { makePlan, writableWeight } from '../rollout/machine/make-plan.ts';
-import type { Entry } from '../rollout/model/journal.ts';
-import type { Plan, Run, Target } from '../rollout/model/plan.ts';
+import { buildRolloutPlan, roundToRouterWeight } from '../rollout/machine/make-plan.ts';
+import type { JournalEntry } from '../rollout/model/journal.ts';
+import type { Plan, RunInfo, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import type { Capabilities } from '../rollout/model/traffic.ts';
-import type { Dependencies, Routing } from '../rollout/reconciler/context.ts';
-import type { FirstReady } from '../rollout/reconciler/first-release.ts';
-import { mergeCaches, readAll, refsOf } from '../rollout/reconciler/observe.ts';
-import { madeRefs, occupiedNames } from '../rollout/reconciler/router-objects.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { credentialsEnd, sourceCredentialsEnd } from '../rules/cluster/credentials-expiry.ts';
-import { unlikelyImages } from '../rules/cluster/manifest-pods.ts';
-import { noMetrics } from '../rules/metrics/no-metrics.ts';
+import type { RouterCapabilities } from '../rollout/model/traffic.ts';
+import type { JobDependencies, RouteSupport } from '../rollout/reconciler/context.ts';
+import type { PreparedFirstRelease } from '../rollout/reconciler/first-release.ts';
+import { listPollRefs, mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../rollout/reconciler/router-objects.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { checkClusterCredentialsExpiry, checkMetricsCredentialsExpiry } from '../rules/cluster/credentials-expiry.ts';
+import { checkSuspectImageNames } from '../rules/cluster/manifest-pods.ts';
+import { checkMetricsConfigured } from '../rules/metrics/no-metrics.ts';
 import { formatWeight } from '../util/format.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
 import { isRouteInChart } from './chart.ts';
-import { missingRoutes, routeOf, routerNamed, withInferredService, withRoutes } from './choose-route.ts';
-import { DRY_TOKEN, dryRun, withSamplePod } from './dry-run.ts';
-import type { Chosen } from './find-route.ts';
-import { checkFirst } from './first-release.ts';
-import { errorsWithoutRoute, noRoute, routeToTakenName } from './follow-up-findings.ts';
-import { loadPermissions, plannedLoad, tryLoad } from './load.ts';
-import { type NeededPermissions, neededPermissions } from './needed-permissions.ts';
-import { withOneRole } from './one-role.ts';
-import { checkComparable } from './other-resources.ts';
-import { pathKinds, pathPermissions, rememberServed } from './path-kinds.ts';
-import { withAddress, withPreviewAndMirror } from './preview.ts';
-import { checkLateRbac, checkRbac, namedRoutePermissions } from './rbac.ts';
-import { rulePermissions, runRules } from './run-rules.ts';
-import { withDefaultCopies, withScrapedCopies } from './scraped-copies.ts';
-import { selectorFallback, selectorWarnings, withSelectors } from './selector.ts';
-import { plannedChecks, smokePermissions, tryChecks } from './smoke.ts';
-import { type CheckedMetrics, checkMetrics } from './validate-metrics.ts';
-import { nothingThere } from './validate-namespace.ts';
-import { checkTemplate, REFERENCE_PERMISSIONS, withPlaceInFile } from './validate-references.ts';
-import { completeManifest, requestOf } from './workload-request.ts';
+import {
+  checkMissingRoutes,
+  chooseRouteForWorkload,
+  findRouterForChoice,
+  withInferredService,
+  withRoutes,
+} from './choose-route.ts';
+import { DRY_RUN_TOKEN, dryRunPlannedWrites, withSamplePod } from './dry-run.ts';
+import type { RouteSelection } from './find-route.ts';
+import { checkFirstRelease } from './first-release.ts';
+import {
+  checkRouteToConflictingService,
+  explainRouteFailure,
+  findRouteIndependentErrors,
+} from './follow-up-findings.ts';
+import { checkLoadRequests, listLoadTestPermissions, planLoadTest } from './load.ts';
+import { discoverNeededPermissions, type NeededPermissions } from './needed-permissions.ts';
+import { withCompleteRoleAdvice } from './one-role.ts';
+import { checkChangedManifestObjects } from './other-resources.ts';
+import { discoverPathKinds, listBypassCheckPermissions, withDiscoveryCache } from './path-kinds.ts';
+import { withPreviewAddress, withPreviewAndMirror } from './preview.ts';
+import { checkRbacPermissions, checkTargetRbac, listNamedRoutePermissions } from './rbac.ts';
+import { listClusterCheckPermissions, runClusterChecks } from './run-rules.ts';
+import { withDefaultPolicyCopies, withScrapeTargetCopies } from './scraped-copies.ts';
+import { checkSelectorSwitchInputs, fallBackToSelectorSwitch, withServiceSelectors } from './selector.ts';
+import { listSmokeTestPermissions, planSmokeTests, runSmokeTestsOnStable } from './smoke.ts';
+import { type MetricsCheckResult, validateMetrics } from './validate-metrics.ts';
+import { checkEmptyNamespaceExists } from './validate-namespace.ts';
+import { checkPodTemplate, REFERENCE_PERMISSIONS, withManifestLocationAdvice } from './validate-references.ts';
+import { buildWorkloadRequest, completeManifestByDryRun } from './workload-request.ts';
 
 export interface PreflightInput
-  extends Routing,
-    Pick<Dependencies, 'clock'>,
-    Partial<Pick<Dependencies, 'log' | 'load'>> {
+  extends RouteSupport,
+    Pick<JobDependencies, 'clock'>,
+    Partial<Pick<JobDependencies, 'log' | 'load'>> {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
-  readonly run: Run;
+  readonly run: RunInfo;
   readonly cluster: Cluster;
   readonly workload: Workload;
-  readonly checks: readonly ClusterRule[];
+  readonly checks: readonly ClusterCheck[];
   readonly watchdog: Watchdog | null;
   readonly source: MetricsProvider | null;
   readonly presets: readonly Preset[];
@@ -79,15 +94,15 @@ export interface PreflightInput
   readonly signal: AbortSignal;
 }
 
-type Input = PreflightInput & Pick<Situation, 'paths'>;
+type PreflightContext = PreflightInput & Pick<RuleContext, 'paths'>;
 
-export type { Input as InputWithPaths };
+export type { PreflightContext as InputWithPaths };
 
-export type Preflight =
+export type PreflightResult =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
   /** Stable already runs this version. `left` reports the manifest's other objects that differ from the cluster. */
   | { readonly kind: 'unchanged'; readonly left: readonly Finding[] }
-  | FirstReady
+  | PreparedFirstRelease
   | {
       readonly kind: 'ready';
       readonly plan: Plan;
@@ -104,55 +119,66 @@ const MAX_BYPASS_PATHS = 20;
  * Reads and checks everything before any write. Any doubt becomes an error finding, and the errors are reported
  * together.
  */
-export const preflight = async (rawInput: PreflightInput): Promise<Preflight> => {
-  const input = await withAdaptersOfWorkload(rawInput);
+export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightResult> => {
+  const input = await buildPreflightContext(rawInput);
   const result = await runAllPreflightChecks(input);
   const finalResult =
     result.kind === 'rejected'
-      ? { ...result, findings: await withOneRole(input, result.findings, listDeclaredPermissions(input)) }
+      ? { ...result, findings: await withCompleteRoleAdvice(input, result.findings, listDeclaredPermissions(input)) }
       : result;
   // Warnings that the user acknowledged in `allow` are removed last, because the plan is built from warnings too.
   const { allow } = rawInput.spec.surroundings;
   return finalResult.kind === 'unchanged'
-    ? { ...finalResult, left: withoutAcknowledged(finalResult.left, allow) }
-    : { ...finalResult, findings: withoutAcknowledged(finalResult.findings, allow) };
+    ? { ...finalResult, left: withoutAllowedWarnings(finalResult.left, allow) }
+    : { ...finalResult, findings: withoutAllowedWarnings(finalResult.findings, allow) };
 };
 
 /** Returns every RBAC permission that the release needs, without running the pre-flight checks. */
-export const permissionsOfRelease = async (rawInput: PreflightInput): Promise<NeededPermissions> => {
-  const input = await withAdaptersOfWorkload(rawInput);
-  return neededPermissions(input, listDeclaredPermissions(input));
+export const discoverReleasePermissions = async (rawInput: PreflightInput): Promise<NeededPermissions> => {
+  const input = await buildPreflightContext(rawInput);
+  return discoverNeededPermissions(input, listDeclaredPermissions(input));
 };
 
-const listDeclaredPermissions = (input: Input): readonly Permission[] => [
+const listDeclaredPermissions = (input: PreflightContext): readonly Permission[] => [
   ...listFeaturePermissions(input),
-  ...pathPermissions(input.paths),
+  ...listBypassCheckPermissions(input.paths),
 ];
 
-const runAllPreflightChecks = async (input: Input): Promise<Preflight> => {
+const runAllPreflightChecks = async (input: PreflightContext): Promise<PreflightResult> => {
   const { spec, workload, namespace, cluster, signal } = input;
   const permissions = listDeclaredPermissions(input);
-  const rbacFindings = await checkRbac(cluster, permissions, namespace, signal);
+  const rbacFindings = await checkRbacPermissions(cluster, permissions, namespace, signal);
   if (hasErrors(rbacFindings)) return { kind: 'rejected', findings: rbacFindings };
-  const initialRequest = await withDefaultCopies(cluster, requestOf(input), spec.surroundings.allow, signal);
-  const discovery = await discoverWhenStable(input, initialRequest);
+  const initialRequest = await withDefaultPolicyCopies(
+    cluster,
+    buildWorkloadRequest(input),
+    spec.surroundings.allow,
+    signal,
+  );
+  const discovery = await readNamespaceWhenSettled(input, initialRequest);
   if (discovery.kind === 'failed')
-    return { kind: 'rejected', findings: [problemFinding(discovery.problem, discovery.what, cluster.server)] };
-  const namespaceFinding = await nothingThere(cluster, discovery.seen, namespace, signal, spec.manifest !== null);
+    return { kind: 'rejected', findings: [toApiErrorFinding(discovery.problem, discovery.what, cluster.server)] };
+  const namespaceFinding = await checkEmptyNamespaceExists(
+    cluster,
+    discovery.seen,
+    namespace,
+    signal,
+    spec.manifest !== null,
+  );
   if (namespaceFinding !== null) return { kind: 'rejected', findings: [namespaceFinding] };
   const inferredRequest = await withInferredService(input, initialRequest, discovery.seen);
   const {
     request,
     creation,
     findings: manifestFindings,
-  } = await completeManifest(input, inferredRequest, discovery.seen);
+  } = await completeManifestByDryRun(input, inferredRequest, discovery.seen);
   if (creation !== null) {
     // A missing Deployment is expected in a first release. The other findings are kept, because another kind of
     // workload may have the same name.
     const nameConflicts = (await resolveWorkload(input, request, discovery.seen)).findings.filter(
-      ({ where }) => where !== refText(creation.ref),
+      ({ where }) => where !== formatObjectRef(creation.ref),
     );
-    return checkFirst(
+    return checkFirstRelease(
       input,
       { request, creation, findings: [...manifestFindings, ...nameConflicts], permissions },
       spec.surroundings.allow,
@@ -161,7 +187,7 @@ const runAllPreflightChecks = async (input: Input): Promise<Preflight> => {
   if (!hasErrors(manifestFindings) && workload.isUnchanged(discovery.seen, request))
     return {
       kind: 'unchanged',
-      left: [...manifestFindings, ...(await checkComparable(cluster, namespace, spec.manifest, signal))],
+      left: [...manifestFindings, ...(await checkChangedManifestObjects(cluster, namespace, spec.manifest, signal))],
     };
   const initialResolution = await resolveWorkload(input, request, discovery.seen);
   // If the Deployment or the Service is missing, findings about routes would only be noise.
@@ -192,13 +218,13 @@ interface WorkloadDiscovery {
  * Chooses the route once the Deployment and the Service are found, then continues with the remaining pre-flight checks.
  */
 const chooseRouteAndValidate = async (
-  input: Input,
+  input: PreflightContext,
   { request, discovered, first: initialResolution, ofManifest: manifestFindings, permissions }: WorkloadDiscovery,
-): Promise<Preflight> => {
+): Promise<PreflightResult> => {
   const { spec } = input;
   const name = initialResolution.target?.service ?? spec.service;
-  const selection = await routeOf(input, name, request, discovered);
-  const fallback = selection.ok ? null : selectorFallback(spec, selection.problem);
+  const selection = await chooseRouteForWorkload(input, name, request, discovered);
+  const fallback = selection.ok ? null : fallBackToSelectorSwitch(spec, selection.problem);
   if (fallback !== null) {
     const retryDiscovery = {
       request,
@@ -222,28 +248,28 @@ const chooseRouteAndValidate = async (
     ...resolution.findings,
     ...(selection.ok
       ? selection.value.findings
-      : noRoute(selection.problem, input, name, resolution.findings, discovered)),
+      : explainRouteFailure(selection.problem, input, name, resolution.findings, discovered)),
     ...withPreview.findings,
   ];
-  const earlierFindings = allowing(routeFindings, spec.surroundings.allow);
-  const rejectWith = async (findings: readonly Finding[]): Promise<Preflight> => ({
+  const earlierFindings = downgradeAllowedErrors(routeFindings, spec.surroundings.allow);
+  const rejectWith = async (findings: readonly Finding[]): Promise<PreflightResult> => ({
     kind: 'rejected',
-    findings: [...findings, ...(await errorsWithoutRoute(input, resolution.target, discovered))],
+    findings: [...findings, ...(await findRouteIndependentErrors(input, resolution.target, discovered))],
   });
   if (withPreview.target === null || !selection.ok) return rejectWith(earlierFindings);
   // Image errors do not affect the other checks, so those still run.
   if (hasErrors(earlierFindings.filter(({ where }) => where !== 'image')))
     return rejectWith([
-      ...(await routeToTakenName(input, withPreview.target, selection.value, discovered)),
+      ...(await checkRouteToConflictingService(input, withPreview.target, selection.value, discovered)),
       ...earlierFindings,
     ]);
-  const { target, findings } = await withScrapedCopies(
+  const { target, findings } = await withScrapeTargetCopies(
     input,
     request,
     discovered,
     withRoutes(withPreview.target, selection.value),
   );
-  const { found: rbacFindings, needed } = await checkLateRbac(input, target, permissions, selection.value);
+  const { found: rbacFindings, needed } = await checkTargetRbac(input, target, permissions, selection.value);
   if (rbacFindings.length > 0) return rejectWith([...earlierFindings, ...rbacFindings]);
   return planAndValidateRollout(input, target, selection.value, discovered, [...earlierFindings, ...findings], needed);
 };
@@ -259,7 +285,7 @@ const resolveWorkload = async (
   const resolution = workload.resolve(cache, request);
   if (!resolution.findings.some(({ code }) => code === 'deployment-not-found')) return resolution;
   const readResults = await Promise.all(
-    workload.sameNameWorkloads(request).map((ref) => readAll(cluster, [ref], signal)),
+    workload.sameNameWorkloads(request).map((ref) => readObjectsIntoCache(cluster, [ref], signal)),
   );
   const mergedCache = readResults.reduce(
     (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(merged, readResult.seen) : merged),
@@ -276,57 +302,68 @@ const listFeaturePermissions = ({
   watchdog,
   sourcePermissions,
 }: PreflightInput): readonly Permission[] => {
-  const namedRouter = routerNamed(routers, spec.route);
+  const namedRouter = findRouterForChoice(routers, spec.route);
   // The router's RBAC permissions can be listed only if `route` names the router. Otherwise they are checked after
   // route discovery.
-  const routerPermissions = namedRouter === null ? [] : namedRoutePermissions(namedRouter, spec.route);
-  const basePermissions = OWN_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
+  const routerPermissions = namedRouter === null ? [] : listNamedRoutePermissions(namedRouter, spec.route);
+  const basePermissions = BASE_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log');
   const watchdogPermissions = spec.watchdog === null ? [] : (watchdog?.permissions ?? []);
   return [
     ...basePermissions,
     ...workload.permissions,
-    ...copyPermissions(spec.surroundings.copy),
-    ...smokePermissions(spec),
-    ...loadPermissions(spec),
+    ...listCopyPermissions(spec.surroundings.copy),
+    ...listSmokeTestPermissions(spec),
+    ...listLoadTestPermissions(spec),
     ...routerPermissions,
     ...sourcePermissions,
     ...watchdogPermissions,
-    ...rulePermissions(checks),
+    ...listClusterCheckPermissions(checks),
     ...(spec.manifest === null ? [] : REFERENCE_PERMISSIONS),
   ];
 };
 
 /** The second half of pre-flight: validates routes, makes the plan, checks metrics and dry-runs the writes. */
 const planAndValidateRollout = async (
-  input: Input,
+  input: PreflightContext,
   routedTarget: Target,
-  { router, routes, lists = new Map() }: Chosen,
+  { router, routes, lists = new Map() }: RouteSelection,
   discoveryCache: ObjectCache,
   earlierFindings: readonly Finding[],
   permissions: readonly Permission[],
-): Promise<Preflight> => {
+): Promise<PreflightResult> => {
   const { cluster, workload, spec, signal } = input;
-  const refs = [...router.reads(routedTarget), ...madeRefs(routedTarget), ...workload.reads(routedTarget, true)];
-  const readResult = await readAll(cluster, refs, signal);
+  const refs = [
+    ...router.reads(routedTarget),
+    ...listRouterCreatedRefs(routedTarget),
+    ...workload.reads(routedTarget, true),
+  ];
+  const readResult = await readObjectsIntoCache(cluster, refs, signal);
   if (readResult.kind === 'failed')
     return {
       kind: 'rejected',
-      findings: [...earlierFindings, problemFinding(readResult.problem, readResult.what, cluster.server)],
+      findings: [...earlierFindings, toApiErrorFinding(readResult.problem, readResult.what, cluster.server)],
     };
   const cache = mergeCaches(discoveryCache, readResult.seen);
-  const target = withSelectors(withAddress(routedTarget, router, cache), cache);
-  const routeExists = (ref: (typeof routes)[number]): boolean => objectIn(cache, ref) !== null;
-  const missingRouteFindings = await missingRoutes(cluster, routes, routeExists, signal, router.kinds, input.refused);
+  const target = withServiceSelectors(withPreviewAddress(routedTarget, router, cache), cache);
+  const routeExists = (ref: (typeof routes)[number]): boolean => getCachedObject(cache, ref) !== null;
+  const missingRouteFindings = await checkMissingRoutes(
+    cluster,
+    routes,
+    routeExists,
+    signal,
+    router.kinds,
+    input.refused,
+  );
   if (missingRouteFindings.length > 0)
     return { kind: 'rejected', findings: [...earlierFindings, ...missingRouteFindings] };
   const routeFindings = [
-    ...occupiedNames(cache, target),
+    ...checkRouterObjectNamesFree(cache, target),
     ...router.check(cache, target),
-    ...selectorWarnings(spec, target),
+    ...checkSelectorSwitchInputs(spec, target),
   ];
   const [metrics, granularityResult, cacheWithSamplePod] = await Promise.all([
-    checkMetrics(input, target, cache),
-    finestWeights(input, router, target, cache),
+    validateMetrics(input, target, cache),
+    resolveWeightGranularity(input, router, target, cache),
     withSamplePod(input, target, cache),
   ]);
   const planResult = planRolloutForTarget(
@@ -337,7 +374,7 @@ const planAndValidateRollout = async (
     metrics,
   );
   const { allow } = spec.surroundings;
-  const checkFindings = await runRules(
+  const checkFindings = await runClusterChecks(
     cluster,
     input.checks,
     { spec, target, plan: planResult.plan, fields: router.fields(cache, target), paths: input.paths },
@@ -345,33 +382,35 @@ const planAndValidateRollout = async (
     signal,
   );
   const bypassPaths = checkFindings.flatMap((finding) => finding.beside ?? []).slice(0, MAX_BYPASS_PATHS);
-  const clusterFindings = allowing(
+  const clusterFindings = downgradeAllowedErrors(
     [...routeFindings, ...granularityResult.findings, ...planResult.findings, ...checkFindings],
     allow,
   );
   const allFindings = [
     ...earlierFindings,
     ...clusterFindings,
-    ...unusedAllowances([...earlierFindings, ...clusterFindings], allow),
+    ...checkUnusedAllowEntries([...earlierFindings, ...clusterFindings], allow),
     ...metrics.findings,
-    ...(target.template === null ? [] : await checkTemplate(input, target.template)),
-    ...(planResult.plan === null ? [] : credentialsEnd(cluster.credentialsExpireAt(), input.now, planResult.plan)),
-    ...sourceCredentialsEnd(input, planResult.plan, metrics.counterIntervalMs !== null),
-    ...(planResult.plan === null ? [] : await tryChecks(input, planResult.plan, cache)),
-    ...(planResult.plan === null ? [] : await tryLoad(input, planResult.plan, cache)),
+    ...(target.template === null ? [] : await checkPodTemplate(input, target.template)),
+    ...(planResult.plan === null
+      ? []
+      : checkClusterCredentialsExpiry(cluster.credentialsExpireAt(), input.now, planResult.plan)),
+    ...checkMetricsCredentialsExpiry(input, planResult.plan, metrics.counterIntervalMs !== null),
+    ...(planResult.plan === null ? [] : await runSmokeTestsOnStable(input, planResult.plan, cache)),
+    ...(planResult.plan === null ? [] : await checkLoadRequests(input, planResult.plan, cache)),
   ];
   if (planResult.plan === null || hasErrors([...earlierFindings, ...clusterFindings]))
     return { kind: 'rejected', findings: allFindings };
-  const guard: Guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
-  const dryRunFindings = await dryRun(
+  const guard: FencingGuard = createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
+  const dryRunFindings = await dryRunPlannedWrites(
     { cluster, router, workload, watchdog: input.watchdog, guard, seen: cacheWithSamplePod, plan: planResult.plan },
     signal,
   );
-  const notices = spec.command === 'plan' ? [...unlikelyImages(spec), ...input.sourceNotices] : [];
+  const notices = spec.command === 'plan' ? [...checkSuspectImageNames(spec), ...input.sourceNotices] : [];
   const findings = [
     ...allFindings,
-    ...dryRunFindings.map((refusal) => withPlaceInFile(refusal, spec.manifest)),
-    ...noMetrics(spec),
+    ...dryRunFindings.map((refusal) => withManifestLocationAdvice(refusal, spec.manifest)),
+    ...checkMetricsConfigured(spec),
     ...notices,
   ];
   return hasErrors(findings)
@@ -390,12 +429,12 @@ const planAndValidateRollout = async (
  * Keeps only the routers and cluster checks that apply to this workload kind, and discovers their route kinds. A
  * workload that splits traffic itself, such as a Knative Service, has a dedicated router.
  */
-export const withAdaptersOfWorkload = async (rawInput: PreflightInput): Promise<Input> => {
+export const buildPreflightContext = async (rawInput: PreflightInput): Promise<PreflightContext> => {
   const { workload } = rawInput.spec;
   const routers = rawInput.routers.filter((router) => router.workload === workload);
   const checks = rawInput.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
-  const cluster = rememberServed(rawInput.cluster);
-  return { ...rawInput, cluster, routers, checks, paths: await pathKinds(cluster, routers, rawInput.signal) };
+  const cluster = withDiscoveryCache(rawInput.cluster);
+  return { ...rawInput, cluster, routers, checks, paths: await discoverPathKinds(cluster, routers, rawInput.signal) };
 };
 
 // The functions below read the namespace, and wait up to two minutes for transient errors to clear.
@@ -405,10 +444,10 @@ interface DiscoveryInput {
   readonly workload: Workload;
   readonly signal: AbortSignal;
   readonly clock?: Clock;
-  readonly log?: (entry: Entry) => void;
+  readonly log?: (entry: JournalEntry) => void;
 }
 
-type DiscoveryResult = Awaited<ReturnType<typeof readAll>>;
+type DiscoveryResult = Awaited<ReturnType<typeof readObjectsIntoCache>>;
 
 /** The longest wait for transient errors to clear. Most pods become ready within this time. */
 const MAX_TRANSIENT_WAIT_MS: Ms = 120_000;
@@ -427,11 +466,12 @@ const findTransientError = (cache: ObjectCache, workload: Workload, request: Wor
  * Reads the namespace, waiting until stable's new pods are ready and terminating objects are gone. Otherwise a release
  * that follows a scale-up, a node change or another release would need a manual re-run.
  */
-export const discoverWhenStable = async (
+export const readNamespaceWhenSettled = async (
   { cluster, workload, signal, clock, log }: DiscoveryInput,
   request: WorkloadRequest,
 ): Promise<DiscoveryResult> => {
-  const readNamespace = (): Promise<DiscoveryResult> => readAll(cluster, workload.discoveryReads(request), signal);
+  const readNamespace = (): Promise<DiscoveryResult> =>
+    readObjectsIntoCache(cluster, workload.discoveryReads(request), signal);
   let discovery = await readNamespace();
   if (clock === undefined || log === undefined) return discovery;
   const deadline = clock.now() + MAX_TRANSIENT_WAIT_MS;
@@ -452,32 +492,34 @@ export const discoverWhenStable = async (
  * why.
  */
 const planRolloutForTarget = (
-  { spec, run, workload }: { readonly spec: Spec; readonly run: Run; readonly workload: Workload },
+  { spec, run, workload }: { readonly spec: Spec; readonly run: RunInfo; readonly workload: Workload },
   target: Target,
   router: TrafficRouter,
   cache: ObjectCache,
-  { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: CheckedMetrics,
+  { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: MetricsCheckResult,
 ): { readonly plan: Plan | null; readonly findings: readonly Finding[] } => {
   const { stable } = workload.observe(cache, target);
   if (stable === null)
     return {
       plan: null,
       findings: [
-        finding('stable-deleted', target.deployment, 'The Deployment was deleted during the pre-flight checks.'),
+        createFinding('stable-deleted', target.deployment, 'The Deployment was deleted during the pre-flight checks.'),
       ],
     };
-  const lightReads = refsOf(
-    { router, workload, guard: guardOf(target.namespace, target.deployment, DRY_TOKEN, '') },
+  const lightReads = listPollRefs(
+    { router, workload, guard: createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
     { target },
     'light',
   );
-  const planResult = makePlan(spec, {
+  const planResult = buildRolloutPlan(spec, {
     target,
     run,
     abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
     yieldsToHelm: isRouteInChart({ spec, target, fields: router.fields(cache, target) }),
     settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
-    revertMs: settleTime(routeOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner)),
+    revertMs: getSelfHealWaitMs(
+      listRouteOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner),
+    ),
     // The count is capped at the pinned `minReplicas`, because the autoscaler may remove pods that were added after
     // that value was read.
     stableReplicas: Math.min(
@@ -495,8 +537,8 @@ const planRolloutForTarget = (
     metrics,
     calibrations,
     readsPerLook: lightReads.length,
-    smoke: plannedChecks(spec, target, cache),
-    load: plannedLoad(spec, target, cache),
+    smoke: planSmokeTests(spec, target, cache),
+    load: planLoadTest(spec, target, cache),
   });
   return planResult.ok ? planResult.value : { plan: null, findings: [planResult.problem] };
 };
@@ -509,8 +551,8 @@ const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
 const collectObjectUids = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     refs.flatMap((ref) => {
-      const uid = isListRef(ref) ? undefined : objectIn(cache, ref)?.metadata.uid;
-      return uid === undefined ? [] : [[refKey(ref), uid]];
+      const uid = isListRef(ref) ? undefined : getCachedObject(cache, ref)?.metadata.uid;
+      return uid === undefined ? [] : [[toCacheKey(ref), uid]];
     }),
   );
 
@@ -525,43 +567,49 @@ const readRouterHintObjects = async (
 ): Promise<ObjectCache> => {
   const responses = await Promise.all(refs.map(async (ref) => ({ ref, answer: await cluster.read(ref, signal) })));
   const entries = responses.flatMap(({ ref, answer }) =>
-    answer.kind === 'ok' ? [[refKey(ref), answer.value] as const] : [],
+    answer.kind === 'ok' ? [[toCacheKey(ref), answer.value] as const] : [],
   );
   return { objects: new Map(entries), lists: new Map() };
 };
 
 const buildWeightGranularityFinding = (
   fineWeights: readonly BasisPoints[],
-  { granularity, why, advice, allow }: Coarser,
+  { granularity, why, advice, allow }: GranularityLimit,
   isFineWeightAllowed: boolean,
 ): Finding => {
   const names = fineWeights.map(formatWeight);
   if (isFineWeightAllowed) {
     const keepingText = `Keeping ${names.join(', ')}`;
-    return finding('weight-granularity', 'weights', `${keepingText}: ${why.replace(/\.$/, '')}.`, null, {
+    return createFinding('weight-granularity', 'weights', `${keepingText}: ${why.replace(/\.$/, '')}.`, null, {
       allow,
       severity: 'error',
     });
   }
   const changes = fineWeights.map(
-    (weight, index) => `${names[index]} is rounded to ${formatWeight(writableWeight(weight, granularity))}`,
+    (weight, index) => `${names[index]} is rounded to ${formatWeight(roundToRouterWeight(weight, granularity))}`,
   );
-  return finding('weight-granularity', 'weights', `Weight ${changes.join(', ')}: ${why.replace(/\.$/, '')}.`, advice, {
-    allow,
-  });
+  return createFinding(
+    'weight-granularity',
+    'weights',
+    `Weight ${changes.join(', ')}: ${why.replace(/\.$/, '')}.`,
+    advice,
+    {
+      allow,
+    },
+  );
 };
 
 /**
  * Returns the router's capabilities for these routes. Unless their controller is known to support the finest weights,
  * the plan uses coarser ones, with a warning if that changes a weight.
  */
-export const finestWeights = async (
+export const resolveWeightGranularity = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },
   router: TrafficRouter,
   target: Target,
   cache: ObjectCache,
-): Promise<{ readonly abilities: Capabilities; readonly findings: readonly Finding[] }> => {
-  const listTooFineWeights = ({ granularity }: Coarser): readonly BasisPoints[] =>
+): Promise<{ readonly abilities: RouterCapabilities; readonly findings: readonly Finding[] }> => {
+  const listTooFineWeights = ({ granularity }: GranularityLimit): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
   const initialLimit = router.coarser?.(cache, target) ?? null;
   if (initialLimit === null) return { abilities: router.abilities, findings: [] };
@@ -570,7 +618,7 @@ export const finestWeights = async (
   const hints = await readRouterHintObjects(cluster, router.hints?.(cache, target) ?? [], signal);
   const confirmedLimit = router.coarser?.(mergeCaches(cache, hints), target) ?? null;
   if (confirmedLimit === null) return { abilities: router.abilities, findings: [] };
-  const isFineWeightAllowed = isAllowed(confirmedLimit.allow, spec.surroundings.allow);
+  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.surroundings.allow);
   return {
     abilities: isFineWeightAllowed ? router.abilities : coarseCapabilities,
     findings: [buildWeightGranularityFinding(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed)],

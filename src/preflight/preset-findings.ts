@@ -1,6 +1,6 @@
 import type { RuleId } from '../findings/catalog/index.ts';
-import { type Finding, finding } from '../findings/finding.ts';
-import { sentence } from '../findings/sentence.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { toSentence } from '../findings/sentence.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
@@ -13,9 +13,9 @@ export interface ResolvedPresets {
   readonly findings: readonly Finding[];
 }
 
-export const AUTO = 'auto';
+export const AUTO_PRESET = 'auto';
 
-export interface Resolved extends ResolvedPresets {
+export interface PresetResolution extends ResolvedPresets {
   /** True if the metrics provider could not be queried. */
   readonly isUnreachable: boolean;
 }
@@ -26,22 +26,22 @@ const rejectPreset = (
   message: string,
   advice: string | null,
   options: Pick<Finding, 'passes'> = {},
-): Resolved => ({
+): PresetResolution => ({
   metrics: [],
-  findings: [finding(rule, whereOf(spec), message, advice, options)],
+  findings: [createFinding(rule, formatMetricLocation(spec), message, advice, options)],
   isUnreachable: false,
 });
 
 /** Marks a finding as possibly transient, because the next scrapes may create the missing series. */
 const MAY_BE_TRANSIENT = { passes: 'perhaps' } as const;
 
-export const whereOf = ({ name }: { readonly name: string }): string => `metric "${name}"`;
+export const formatMetricLocation = ({ name }: { readonly name: string }): string => `metric "${name}"`;
 
 /**
  * The reason why a preset is unusable: it has no usable series (`empty`), or cannot distinguish canary from stable
  * (`blended`).
  */
-export type Polled =
+export type PresetMiss =
   | {
       readonly kind: 'empty';
       readonly preset: Preset;
@@ -51,36 +51,45 @@ export type Polled =
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };
 
-export const metricOf = (selector: string): string => selector.slice(0, selector.indexOf('{'));
+export const getSelectorMetricName = (selector: string): string => selector.slice(0, selector.indexOf('{'));
 
-export type Named = Pick<Preset, 'name' | 'advice'>;
+export type PresetSummary = Pick<Preset, 'name' | 'advice'>;
 
-export const chosenFinding = (spec: PresetSpec, { name }: Named, { requests }: PresetVariant): Finding =>
-  finding(
+export const buildPresetSelectedFinding = (
+  spec: PresetSpec,
+  { name }: PresetSummary,
+  { requests }: PresetVariant,
+): Finding =>
+  createFinding(
     'preset-auto-selected',
-    whereOf(spec),
-    `\`preset: auto\` found \`${metricOf(requests)}\` and selected the \`${name}\` preset.`,
+    formatMetricLocation(spec),
+    `\`preset: auto\` found \`${getSelectorMetricName(requests)}\` and selected the \`${name}\` preset.`,
     `Set \`preset: ${name}\` to pin it.`,
   );
 
 const formatMetricsInputSnippet = ({ requests, failures }: PresetVariant): string =>
   `metrics: |\n  - name: errors\n    requests: ${requests}\n    failures: ${failures}`;
 
-export const ownChosen = (spec: PresetSpec, variant: PresetVariant): Finding =>
-  finding(
+export const buildAppCounterSelectedFinding = (spec: PresetSpec, variant: PresetVariant): Finding =>
+  createFinding(
     'preset-auto-selected',
-    whereOf(spec),
-    `\`preset: auto\` selected \`${metricOf(variant.requests)}\`, which counts stable's requests by status code.`,
+    formatMetricLocation(spec),
+    `\`preset: auto\` selected \`${getSelectorMetricName(variant.requests)}\`, which counts stable's requests by status code.`,
     `To pin the error rate to this counter, set:\n${formatMetricsInputSnippet(variant)}`,
   );
 
 const MAX_NAMED_COUNTERS = 5;
 
 /** Rejects app counters that may count either incoming or outgoing requests. Returns null if there are no counters. */
-export const ownUnclear = (spec: PresetSpec, counters: readonly PresetVariant[]): Resolved | null => {
+export const rejectAmbiguousCounters = (
+  spec: PresetSpec,
+  counters: readonly PresetVariant[],
+): PresetResolution | null => {
   const [first] = counters;
   if (first === undefined) return null;
-  const names = formatCodeList(counters.slice(0, MAX_NAMED_COUNTERS).map(({ requests }) => metricOf(requests)));
+  const names = formatCodeList(
+    counters.slice(0, MAX_NAMED_COUNTERS).map(({ requests }) => getSelectorMetricName(requests)),
+  );
   const message = `Stable's pods expose counters with a status label (${names}), but \`preset: auto\` cannot determine whether they count incoming or outgoing requests.`;
   return rejectPreset(
     'preset-ambiguous-counter',
@@ -91,28 +100,41 @@ export const ownUnclear = (spec: PresetSpec, counters: readonly PresetVariant[])
   );
 };
 
-export const onlyHalf = (spec: PresetSpec, { name }: Named, calls: 'http' | 'grpc'): Finding =>
-  finding(
+export const buildOneProtocolFinding = (spec: PresetSpec, { name }: PresetSummary, calls: 'http' | 'grpc'): Finding =>
+  createFinding(
     'preset-one-protocol',
-    whereOf(spec),
+    formatMetricLocation(spec),
     `The \`${name}\` preset analyses only the ${calls === 'http' ? 'HTTP requests' : 'gRPC calls'} on these routes.`,
     `Add a separate metric for the ${calls === 'http' ? 'gRPC calls' : 'HTTP requests'}.`,
   );
 
-export const noLatency = (spec: PresetSpec, { name, advice }: Named, { histogram }: PresetVariant): Finding => {
+export const buildNoLatencyFinding = (
+  spec: PresetSpec,
+  { name, advice }: PresetSummary,
+  { histogram }: PresetVariant,
+): Finding => {
   const reason =
     histogram === null
       ? 'the preset has no histogram'
-      : `the metrics provider has no \`${metricOf(histogram)}\` series for stable`;
+      : `the metrics provider has no \`${getSelectorMetricName(histogram)}\` series for stable`;
   const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
   return spec.bound === null
-    ? finding('preset-no-latency', whereOf(spec), `${message}.`, advice, { severity: 'warning' })
-    : finding('preset-no-latency', whereOf(spec), `${message}. \`bound\` requires a latency histogram.`, advice);
+    ? createFinding('preset-no-latency', formatMetricLocation(spec), `${message}.`, advice, { severity: 'warning' })
+    : createFinding(
+        'preset-no-latency',
+        formatMetricLocation(spec),
+        `${message}. \`bound\` requires a latency histogram.`,
+        advice,
+      );
 };
 
-export const notUsable = (spec: PresetSpec, presets: readonly Preset[], miss: Polled | null): Resolved => {
+export const rejectUnusablePreset = (
+  spec: PresetSpec,
+  presets: readonly Preset[],
+  miss: PresetMiss | null,
+): PresetResolution => {
   if (miss === null) {
-    const presetNames = [AUTO, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
+    const presetNames = [AUTO_PRESET, ...presets.map(({ name }) => name)].map((name) => `\`${name}\``).join(' ');
     return rejectPreset(
       'preset-unknown',
       spec,
@@ -135,7 +157,7 @@ export const notUsable = (spec: PresetSpec, presets: readonly Preset[], miss: Po
     'preset-no-data',
     spec,
     message,
-    `${sentence(preset.advice)} \`preset: auto\` tries all presets.`,
+    `${toSentence(preset.advice)} \`preset: auto\` tries all presets.`,
     MAY_BE_TRANSIENT,
   );
 };
@@ -145,7 +167,7 @@ const getInseparablePresetAdvice = ({ kind, blended, advice }: Preset): string =
 
 const formatCodeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-export const nothingFound = (spec: PresetSpec, misses: readonly Polled[]): Resolved => {
+export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]): PresetResolution => {
   const counters = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.counters : []));
   const [noStatusReason] = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.blind : []));
   const inseparableMisses = misses.flatMap((miss) => (miss.kind === 'blended' ? [miss] : []));
@@ -160,7 +182,7 @@ export const nothingFound = (spec: PresetSpec, misses: readonly Polled[]): Resol
       ? []
       : [`these presets cannot distinguish the versions here: ${inseparableNotes.join('; ')}`]),
   ]
-    .map(sentence)
+    .map(toSentence)
     .join(' ');
   const names = counters.length === 0 ? '' : ` Looked for ${formatCodeList([...new Set(counters)])}.`;
   const advice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;

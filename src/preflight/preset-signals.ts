@@ -1,15 +1,15 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
-import { podTicks } from '../analysis/history.ts';
-import { requestSeries } from '../analysis/new-series.ts';
-import { total } from '../analysis/overdispersion-estimate.ts';
-import { arePaths, isProbeRoute, routeLabelsOf, routeOf } from '../analysis/routes.ts';
-import { countedProbes, countsScrapes } from '../analysis/user-history.ts';
+import { listPodIntervals } from '../analysis/history.ts';
+import { listRequestSeries } from '../analysis/new-series.ts';
+import { sumRequestCounts } from '../analysis/overdispersion-estimate.ts';
+import { areRouteLabelsPaths, detectRouteLabels, isProbeRoute, readRouteFromLabels } from '../analysis/routes.ts';
+import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/user-history.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
 import type { PodProbe } from '../kube/objects/pod-probes.ts';
-import { isStatus, isStatusLabel } from '../promql/statuses.ts';
-import { labelsOf, type Sample, type Series } from '../rollout/model/sample.ts';
-import { isOn, type Probe, type Signals } from '../rollout/model/signals.ts';
+import { isStatusCodeOrClass, isStatusLabel } from '../promql/statuses.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
+import { type CountedProbe, isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
 import type { Ms } from '../util/units.ts';
 
 /**
@@ -26,7 +26,9 @@ const RECENT_WINDOW_MS: Ms = 2 * 60_000;
 type Labels = ReadonlyMap<string, string>;
 
 const findStatusLabel = (series: readonly Labels[]): string | null =>
-  series.flatMap((labels) => [...labels]).find(([name, value]) => isStatusLabel(name) && isStatus(value))?.[0] ?? null;
+  series
+    .flatMap((labels) => [...labels])
+    .find(([name, value]) => isStatusLabel(name) && isStatusCodeOrClass(value))?.[0] ?? null;
 
 /**
  * Returns the label that identifies the pod, or null. Linkerd's inbound proxy counts requests per pod, including health
@@ -36,7 +38,7 @@ const findPodLabel = (selector: string): string | null =>
   /(\w+)=~"\{\{pods\}\}"/.exec(selector)?.[1] ?? (selector.includes('direction="inbound"') ? 'pod' : null);
 
 const sortRoutesByRequestCount = (series: readonly Series[], routeLabels: readonly string[]): readonly string[] =>
-  [...Map.groupBy(series, ({ id }) => routeOf(labelsOf(id), routeLabels))]
+  [...Map.groupBy(series, ({ id }) => readRouteFromLabels(parseSeriesLabels(id), routeLabels))]
     .map(([route, routeSeries]) => ({
       route,
       requests: routeSeries.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0),
@@ -52,8 +54,8 @@ const selectCountedProbes = (
   podProbes: readonly PodProbe[],
   routeLabels: readonly string[],
   routes: readonly string[],
-): readonly Probe[] => {
-  if (arePaths(routeLabels))
+): readonly CountedProbe[] => {
+  if (areRouteLabelsPaths(routeLabels))
     return podProbes.flatMap(({ path, everyMs, isStartup }) =>
       !isProbeRoute(path) && routes.includes(path) ? [{ route: path, everyMs, isStartup }] : [],
     );
@@ -66,16 +68,16 @@ const selectCountedProbes = (
  * Completes the signals of a preset's metric from stable's series. `history` is null if the metrics provider keeps
  * none.
  */
-export const withSeriesRead = (
+export const withDetectedSignals = (
   metric: EvidenceSpec,
   { history, current }: { readonly history: Sample | null; readonly current: Sample | null },
   podProbes: readonly PodProbe[],
 ): EvidenceSpec => {
   if (metric.signals === undefined) return metric;
-  const usableHistory = requestSeries(history).length > 0 ? history : null;
-  const series = requestSeries(usableHistory ?? current);
-  const labels = series.map(({ id }) => labelsOf(id));
-  const routeLabels = routeLabelsOf(labels);
+  const usableHistory = listRequestSeries(history).length > 0 ? history : null;
+  const series = listRequestSeries(usableHistory ?? current);
+  const labels = series.map(({ id }) => parseSeriesLabels(id));
+  const routeLabels = detectRouteLabels(labels);
   const routes = sortRoutesByRequestCount(series, routeLabels);
   const podLabel = findPodLabel(metric.kind === 'counted' ? metric.requests : metric.histogram);
   const trackedRoutes = routes.filter((route) => !isProbeRoute(route)).slice(0, MAX_INITIAL_ROUTES);
@@ -86,17 +88,17 @@ export const withSeriesRead = (
     routeLabels,
     routes: trackedRoutes,
   };
-  if (podLabel === null || !isOn(metric.signals, 'exclude-probes')) return { ...metric, signals };
+  if (podLabel === null || !isSignalEnabled(metric.signals, 'exclude-probes')) return { ...metric, signals };
   const signalsWithProbes = {
     ...signals,
-    probes: countedProbes(usableHistory, signals, selectCountedProbes(podProbes, routeLabels, routes)),
+    probes: selectProbesCountedByApp(usableHistory, signals, selectCountedProbes(podProbes, routeLabels, routes)),
   };
-  const areProbesSeparable = arePaths(routeLabels) || routes.some(isProbeRoute);
+  const areProbesSeparable = areRouteLabelsPaths(routeLabels) || routes.some(isProbeRoute);
   return {
     ...metric,
     signals: areProbesSeparable
       ? signalsWithProbes
-      : { ...signalsWithProbes, scrapes: countsScrapes(usableHistory, signalsWithProbes) },
+      : { ...signalsWithProbes, scrapes: detectWhetherScrapesAreCounted(usableHistory, signalsWithProbes) },
   };
 };
 
@@ -104,16 +106,19 @@ export const withSeriesRead = (
  * Adds stable's normal ratio of failed or slow requests. `history` must exclude health probes. `bounds` holds the
  * latency bucket bounds, or null for the error rate.
  */
-export const withBaseline = (
+export const withStableBaseline = (
   metric: EvidenceSpec,
   history: Sample | null,
   bounds: readonly (number | null)[],
 ): EvidenceSpec => {
   if (metric.signals === undefined || history === null) return metric;
   const baseline = bounds.flatMap((bound) => {
-    const ticks = podTicks(history, bound);
+    const ticks = listPodIntervals(history, bound);
     const end = ticks.reduce((newest, { to }) => Math.max(newest, to), 0);
-    const [overallTotals, recentTotals] = [total(ticks), total(ticks.filter(({ to }) => to > end - RECENT_WINDOW_MS))];
+    const [overallTotals, recentTotals] = [
+      sumRequestCounts(ticks),
+      sumRequestCounts(ticks.filter(({ to }) => to > end - RECENT_WINDOW_MS)),
+    ];
     return overallTotals.requests === 0
       ? []
       : Math.max(

@@ -1,27 +1,27 @@
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
-import { HTTP_ERRORS, isStatusLabel, statusClass } from '../promql/statuses.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import { getHttpStatusClass, HTTP_ERROR_PATTERN, isStatusLabel } from '../promql/statuses.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { BoundQuery, Series } from '../rollout/model/sample.ts';
-import type { AskedMetric, CountedSpec, LatencySpec, MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
+import type { ConfiguredMetric, CountedSpec, LatencySpec, MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
 import {
-  AUTO,
-  chosenFinding,
-  metricOf,
-  type Named,
-  noLatency,
-  nothingFound,
-  notUsable,
-  onlyHalf,
-  ownChosen,
-  ownUnclear,
-  type Polled,
-  type Resolved,
+  AUTO_PRESET,
+  buildAppCounterSelectedFinding,
+  buildNoLatencyFinding,
+  buildOneProtocolFinding,
+  buildPresetSelectedFinding,
+  formatMetricLocation,
+  getSelectorMetricName,
+  type PresetMiss,
+  type PresetResolution,
+  type PresetSummary,
   type ResolvedPresets,
-  whereOf,
+  rejectAmbiguousCounters,
+  rejectAutoPreset,
+  rejectUnusablePreset,
 } from './preset-findings.ts';
 
 /** The label matchers with which presets select a version's pods. */
@@ -58,7 +58,9 @@ const listStandardLabelVariants = ({ variants }: Preset): readonly PresetVariant
 
 /** Lists the alternative labels under which the metrics provider may store stable's pods. */
 const listAlternativePodLabels = (presets: readonly Preset[]): readonly AlternativePodLabels[] => {
-  const names = [...new Set(presets.flatMap(listStandardLabelVariants).map(({ requests }) => metricOf(requests)))];
+  const names = [
+    ...new Set(presets.flatMap(listStandardLabelVariants).map(({ requests }) => getSelectorMetricName(requests))),
+  ];
   return names.length === 0
     ? []
     : ALTERNATIVE_POD_MATCHERS.map((pods) => ({ pods, any: `{__name__=~"${names.join('|')}", ${pods}}` }));
@@ -94,7 +96,7 @@ const DEFAULT_METRIC_OPTIONS = {
   slo: null,
 } as const;
 
-export const browsing =
+export const createSeriesBrowser =
   (
     source: Pick<MetricsProvider, 'sample'>,
     bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
@@ -126,7 +128,10 @@ const UNRELATED_COUNTER_NAME =
   /client|outgoing|outbound|egress|upstream|external|promhttp|size|bytes|active|error|fail|exception/i;
 const INCOMING_COUNTER_NAME = /^(?:https?_)?(?:requests?|responses?)_|(?:^|_)(?:server|incoming|inbound)_/;
 
-export const ownCounters = async (browse: SeriesBrowser, deployment: string): Promise<readonly AppCounter[]> => {
+export const discoverAppCounters = async (
+  browse: SeriesBrowser,
+  deployment: string,
+): Promise<readonly AppCounter[]> => {
   for (const pods of ALL_POD_MATCHERS) {
     const counters = extractAppCounters(
       await browse(`{__name__=~"${REQUEST_COUNTER_NAME_PATTERN}", ${pods}}`),
@@ -151,7 +156,7 @@ const extractAppCounters = (series: readonly Series[], pods: string, deployment:
     return {
       calls: 'http',
       requests: `${name}{${pods}, ${status}!=""}`,
-      failures: `${name}{${pods}, ${status}=~"${HTTP_ERRORS}"}`,
+      failures: `${name}{${pods}, ${status}=~"${HTTP_ERROR_PATTERN}"}`,
       ...findMatchingHistogram(name, names, pods),
       isServed: /_(?:total|count)$/.test(name) && INCOMING_COUNTER_NAME.test(stripAppPrefix(name, deployment)),
     };
@@ -169,7 +174,7 @@ const findStatusLabelWithSuccesses = (labelSets: readonly Labels[]): string | un
     .flatMap((labels) => Object.entries(labels))
     .find(
       ([label, value]) =>
-        SAFE_PROMETHEUS_NAME.test(label) && isStatusLabel(label) && [2, 3].includes(statusClass(value) ?? 0),
+        SAFE_PROMETHEUS_NAME.test(label) && isStatusLabel(label) && [2, 3].includes(getHttpStatusClass(value) ?? 0),
     )?.[0];
 
 /** Finds the latency histogram whose name has the same prefix as the counter. */
@@ -197,7 +202,7 @@ const findMatchingHistogram = (
  * `allow` accepts means that the data would not show failures. Any other finding means that the query failed or the
  * data is unusable.
  */
-export type Probe = (metric: MetricSpec) => Promise<boolean | Finding>;
+export type MetricProbe = (metric: MetricSpec) => Promise<boolean | Finding>;
 
 /**
  * Resolves each `preset` to counter and latency metrics that have data for stable. `auto` takes the first preset that
@@ -206,15 +211,15 @@ export type Probe = (metric: MetricSpec) => Promise<boolean | Finding>;
  * unreachable.
  */
 export const resolvePresets = async (
-  configuredMetrics: readonly AskedMetric[],
+  configuredMetrics: readonly ConfiguredMetric[],
   presets: readonly Preset[],
   target: Target,
-  probe: Probe,
+  probe: MetricProbe,
   browse: SeriesBrowser = async () => [],
 ): Promise<ResolvedPresets> => {
   const metrics: MetricSpec[] = [];
   const findings: Finding[] = [];
-  const probeForData: Probe = async (metric) => {
+  const probeForData: MetricProbe = async (metric) => {
     const probeResult = await probe(metric);
     return typeof probeResult === 'object' &&
       probeResult.code === 'metric-not-found' &&
@@ -243,10 +248,10 @@ const resolvePreset = async (
   spec: PresetSpec,
   presets: readonly Preset[],
   target: Target,
-  probe: Probe,
+  probe: MetricProbe,
   browse: SeriesBrowser,
-): Promise<Resolved> => {
-  const isAuto = spec.preset === AUTO;
+): Promise<PresetResolution> => {
+  const isAuto = spec.preset === AUTO_PRESET;
   const candidates = isAuto ? presets : presets.filter(({ name }) => name === spec.preset);
   const standardResult = await resolveFirstPresetWithData(spec, candidates, target, probe, browse);
   if (!Array.isArray(standardResult)) return standardResult;
@@ -262,8 +267,8 @@ const resolvePreset = async (
     );
     if (!Array.isArray(alternativeResult)) return alternativeResult;
   }
-  if (!isAuto) return notUsable(spec, presets, standardResult[0] ?? null);
-  return (await resolveFromAppCounters(spec, target, probe, browse)) ?? nothingFound(spec, standardResult);
+  if (!isAuto) return rejectUnusablePreset(spec, presets, standardResult[0] ?? null);
+  return (await resolveFromAppCounters(spec, target, probe, browse)) ?? rejectAutoPreset(spec, standardResult);
 };
 
 /**
@@ -273,14 +278,14 @@ const resolvePreset = async (
 const resolveFromAppCounters = async (
   spec: PresetSpec,
   target: Target,
-  probe: Probe,
+  probe: MetricProbe,
   browse: SeriesBrowser,
-): Promise<Resolved | null> => {
-  const counters = detectRouteProtocols(target) === 'grpc' ? [] : await ownCounters(browse, target.deployment);
+): Promise<PresetResolution | null> => {
+  const counters = detectRouteProtocols(target) === 'grpc' ? [] : await discoverAppCounters(browse, target.deployment);
   const variant = counters.find(({ isServed }) => isServed);
-  if (variant === undefined) return ownUnclear(spec, counters);
+  if (variant === undefined) return rejectAmbiguousCounters(spec, counters);
   const preset = { name: 'http', advice: CUSTOM_HISTOGRAM_ADVICE };
-  return buildPresetMetrics(spec, { preset, variant }, target, probe, ownChosen(spec, variant));
+  return buildPresetMetrics(spec, { preset, variant }, target, probe, buildAppCounterSelectedFinding(spec, variant));
 };
 
 /** Returns the metrics of the first preset that has data, or else the reason why each preset is unusable. */
@@ -288,10 +293,10 @@ const resolveFirstPresetWithData = async (
   spec: PresetSpec,
   candidates: readonly Preset[],
   target: Target,
-  probe: Probe,
+  probe: MetricProbe,
   browse: SeriesBrowser,
-): Promise<Resolved | Polled[]> => {
-  const misses: Polled[] = [];
+): Promise<PresetResolution | PresetMiss[]> => {
+  const misses: PresetMiss[] = [];
   for (const preset of candidates) {
     const outcome = await findPresetVariantWithData(spec, preset, target, probe);
     if (outcome.kind === 'unasked') return { metrics: [], findings: [outcome.finding], isUnreachable: true };
@@ -312,12 +317,12 @@ const findPresetVariantWithData = async (
   spec: PresetSpec,
   preset: Preset,
   target: Target,
-  probe: Probe,
-): Promise<PresetMatch | Polled | { readonly kind: 'unasked'; readonly finding: Finding }> => {
-  const inseparableReason = whyNotSeparate(preset, target);
+  probe: MetricProbe,
+): Promise<PresetMatch | PresetMiss | { readonly kind: 'unasked'; readonly finding: Finding }> => {
+  const inseparableReason = explainInseparablePreset(preset, target);
   // An explicitly named preset always reports why it cannot distinguish the versions. With `auto`, a preset without
   // variants reports it only if the provider has its series.
-  if (inseparableReason !== null && (spec.preset !== AUTO || preset.variants.length > 0))
+  if (inseparableReason !== null && (spec.preset !== AUTO_PRESET || preset.variants.length > 0))
     return { kind: 'blended', preset, why: inseparableReason };
   const variants = preset.variants.filter((variant) => explainUnsuitableVariant(variant, target) === null);
   const noStatusReasons: string[] = [];
@@ -329,7 +334,7 @@ const findPresetVariantWithData = async (
     else if (probeResult) return { kind: 'found', preset, variant };
   }
   const { blended } = preset;
-  const counters = [...new Set(variants.map(({ requests }) => metricOf(requests)))];
+  const counters = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
   if (blended === null) return { kind: 'empty', preset, counters, blind: noStatusReasons };
   const selectors = { requests: blended.requests, failures: blended.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
@@ -342,7 +347,7 @@ const findPresetVariantWithData = async (
 /**
  * Explains why none of a preset's metrics can distinguish canary from stable for this target. Returns null if one can.
  */
-export const whyNotSeparate = (preset: Preset, target: Target): string | null => {
+export const explainInseparablePreset = (preset: Preset, target: Target): string | null => {
   if (preset.variants.length === 0)
     return preset.blended?.why ?? `${preset.title} does not break down its metrics by version`;
   const reasons = preset.variants.map((variant) => explainUnsuitableVariant(variant, target));
@@ -350,7 +355,7 @@ export const whyNotSeparate = (preset: Preset, target: Target): string | null =>
 };
 
 const explainUnsuitableVariant = (variant: PresetVariant, target: Target): string | null => {
-  const placeholders = placeholdersIn(variant.requests).map(({ name }) => name);
+  const placeholders = findPlaceholders(variant.requests).map(({ name }) => name);
   const isByService = !placeholders.includes('pods') && !placeholders.includes('deployment');
   if (isByService && target.subsets !== undefined)
     return `requests are counted per Service, and Service ${target.service} also selects other workloads' pods`;
@@ -376,20 +381,20 @@ const detectRouteProtocols = ({ routes }: Target): 'grpc' | 'both' | 'open' => {
 
 const buildPresetMetrics = async (
   spec: PresetSpec,
-  { preset, variant }: { readonly preset: Named; readonly variant: PresetVariant },
+  { preset, variant }: { readonly preset: PresetSummary; readonly variant: PresetVariant },
   target: Target,
-  probe: Probe,
-  selectionFinding: Finding = chosenFinding(spec, preset, variant),
-): Promise<Resolved> => {
+  probe: MetricProbe,
+  selectionFinding: Finding = buildPresetSelectedFinding(spec, preset, variant),
+): Promise<PresetResolution> => {
   // A metric without its own `name` is named after the preset.
-  const name = spec.name === AUTO ? preset.name : spec.name;
+  const name = spec.name === AUTO_PRESET ? preset.name : spec.name;
   const latency = buildLatencyMetric(spec, `${name}: latency`, variant, target);
   const probeResult = latency === null ? false : await probe(latency);
   if (typeof probeResult === 'object') return { metrics: [], findings: [probeResult], isUnreachable: true };
   const notes = [
-    ...(spec.preset === AUTO ? [selectionFinding] : []),
+    ...(spec.preset === AUTO_PRESET ? [selectionFinding] : []),
     ...(detectRouteProtocols(target) === 'both' && variant.calls !== 'any'
-      ? [onlyHalf(spec, preset, variant.calls)]
+      ? [buildOneProtocolFinding(spec, preset, variant.calls)]
       : []),
   ];
   if (latency !== null && probeResult) {
@@ -397,7 +402,7 @@ const buildPresetMetrics = async (
     return { metrics, findings: notes, isUnreachable: false };
   }
   const metrics = [buildErrorRateMetric(spec, name, variant, target)];
-  return { metrics, findings: [...notes, noLatency(spec, preset, variant)], isUnreachable: false };
+  return { metrics, findings: [...notes, buildNoLatencyFinding(spec, preset, variant)], isUnreachable: false };
 };
 
 /**
@@ -408,16 +413,18 @@ const buildMetricsWithAppHistogram = async (
   spec: PresetSpec,
   match: PresetMatch,
   target: Target,
-  probe: Probe,
+  probe: MetricProbe,
   browse: SeriesBrowser,
-): Promise<Resolved> => {
+): Promise<PresetResolution> => {
   if (match.preset.kind !== 'application') return buildPresetMetrics(spec, match, target, probe);
   const { variant } = match;
   const preset = { name: match.preset.name, advice: CUSTOM_HISTOGRAM_ADVICE };
   const standardResult = await buildPresetMetrics(spec, { preset, variant }, target, probe);
   if (standardResult.metrics.length !== 1) return standardResult;
-  const counters = await ownCounters(browse, target.deployment);
-  const appCounter = counters.find(({ requests }) => metricOf(requests) === metricOf(variant.requests));
+  const counters = await discoverAppCounters(browse, target.deployment);
+  const appCounter = counters.find(
+    ({ requests }) => getSelectorMetricName(requests) === getSelectorMetricName(variant.requests),
+  );
   if (appCounter?.histogram == null) return standardResult;
   const variantWithHistogram = { ...variant, histogram: appCounter.histogram, unit: appCounter.unit };
   return buildPresetMetrics(spec, { preset, variant: variantWithHistogram }, target, probe);
@@ -427,9 +434,9 @@ const checkDuplicateMetricNames = (metrics: readonly MetricSpec[]): readonly Fin
   const names = metrics.map(({ name }) => name);
   const duplicateNames = [...new Set(names.filter((name, index) => names.indexOf(name) !== index))];
   return duplicateNames.map((name) =>
-    finding(
+    createFinding(
       'metrics-duplicate-name',
-      whereOf({ name }),
+      formatMetricLocation({ name }),
       'Two metrics have this name.',
       'Give the preset a different `name`.',
     ),
@@ -465,10 +472,12 @@ const buildErrorRateMetric = (
   target: Target,
 ): CountedSpec => {
   const statuses =
-    unanswered === undefined || spec.off?.includes('unanswered') ? HTTP_ERRORS : `${HTTP_ERRORS}|${unanswered}`;
+    unanswered === undefined || spec.off?.includes('unanswered')
+      ? HTTP_ERROR_PATTERN
+      : `${HTTP_ERROR_PATTERN}|${unanswered}`;
   const buildVersionSelectors = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
     requests: expandRoutePlaceholders(requests, target),
-    failures: expandRoutePlaceholders(failures.replace(`"${HTTP_ERRORS}"`, `"${statuses}"`), target),
+    failures: expandRoutePlaceholders(failures.replace(`"${HTTP_ERROR_PATTERN}"`, `"${statuses}"`), target),
   });
   const { ceiling, floor, slo } = spec;
   const canaryOverride = canary === undefined ? {} : { canary: buildVersionSelectors(canary) };

@@ -1,8 +1,8 @@
 // Validates `preview`, `match`, `mirror` and `sticky` against the router.
-import { type Finding, finding } from '../findings/finding.ts';
-import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { cohortText, PLAIN_ADDRESS } from '../rollout/model/cohort-text.ts';
+import { describeCohort, SHELL_SAFE_ADDRESS_PATTERN } from '../rollout/model/cohort-text.ts';
 import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
@@ -22,10 +22,10 @@ const formatSupportingRouters = (routers: readonly TrafficRouter[], { kind }: Co
 
 /** Reports that canary pods would also serve the testers, whose requests would then influence the canary analysis. */
 const buildPreviewCountedFinding = (cohort: Cohort, reason: string): Finding =>
-  finding(
+  createFinding(
     'preview-counted',
     PREVIEW_INPUT,
-    `${reason}, so canary pods would serve requests with ${cohortText(cohort)}, and those requests would count in the canary analysis.`,
+    `${reason}, so canary pods would serve requests with ${describeCohort(cohort)}, and those requests would count in the canary analysis.`,
     'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
     { allow: 'counted-preview' },
   );
@@ -43,10 +43,10 @@ const configurePreview = (
   // A workload that manages its own revisions, such as a Knative Service, has no pod or Service for testers.
   const hasPreviewBackend = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
   if (!hasPreviewBackend || router.preview === undefined || !router.abilities[cohort.kind]) {
-    const reason = `Router \`${router.name}\` cannot match requests by ${cohortText(cohort)}.`;
+    const reason = `Router \`${router.name}\` cannot match requests by ${describeCohort(cohort)}.`;
     const advice = `Supported routers: ${formatSupportingRouters(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
-    return { target: targetWithoutPreview, findings: [finding('preview-unsupported', where, reason, advice)] };
+    return { target: targetWithoutPreview, findings: [createFinding('preview-unsupported', where, reason, advice)] };
   }
   if (spec.match !== undefined)
     return { target: { ...targetWithoutPreview, preview: { cohort, own: null, match: true } }, findings: [] };
@@ -75,16 +75,18 @@ export const withPreviewAndMirror = (
 };
 
 /** Adds the address at which testers reach the preview. The routes must already be in the cache. */
-export const withAddress = (target: Target, router: TrafficRouter, cache: ObjectCache): Target => {
+export const withPreviewAddress = (target: Target, router: TrafficRouter, cache: ObjectCache): Target => {
   const { preview, service, routes } = target;
   if (preview === undefined || service === null) return target;
   const [address] = routes.flatMap((ref) => {
-    const object = objectIn(cache, ref);
+    const object = getCachedObject(cache, ref);
     const routeAddress = object === null ? null : (router.preview?.address(object, service) ?? null);
     // If the route's path is a pattern, the host alone is used as the address.
     return routeAddress === null
       ? []
-      : [routeAddress, routeAddress.split('/')[0] ?? ''].filter((candidate) => PLAIN_ADDRESS.test(candidate));
+      : [routeAddress, routeAddress.split('/')[0] ?? ''].filter((candidate) =>
+          SHELL_SAFE_ADDRESS_PATTERN.test(candidate),
+        );
   });
   return address === undefined ? target : { ...target, preview: { ...preview, address } };
 };
@@ -102,7 +104,7 @@ const configureMirror = (
     return {
       target,
       findings: [
-        finding(
+        createFinding(
           'mirror-unsupported',
           'mirror',
           `Router \`${router.name}\` cannot mirror a percentage of requests.`,
@@ -111,7 +113,7 @@ const configureMirror = (
       ],
     };
   }
-  const sideEffectsFinding = finding(
+  const sideEffectsFinding = createFinding(
     'mirror-repeated-requests',
     'mirror',
     `The new version would receive copies of ${formatWeight(mirror)} of requests and repeat their side effects, including orders and payments.`,

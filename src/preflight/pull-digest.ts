@@ -1,21 +1,34 @@
 // Resolves an image's digest by having a kubelet pull it. The node uses stable's pull credentials, so the runner needs
 // no access to the registry.
-import { asKind } from '../kube/objects/built-in.ts';
-import { fitName, MARK_PREFIX, shortHash } from '../kube/objects/fencing-tokens.ts';
-import { registryDigest } from '../kube/objects/image-id.ts';
-import { podTrouble } from '../kube/objects/job-outcome.ts';
-import { MANAGED_BY, MANAGER } from '../kube/objects/managed.ts';
-import { CONFIG_MAP, type KubeObject, listRef, type ObjectRef, objectRef, POD } from '../kube/objects/objects.ts';
-import { cannotStart } from '../kube/objects/pod-start.ts';
-import { containerStatusesOf, hasFinished } from '../kube/objects/pods.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../kube/objects/fencing-tokens.ts';
+import { findRegistryDigest } from '../kube/objects/image-id.ts';
+import { describeWhyPodIsPending } from '../kube/objects/job-outcome.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../kube/objects/managed.ts';
+import {
+  CONFIG_MAP,
+  createListRef,
+  createObjectRef,
+  type KubeObject,
+  type ObjectRef,
+  POD,
+} from '../kube/objects/objects.ts';
+import { findPermanentStartFailure } from '../kube/objects/pod-start.ts';
+import { hasPodFinished, listContainerStatuses } from '../kube/objects/pods.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import { formatDuration } from '../util/format.ts';
-import { type Fields, fieldsOf } from '../util/shape.ts';
+import { asRecord, type UnknownRecord } from '../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
-import { type Container, type Deployment, items, plain, toJson } from '../workloads/deployment/read/shape.ts';
+import {
+  asRecordArray,
+  type ContainerEntry,
+  type Deployment,
+  toJson,
+  toSanitizedLine,
+} from '../workloads/deployment/read/shape.ts';
 
-export interface Pulling {
+export interface DigestPullContext {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly cancelled: AbortSignal;
@@ -25,7 +38,7 @@ export interface Pulling {
   readonly stable: Deployment;
 }
 
-const PULL_POD_LABEL = `${MARK_PREFIX}pull`;
+const PULL_POD_LABEL = `${ANNOTATION_PREFIX}pull`;
 const POLL_MS: Ms = 1_000;
 const createRequestTimeout = (): AbortSignal => AbortSignal.timeout(15_000);
 
@@ -49,18 +62,22 @@ const NO_SIDECAR = {
   annotations: { 'linkerd.io/inject': 'disabled', 'consul.hashicorp.com/connect-inject': 'false' },
 };
 
-const pickFields = (fields: unknown, names: readonly string[]): Fields =>
-  Object.fromEntries(names.map((name) => [name, fieldsOf(fields)[name]]));
+const pickFields = (fields: unknown, names: readonly string[]): UnknownRecord =>
+  Object.fromEntries(names.map((name) => [name, asRecord(fields)[name]]));
 
 /**
  * Builds a pod spec that only pulls the image. The pod has none of stable's labels, environment or volumes, and runs
  * `true` instead of the app.
  */
-const buildPullPodSpec = ({ stable, timeoutMs }: Pulling, { list, index }: Container, image: string): Fields => {
-  const spec = fieldsOf(stable.template['spec']);
-  const { resources, securityContext } = items(spec[list])[index] ?? {};
-  const pickResources = (kind: string): Fields =>
-    pickFields(fieldsOf(resources)[kind], ['cpu', 'memory', 'ephemeral-storage']);
+const buildPullPodSpec = (
+  { stable, timeoutMs }: DigestPullContext,
+  { list, index }: ContainerEntry,
+  image: string,
+): UnknownRecord => {
+  const spec = asRecord(stable.template['spec']);
+  const { resources, securityContext } = asRecordArray(spec[list])[index] ?? {};
+  const pickResources = (kind: string): UnknownRecord =>
+    pickFields(asRecord(resources)[kind], ['cpu', 'memory', 'ephemeral-storage']);
   return {
     ...pickFields(spec, COPIED_POD_FIELDS),
     affinity: pickFields(spec['affinity'], ['nodeAffinity']),
@@ -82,10 +99,10 @@ const buildPullPodSpec = ({ stable, timeoutMs }: Pulling, { list, index }: Conta
 };
 
 const createKubeObject = (
-  { cluster }: Pulling,
+  { cluster }: DigestPullContext,
   ref: ObjectRef,
-  metadata: Fields,
-  rest: Fields,
+  metadata: UnknownRecord,
+  rest: UnknownRecord,
 ): Promise<CallResult<KubeObject>> => {
   const { apiVersion, kind, name, namespace } = ref;
   const body = toJson({ apiVersion, kind, metadata: { name, namespace, ...metadata }, ...rest });
@@ -99,11 +116,15 @@ const createKubeObject = (
  * The Role does not allow deleting pods. Instead, an empty ConfigMap owns the pod, and deleting it garbage-collects the
  * pod.
  */
-const deletePullPod = async ({ cluster, namespace }: Pulling, name: string, uid: string | undefined): Promise<void> => {
+const deletePullPod = async (
+  { cluster, namespace }: DigestPullContext,
+  name: string,
+  uid: string | undefined,
+): Promise<void> => {
   if (uid === undefined) return;
   const body = { preconditions: { uid }, propagationPolicy: 'Background' };
   await cluster.send(
-    { verb: 'delete', ref: objectRef(CONFIG_MAP, namespace, name), contentType: 'application/json', body },
+    { verb: 'delete', ref: createObjectRef(CONFIG_MAP, namespace, name), contentType: 'application/json', body },
     { dryRun: false, signal: createRequestTimeout() },
   );
 };
@@ -112,9 +133,9 @@ const deletePullPod = async ({ cluster, namespace }: Pulling, name: string, uid:
  * Deletes the pull pods that killed runs left behind. A pod younger than the timeout is kept, because another run may
  * still be waiting for it.
  */
-const deleteLeftoverPullPods = async (context: Pulling, selector: string): Promise<void> => {
+const deleteLeftoverPullPods = async (context: DigestPullContext, selector: string): Promise<void> => {
   const { cluster, clock, namespace, timeoutMs } = context;
-  const podList = await cluster.list(listRef(POD, namespace, selector), createRequestTimeout());
+  const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
   for (const { metadata } of podList.kind === 'ok' ? podList.value : [])
     if (clock.now() - Date.parse(metadata.creationTimestamp ?? '') > timeoutMs)
       await deletePullPod(context, metadata.name, metadata.ownerReferences?.[0]?.uid);
@@ -125,33 +146,33 @@ const deleteLeftoverPullPods = async (context: Pulling, selector: string): Promi
  * image has no `true` binary and the container fails to start.
  */
 const readPulledDigest = (pod: KubeObject): Result<string, string> | null => {
-  const status = containerStatusesOf(pod).find(({ name }) => name === 'pull');
+  const status = listContainerStatuses(pod).find(({ name }) => name === 'pull');
   const id = status?.imageID ?? '';
-  const digest = registryDigest(id);
+  const digest = findRegistryDigest(id);
   if (digest !== null) return ok(digest);
-  const isPullOver = id !== '' || hasFinished(pod) || status?.state?.waiting?.reason === 'CreateContainerError';
-  const { message = 'the node does not report a registry digest' } = asKind('Pod', pod).status ?? {};
-  const reason = cannotStart([pod])?.replace(/^container pull: /, '') ?? (isPullOver ? message : null);
-  return reason === null ? null : problem(plain(reason));
+  const isPullOver = id !== '' || hasPodFinished(pod) || status?.state?.waiting?.reason === 'CreateContainerError';
+  const { message = 'the node does not report a registry digest' } = asBuiltInKind('Pod', pod).status ?? {};
+  const reason = findPermanentStartFailure([pod])?.replace(/^container pull: /, '') ?? (isPullOver ? message : null);
+  return reason === null ? null : problem(toSanitizedLine(reason));
 };
 
 const waitForPulledDigest = async (
-  context: Pulling,
+  context: DigestPullContext,
   name: string,
   selector: string,
 ): Promise<Result<string, string>> => {
   const { cluster, clock, cancelled, namespace, timeoutMs } = context;
   const deadline = clock.now() + timeoutMs;
   for (;;) {
-    const podList = await cluster.list(listRef(POD, namespace, selector), createRequestTimeout());
+    const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
     const pods = podList.kind === 'ok' ? podList.value.filter(({ metadata }) => metadata.name === name) : [];
     const digest = pods[0] === undefined ? null : readPulledDigest(pods[0]);
     if (digest !== null) return digest;
     if (podList.kind === 'forbidden') return problem(podList.message);
     if (cancelled.aborted || clock.now() >= deadline) {
-      const reason = podList.kind === 'ok' ? podTrouble(pods) : podList.message;
+      const reason = podList.kind === 'ok' ? describeWhyPodIsPending(pods) : podList.message;
       return problem(
-        `the pull did not finish within ${formatDuration(timeoutMs)}${reason === null ? '' : ` (${plain(reason)})`}`,
+        `the pull did not finish within ${formatDuration(timeoutMs)}${reason === null ? '' : ` (${toSanitizedLine(reason)})`}`,
       );
     }
     await clock.sleepUntil(clock.now() + POLL_MS, cancelled).catch(() => undefined);
@@ -162,20 +183,23 @@ const waitForPulledDigest = async (
  * Returns the digest that a node resolves when it pulls `image` like this container of stable, or the reason why the
  * pull failed.
  */
-export const pullDigest = async (
-  context: Pulling,
-  container: Container,
+export const resolveDigestByPulling = async (
+  context: DigestPullContext,
+  container: ContainerEntry,
   image: string,
 ): Promise<Result<string, string>> => {
   const { namespace, stable, rolloutId, clock } = context;
-  const hash = shortHash(stable.name);
-  const labels = { [MANAGED_BY]: MANAGER, [PULL_POD_LABEL]: hash };
+  const hash = computeShortHash(stable.name);
+  const labels = { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE, [PULL_POD_LABEL]: hash };
   // The pod's name must not start with the Deployment's name, because metric queries select stable's pods by that
   // prefix.
-  const name = fitName(`canary-pull-${stable.name}-${shortHash(`${rolloutId} ${image} ${clock.now()}`)}`, 63);
+  const name = truncateNameWithHash(
+    `canary-pull-${stable.name}-${computeShortHash(`${rolloutId} ${image} ${clock.now()}`)}`,
+    63,
+  );
   await deleteLeftoverPullPods(context, `${PULL_POD_LABEL}=${hash}`);
-  const owner = await createKubeObject(context, objectRef(CONFIG_MAP, namespace, name), { labels }, {});
-  if (owner.kind !== 'ok') return problem(plain(owner.message));
+  const owner = await createKubeObject(context, createObjectRef(CONFIG_MAP, namespace, name), { labels }, {});
+  if (owner.kind !== 'ok') return problem(toSanitizedLine(owner.message));
   try {
     const metadata = {
       labels: { ...labels, ...NO_SIDECAR.labels },
@@ -183,10 +207,10 @@ export const pullDigest = async (
       ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.value.metadata.uid }],
     };
     const spec = buildPullPodSpec(context, container, image);
-    const pod = await createKubeObject(context, objectRef(POD, namespace, name), metadata, { spec });
+    const pod = await createKubeObject(context, createObjectRef(POD, namespace, name), metadata, { spec });
     return pod.kind === 'ok'
       ? await waitForPulledDigest(context, name, `${PULL_POD_LABEL}=${hash}`)
-      : problem(plain(pod.message));
+      : problem(toSanitizedLine(pod.message));
   } finally {
     await deletePullPod(context, name, owner.value.metadata.uid);
   }

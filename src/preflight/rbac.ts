@@ -1,23 +1,29 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { copiedKindOf, copyPermissions } from '../kube/objects/copied-kinds.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { findCopiedKind, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import {
+  createObjectRef,
   DEPLOYMENT,
-  groupOf,
+  getApiGroup,
   type ObjectRef,
-  objectRef,
   type Permission,
   type ResourceKind,
 } from '../kube/objects/objects.ts';
-import { byNamespace, conditional, grantYaml, mergePermissions, tiersOf } from '../kube/objects/rbac.ts';
-import type { AccessQuestion, Cluster } from '../ports/cluster.ts';
+import {
+  formatRoleAndBindingYaml,
+  groupPermissionsByNamespace,
+  mergePermissions,
+  splitPermissionsIntoTiers,
+  toConditionalPermission,
+} from '../kube/objects/rbac.ts';
+import type { AccessReviewRequest, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { nearest } from '../util/nearest.ts';
-import { fieldsOf, textOf } from '../util/shape.ts';
-import type { Chosen } from './find-route.ts';
-import { missingNamespace } from './validate-namespace.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { findClosestName } from '../util/nearest.ts';
+import { asRecord, asString } from '../util/shape.ts';
+import type { RouteSelection } from './find-route.ts';
+import { checkNamespaceExists } from './validate-namespace.ts';
 
 // Checks RBAC permissions, and prints the Role for missing ones.
 
@@ -36,7 +42,7 @@ type DeniedPermission = Permission & { readonly namespace: string };
  * RoleBinding for each namespace. If `isDenied` is set, an API call was already denied, so missing conditional
  * permissions alone are reported too.
  */
-export const checkRbac = async (
+export const checkRbacPermissions = async (
   cluster: Cluster,
   permissions: readonly Permission[],
   namespace: string,
@@ -47,11 +53,11 @@ export const checkRbac = async (
     ...permission,
     namespace: permission.namespace ?? namespace,
   }));
-  const tiers = tiersOf(namespacedPermissions);
-  const requiredResult = await missingPermissions(cluster, tiers.required, namespace, signal);
+  const tiers = splitPermissionsIntoTiers(namespacedPermissions);
+  const requiredResult = await findDeniedPermissions(cluster, tiers.required, namespace, signal);
   if (!('denied' in requiredResult)) return [requiredResult.problem];
   if (requiredResult.denied.length === 0 && !isDenied) return [];
-  const conditionalResult = await missingPermissions(cluster, tiers.conditional, namespace, signal);
+  const conditionalResult = await findDeniedPermissions(cluster, tiers.conditional, namespace, signal);
   if (!('denied' in conditionalResult)) return [conditionalResult.problem];
   const reportedPermissions = requiredResult.denied.length === 0 ? conditionalResult.denied : requiredResult.denied;
   if (reportedPermissions.length === 0) return [];
@@ -59,7 +65,7 @@ export const checkRbac = async (
   if (user === ANONYMOUS_USER) return [buildAnonymousUserFinding(cluster)];
   const countVerbsInNamespace = (namespaceName: string, permissionList: readonly Permission[]): number =>
     countVerbs(permissionList.filter((permission) => permission.namespace === namespaceName));
-  const fullyDeniedNamespaces = byNamespace(requiredResult.denied, namespace)
+  const fullyDeniedNamespaces = groupPermissionsByNamespace(requiredResult.denied, namespace)
     .map(([namespaceName]) => namespaceName)
     .filter(
       (namespaceName) =>
@@ -75,7 +81,7 @@ export const checkRbac = async (
   const permissionsToGrant = [
     ...requiredResult.denied,
     ...conditionalResult.denied.map((permission) => ({
-      ...conditional(permission, permission.why),
+      ...toConditionalPermission(permission, permission.why),
       namespace: permission.namespace,
     })),
     ...namespacedPermissions.filter((permission) => fullyDeniedNamespaces.includes(permission.namespace)),
@@ -99,14 +105,14 @@ export const checkRbac = async (
 const countVerbs = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
 
 /** Returns the permissions that RBAC denies, each reduced to its denied verbs. */
-export const missingPermissions = async (
+export const findDeniedPermissions = async (
   cluster: Cluster,
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
 ): Promise<{ readonly denied: readonly DeniedPermission[] } | { readonly problem: Finding }> => {
   const accessReviews = permissions.flatMap((permission) =>
-    permission.verbs.map((verb): AccessQuestion & { readonly permission: Permission } => ({
+    permission.verbs.map((verb): AccessReviewRequest & { readonly permission: Permission } => ({
       permission,
       verb,
       group: permission.group,
@@ -117,7 +123,7 @@ export const missingPermissions = async (
   );
   const response = await cluster.can(accessReviews, signal);
   if (response.kind !== 'ok') {
-    const problem = problemFinding(response, 'SelfSubjectAccessReview', cluster.server);
+    const problem = toApiErrorFinding(response, 'SelfSubjectAccessReview', cluster.server);
     // Every Kubernetes API server serves SelfSubjectAccessReview, so a 404 means that the server address is wrong.
     const advice = `No Kubernetes API server was found at ${cluster.server}. Check \`server\` in the kubeconfig, including its path.`;
     return { problem: response.kind === 'missing' ? { ...problem, advice } : problem };
@@ -134,7 +140,7 @@ export const missingPermissions = async (
 };
 
 const buildAnonymousUserFinding = ({ server }: Cluster): Finding =>
-  finding(
+  createFinding(
     'rbac-anonymous',
     'kubeconfig',
     `${server} does not recognize these credentials and treats them as ${ANONYMOUS_USER}.`,
@@ -151,10 +157,10 @@ const checkWrongNamespace = async (
   user: string | null,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const missingFinding = await missingNamespace(cluster, namespace, signal);
+  const missingFinding = await checkNamespaceExists(cluster, namespace, signal);
   if (missingFinding !== null) return missingFinding;
   const serviceAccountNamespace = /^system:serviceaccount:([^:]+):/.exec(user ?? '')?.[1];
-  const nearestName = nearest(
+  const nearestName = findClosestName(
     namespace,
     [cluster.defaultNamespace, serviceAccountNamespace ?? ''].filter(
       (namespaceName) => namespaceName !== '' && namespaceName !== namespace,
@@ -163,14 +169,14 @@ const checkWrongNamespace = async (
   if (nearestName === null) return null;
   const accessReview = {
     verb: 'get',
-    group: groupOf(DEPLOYMENT),
+    group: getApiGroup(DEPLOYMENT),
     resource: DEPLOYMENT.plural,
     namespace: nearestName,
     name: null,
   };
   const response = await cluster.can([accessReview], signal);
   if (response.kind !== 'ok' || response.value[0] !== true) return null;
-  return finding(
+  return createFinding(
     'rbac-wrong-namespace',
     `Namespace ${namespace}`,
     `These credentials have no RBAC permissions in namespace ${namespace}, but do have some in ${nearestName}.`,
@@ -192,11 +198,11 @@ const buildMissingRbacFinding = (
   namespace: string,
   user: string | null,
 ): Finding => {
-  const deniedByNamespace = byNamespace(denied, namespace);
-  const grants = byNamespace(permissionsToGrant, namespace).map(([namespaceName, namespacePermissions]) =>
-    grantYaml(namespacePermissions, namespaceName, user),
+  const deniedByNamespace = groupPermissionsByNamespace(denied, namespace);
+  const grants = groupPermissionsByNamespace(permissionsToGrant, namespace).map(
+    ([namespaceName, namespacePermissions]) => formatRoleAndBindingYaml(namespacePermissions, namespaceName, user),
   );
-  return finding(
+  return createFinding(
     'rbac-missing',
     `Namespace ${deniedByNamespace[0]?.[0] ?? namespace}`,
     deniedByNamespace
@@ -218,14 +224,14 @@ const isDiscoveryOnlyPermission = ({ verbs }: Permission): boolean => verbs.ever
  * Lists the router's RBAC permissions for the route kinds in `routePrefixes`. The `list` permission is included only
  * for discovered routes, because named routes do not need it.
  */
-export const routePermissions = (
+export const listRoutePermissions = (
   { kinds, permissions }: TrafficRouter,
   routePrefixes: readonly string[],
   isRouteDiscovered: boolean,
 ): readonly Permission[] =>
   permissions.filter((permission) => {
     const matchingKinds = kinds.filter(
-      (kind) => kind.plural === permission.resource && groupOf(kind) === permission.group,
+      (kind) => kind.plural === permission.resource && getApiGroup(kind) === permission.group,
     );
     if (matchingKinds.length === 0) return true;
     const isChosen = matchingKinds.some(({ aliases }) => aliases.some((alias) => routePrefixes.includes(alias)));
@@ -233,12 +239,12 @@ export const routePermissions = (
   });
 
 /** The router's permissions for the routes that `route` names, each in its own namespace. */
-export const namedRoutePermissions = (router: TrafficRouter, choice: Spec['route']): readonly Permission[] => {
-  if (choice?.kind !== 'objects') return routePermissions(router, [], false);
-  const sharedPermissions = routePermissions(router, [], false);
+export const listNamedRoutePermissions = (router: TrafficRouter, choice: Spec['route']): readonly Permission[] => {
+  if (choice?.kind !== 'objects') return listRoutePermissions(router, [], false);
+  const sharedPermissions = listRoutePermissions(router, [], false);
   const byNamespace = Map.groupBy(choice.routes, ({ namespace }) => namespace);
   return [...byNamespace].flatMap(([namespace, routes]) =>
-    routePermissions(
+    listRoutePermissions(
       router,
       routes.map(({ kind }) => kind),
       false,
@@ -249,14 +255,14 @@ export const namedRoutePermissions = (router: TrafficRouter, choice: Spec['route
 };
 
 /** Lists the RBAC permissions to create and delete preview routes, if `preview` or `match` is set. */
-export const previewPermissions = (
+export const listPreviewPermissions = (
   { preview, match }: Pick<Spec, 'preview' | 'match'>,
   router: TrafficRouter,
   routePrefixes: readonly string[],
 ): readonly Permission[] =>
   (match ?? preview) === undefined || router.preview === undefined
     ? []
-    : routePermissions({ ...router, permissions: router.preview.permissions }, routePrefixes, false);
+    : listRoutePermissions({ ...router, permissions: router.preview.permissions }, routePrefixes, false);
 
 interface TargetRbacInput {
   readonly spec: Pick<Spec, 'route' | 'preview' | 'match'>;
@@ -268,7 +274,7 @@ interface TargetRbacInput {
 const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject'];
 
 const buildPermission = (ref: ObjectRef, verbs: readonly string[], why: string): Permission => ({
-  group: groupOf(ref),
+  group: getApiGroup(ref),
   resource: ref.plural,
   verbs,
   why,
@@ -289,10 +295,10 @@ const listAutoscalerPermissions = ({ autoscaler, companions }: Target): readonly
 
 /** Lists the RBAC permissions to create and delete the canary's copies of policies and other resources. */
 const listCopiedResourcePermissions = ({ companions }: Target): readonly Permission[] =>
-  copyPermissions([...new Set(companions.flatMap(({ ref }) => copiedKindOf(ref) ?? []))]);
+  listCopyPermissions([...new Set(companions.flatMap(({ ref }) => findCopiedKind(ref) ?? []))]);
 
 /** The permissions for stable's autoscaler and for the canary's copies of policies. */
-export const permissionsOfTarget = (target: Target): readonly Permission[] => [
+export const listTargetPermissions = (target: Target): readonly Permission[] => [
   ...listAutoscalerPermissions(target),
   ...listCopiedResourcePermissions(target),
 ];
@@ -304,35 +310,35 @@ export const checkAutoscalerRbac = async (
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment } = target;
-  const result = await missingPermissions(cluster, listAutoscalerPermissions(target), namespace, signal);
+  const result = await findDeniedPermissions(cluster, listAutoscalerPermissions(target), namespace, signal);
   if (!('denied' in result)) return [result.problem];
   const [first] = result.denied;
   if (first === undefined) return [];
   const names = result.denied.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
   return [
-    finding(
+    createFinding(
       'rbac-autoscaler',
       first.resource,
       `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
-      `${APPLY_ROLE_ADVICE}\n${grantYaml(result.denied, namespace, await readAuthenticatedUser(cluster, signal))}`,
+      `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.denied, namespace, await readAuthenticatedUser(cluster, signal))}`,
     ),
   ];
 };
 
 /** Checks the permissions that depend on the target: those on a discovered route and on stable's autoscaler. */
-export const checkLateRbac = async (
+export const checkTargetRbac = async (
   { spec, cluster, namespace, signal }: TargetRbacInput,
   target: Target,
   permissions: readonly Permission[],
-  { router, words }: Pick<Chosen, 'router' | 'words'>,
+  { router, words }: Pick<RouteSelection, 'router' | 'words'>,
 ): Promise<{ readonly found: readonly Finding[]; readonly needed: readonly Permission[] }> => {
   const routeRbac = [
-    ...(spec.route === null ? routePermissions(router, words, true) : []),
-    ...previewPermissions(spec, router, words),
+    ...(spec.route === null ? listRoutePermissions(router, words, true) : []),
+    ...listPreviewPermissions(spec, router, words),
   ];
-  const neededPermissions = [...permissions, ...routeRbac, ...permissionsOfTarget(target)];
+  const neededPermissions = [...permissions, ...routeRbac, ...listTargetPermissions(target)];
   const findingLists = await Promise.all([
-    routeRbac.length === 0 ? [] : checkRbac(cluster, routeRbac, namespace, signal),
+    routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),
   ]);
   return { found: findingLists.flat(), needed: neededPermissions };
@@ -362,12 +368,12 @@ const readAuthenticatedUser = async (cluster: Pick<Cluster, 'send'>, signal: Abo
   const response = await cluster.send(
     {
       verb: 'create',
-      ref: objectRef(SELF_SUBJECT_REVIEW, '', ''),
+      ref: createObjectRef(SELF_SUBJECT_REVIEW, '', ''),
       contentType: 'application/json',
       body: { apiVersion, kind },
     },
     { dryRun: true, signal },
   );
   if (response.kind !== 'ok') return FORBIDDEN_USER_PATTERN.exec(response.message)?.[1] ?? null;
-  return textOf(fieldsOf(fieldsOf(response.value['status'])['userInfo'])['username']);
+  return asString(asRecord(asRecord(response.value['status'])['userInfo'])['username']);
 };

@@ -1,7 +1,13 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { type KubeObject, type ListRef, type ObjectCache, type Permission, refKey } from '../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  type ObjectCache,
+  type Permission,
+  toCacheKey,
+} from '../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { ClusterRule, Situation } from '../ports/rule.ts';
+import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
 import { mergeCaches } from '../rollout/reconciler/observe.ts';
 
 type ListResponse = CallResult<readonly KubeObject[]>;
@@ -10,32 +16,32 @@ type ListResponse = CallResult<readonly KubeObject[]>;
  * Runs every cluster check on the cached objects and on the lists that the check requests. Kinds that cannot be listed
  * are reported as not checked.
  */
-export const runRules = async (
+export const runClusterChecks = async (
   cluster: Cluster,
-  checks: readonly ClusterRule[],
-  context: Situation,
+  checks: readonly ClusterCheck[],
+  context: RuleContext,
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const requiredKeys = new Set(checks.flatMap(({ reads }) => reads(context, cache)).map(refKey));
+  const requiredKeys = new Set(checks.flatMap(({ reads }) => reads(context, cache)).map(toCacheKey));
   const allRefs = checks.flatMap(({ reads, optional }) => [
     ...reads(context, cache),
     ...(optional?.(context, cache) ?? []),
   ]);
-  const uniqueRefs = [...new Map(allRefs.map((ref) => [refKey(ref), ref])).values()];
-  const uncachedRefs = uniqueRefs.filter((ref) => !cache.lists.has(refKey(ref)));
+  const uniqueRefs = [...new Map(allRefs.map((ref) => [toCacheKey(ref), ref])).values()];
+  const uncachedRefs = uniqueRefs.filter((ref) => !cache.lists.has(toCacheKey(ref)));
   const responses = await Promise.all(
     uncachedRefs.map(async (ref) => ({ ref, answer: await listInServedVersion(cluster, ref, signal) })),
   );
   const lists = new Map(
     responses.flatMap(({ ref, answer }) => {
       const objects = getListedObjects(answer);
-      return objects === null ? [] : [[refKey(ref), objects] as const];
+      return objects === null ? [] : [[toCacheKey(ref), objects] as const];
     }),
   );
   const mergedCache = mergeCaches(cache, { objects: new Map(), lists });
   const unreadableLists = responses.filter(
-    ({ ref, answer }) => requiredKeys.has(refKey(ref)) && getListedObjects(answer) === null,
+    ({ ref, answer }) => requiredKeys.has(toCacheKey(ref)) && getListedObjects(answer) === null,
   );
   return [...checks.flatMap((check) => check.find(context, mergedCache)), ...reportUnreadableKinds(unreadableLists)];
 };
@@ -77,7 +83,7 @@ const reportUnreadableKinds = (
     ({ ref, answer }) => answer.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'),
   );
   return [
-    finding(
+    createFinding(
       'rbac-unreadable',
       'cluster',
       `Skipped pre-flight checks for kinds that cannot be listed (${reasons}): ${kinds}.`,
@@ -87,5 +93,5 @@ const reportUnreadableKinds = (
   ];
 };
 
-export const rulePermissions = (checks: readonly ClusterRule[]): readonly Permission[] =>
+export const listClusterCheckPermissions = (checks: readonly ClusterCheck[]): readonly Permission[] =>
   checks.flatMap(({ permissions }) => permissions);

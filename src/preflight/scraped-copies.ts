@@ -1,25 +1,25 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { asKind } from '../kube/objects/built-in.ts';
-import { COPIED, copyPermissions, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
-import { guardOf } from '../kube/objects/fencing-tokens.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { COPIED_RESOURCE_KINDS, listCopyPermissions, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
+import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
 import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
   type KubeObject,
-  listIn,
-  listRef,
   type ObjectCache,
   RESOURCE_QUOTA,
-  refText,
   SERVICE,
 } from '../kube/objects/objects.ts';
-import { quantityOf } from '../kube/objects/quantity.ts';
+import { parseResourceQuantity } from '../kube/objects/quantity.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import type { CopiedResource, Target } from '../rollout/model/plan.ts';
 import { COPIED_KINDS, type CopiedKind, type Spec } from '../rollout/model/spec.ts';
-import { mergeCaches, readAll } from '../rollout/reconciler/observe.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
-import { DRY_TOKEN } from './dry-run.ts';
-import { missingPermissions } from './rbac.ts';
+import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { DRY_RUN_TOKEN } from './dry-run.ts';
+import { findDeniedPermissions } from './rbac.ts';
 
 interface CopiesInput {
   readonly spec: Pick<Spec, 'metrics'>;
@@ -37,8 +37,10 @@ const withMonitorsAndQuotas = async (
   discoveryCache: ObjectCache,
   namespace: string,
 ): Promise<ObjectCache> => {
-  const refs = [...MONITOR_KINDS.map((kind) => COPIED[kind]), RESOURCE_QUOTA].map((type) => listRef(type, namespace));
-  const readResults = await Promise.all(refs.map((ref) => readAll(cluster, [ref], signal)));
+  const refs = [...MONITOR_KINDS.map((kind) => COPIED_RESOURCE_KINDS[kind]), RESOURCE_QUOTA].map((type) =>
+    createListRef(type, namespace),
+  );
+  const readResults = await Promise.all(refs.map((ref) => readObjectsIntoCache(cluster, [ref], signal)));
   return readResults.reduce(
     (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(readResult.seen, merged) : merged),
     discoveryCache,
@@ -46,11 +48,11 @@ const withMonitorsAndQuotas = async (
 };
 
 const countRemainingServiceQuota = (quota: KubeObject, existingCount: number): number => {
-  const { spec, status } = asKind('ResourceQuota', quota);
+  const { spec, status } = asBuiltInKind('ResourceQuota', quota);
   const limits = status?.hard ?? spec?.hard;
   const countRemaining = (name: string): number =>
-    (quantityOf(limits?.[name]) ?? Number.POSITIVE_INFINITY) -
-    Math.max(quantityOf(status?.used?.[name]) ?? 0, existingCount);
+    (parseResourceQuantity(limits?.[name]) ?? Number.POSITIVE_INFINITY) -
+    Math.max(parseResourceQuantity(status?.used?.[name]) ?? 0, existingCount);
   return Math.min(countRemaining('services'), countRemaining('count/services'));
 };
 
@@ -66,8 +68,8 @@ const explainServiceQuotaShortage = (
   const { namespace, canaryService, preview } = target;
   const otherServiceCount = [canaryService, preview?.own ?? null].filter((service) => service !== null).length;
   const neededCount = otherServiceCount + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
-  const existingCount = listIn(cache, listRef(SERVICE, namespace)).length;
-  const exhaustedQuota = listIn(cache, listRef(RESOURCE_QUOTA, namespace)).find(
+  const existingCount = getCachedList(cache, createListRef(SERVICE, namespace)).length;
+  const exhaustedQuota = getCachedList(cache, createListRef(RESOURCE_QUOTA, namespace)).find(
     (quota) => countRemainingServiceQuota(quota, existingCount) < neededCount,
   );
   return exhaustedQuota === undefined
@@ -84,21 +86,21 @@ const dryRunScrapeCopies = async (
   target: Target,
   companions: readonly CopiedResource[],
 ): Promise<string | null> => {
-  const guard = guardOf(target.namespace, target.deployment, DRY_TOKEN, target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
   const writes = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const [rejection] = responses.flatMap((response) =>
     response.kind !== 'ok' && isDefiniteRejection(response) ? [response] : [],
   );
-  return rejection === undefined ? null : problemFinding(rejection, '', cluster.server).message;
+  return rejection === undefined ? null : toApiErrorFinding(rejection, '', cluster.server).message;
 };
 
 /**
  * Adds copies of stable's metrics Services and monitors, so that the canary is scraped like stable. A release that uses
  * router metrics does not need them, so a copy that cannot be created only causes a warning.
  */
-export const withScrapedCopies = async (
+export const withScrapeTargetCopies = async (
   input: CopiesInput,
   request: WorkloadRequest,
   discoveryCache: ObjectCache,
@@ -113,9 +115,9 @@ export const withScrapedCopies = async (
   const reason =
     explainServiceQuotaShortage(cache, target, copies) ?? (await dryRunScrapeCopies(input, cache, target, copies));
   if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
-  const where = copies.map(({ ref }) => refText(ref)).join(', ');
+  const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
-  return { target, findings: [finding('scrape-copy-refused', where, message)] };
+  return { target, findings: [createFinding('scrape-copy-refused', where, message)] };
 };
 
 // The functions below choose the policies to copy for the canary when `copy` does not list them.
@@ -133,9 +135,9 @@ const canCopyKind = async (
   namespace: string,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const response = await cluster.list(listRef(COPIED[kind], namespace), signal);
+  const response = await cluster.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace), signal);
   if (response.kind !== 'ok' || response.value.length === 0) return false;
-  const rbacResult = await missingPermissions(cluster, copyPermissions([kind]), namespace, signal);
+  const rbacResult = await findDeniedPermissions(cluster, listCopyPermissions([kind]), namespace, signal);
   return 'denied' in rbacResult && rbacResult.denied.length === 0;
 };
 
@@ -143,29 +145,31 @@ const canCopyKind = async (
  * Adds the policy kinds that are copied by default, because a policy that covers only stable would otherwise reject the
  * release. Objects in `allow` are not copied. Kinds without RBAC permissions are left to the cluster checks.
  */
-export const withDefaultCopies = async (
+export const withDefaultPolicyCopies = async (
   cluster: Cluster,
   request: WorkloadRequest,
   allow: readonly string[],
   signal: AbortSignal,
 ): Promise<WorkloadRequest> => {
-  const kinds = copiedByDefault(request);
+  const kinds = listKindsCopiedByDefault(request);
   const copyableFlags = await Promise.all(kinds.map((kind) => canCopyKind(cluster, kind, request.namespace, signal)));
-  return withCopies(
+  return withCopiedKinds(
     request,
     kinds.filter((_, index) => copyableFlags[index]),
     allow,
   );
 };
 
-export const copiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
+export const listKindsCopiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
   COPIED_KINDS.filter((kind) => !copy.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
 
-export const withCopies = (
+export const withCopiedKinds = (
   request: WorkloadRequest,
   kinds: readonly CopiedKind[],
   allow: readonly string[],
 ): WorkloadRequest => {
-  const excludedObjects = allow.filter((entry) => kinds.some((kind) => entry.startsWith(`${COPIED[kind].kind}/`)));
+  const excludedObjects = allow.filter((entry) =>
+    kinds.some((kind) => entry.startsWith(`${COPIED_RESOURCE_KINDS[kind].kind}/`)),
+  );
   return { ...request, copy: [...request.copy, ...kinds], left: excludedObjects };
 };

@@ -1,21 +1,28 @@
 // Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
-import { type Finding, finding } from '../findings/finding.ts';
-import { DEPLOYMENT, listIn, listRef, type ObjectCache, objectIn, POD } from '../kube/objects/objects.ts';
-import { type Labels, matches, serviceSelector } from '../kube/objects/selecting.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import {
+  createListRef,
+  DEPLOYMENT,
+  getCachedList,
+  getCachedObject,
+  type ObjectCache,
+  POD,
+} from '../kube/objects/objects.ts';
+import { getServiceSelector, type Labels, matchesLabelSelector } from '../kube/objects/selecting.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { deploymentIn, serviceRef } from '../workloads/deployment/canary/arms.ts';
-import { podLabels } from '../workloads/deployment/canary/coverage.ts';
-import { deploymentOf } from '../workloads/deployment/read/shape.ts';
-import { whereOf } from './preset-findings.ts';
+import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/arms.ts';
+import { getPodLabelsByVersion } from '../workloads/deployment/canary/coverage.ts';
+import { parseDeployment } from '../workloads/deployment/read/shape.ts';
+import { formatMetricLocation } from './preset-findings.ts';
 
 /**
  * Returns the spec with `route: selector` if discovery found no route and a blue-green release can do without one.
  * Otherwise returns null.
  */
-export const selectorFallback = (
+export const fallBackToSelectorSwitch = (
   spec: Spec,
   routeFinding: Finding,
 ): { readonly spec: Spec; readonly note: Finding } | null => {
@@ -29,7 +36,7 @@ export const selectorFallback = (
   const steps = spec.steps.map((step) => (step.weight < ALL_TRAFFIC ? { ...step, weight: 0 } : step));
   const { until } = spec.conduct;
   if (until?.kind === 'weight' && !steps.some(({ weight }) => weight === until.weight)) return null;
-  const note = finding(
+  const note = createFinding(
     'selector-chosen',
     'route',
     `${routeFinding.message} Blue-green switches the Service's selector instead, from 0% to 100% in one step.`,
@@ -44,27 +51,30 @@ export const selectorFallback = (
  * canary cannot otherwise be distinguished from other pods.
  */
 const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: Labels): Labels => {
-  const labels = podLabels(cache, target)?.canary ?? {};
+  const labels = getPodLabelsByVersion(cache, target)?.canary ?? {};
   const narrowSelector = Object.fromEntries(Object.entries(labels).filter(([key]) => Object.hasOwn(stable, key)));
   const canaryDeploymentLabels =
-    target.pair === null ? {} : deploymentIn(cache, target, 'canary')?.selector.matchLabels;
+    target.pair === null ? {} : findVersionDeployment(cache, target, 'canary')?.selector.matchLabels;
   const fullSelector = { ...narrowSelector, ...canaryDeploymentLabels, ...target.relabel };
   const existingLabelSets = [
-    ...listIn(cache, listRef(DEPLOYMENT, target.namespace)).map((deployment) => deploymentOf(deployment).labels),
-    ...listIn(cache, listRef(POD, target.namespace)).map(({ metadata }) => metadata.labels ?? {}),
+    ...getCachedList(cache, createListRef(DEPLOYMENT, target.namespace)).map(
+      (deployment) => parseDeployment(deployment).labels,
+    ),
+    ...getCachedList(cache, createListRef(POD, target.namespace)).map(({ metadata }) => metadata.labels ?? {}),
   ];
   const countMatches = (matchLabels: Labels): number =>
-    existingLabelSets.filter((podLabelSet) => matches({ matchLabels, matchExpressions: [] }, podLabelSet)).length;
+    existingLabelSets.filter((podLabelSet) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, podLabelSet))
+      .length;
   return countMatches(narrowSelector) > countMatches(fullSelector) ? fullSelector : narrowSelector;
 };
 
 /** Adds the Service selectors for stable and for the canary, if the rollout uses `route: selector`. */
-export const withSelectors = (target: Target, cache: ObjectCache): Target => {
+export const withServiceSelectors = (target: Target, cache: ObjectCache): Target => {
   const service =
     target.router === 'selector' && target.service !== null
-      ? objectIn(cache, serviceRef(target, target.service))
+      ? getCachedObject(cache, getServiceRef(target, target.service))
       : null;
-  const stable = service === null ? undefined : serviceSelector(service)?.matchLabels;
+  const stable = service === null ? undefined : getServiceSelector(service)?.matchLabels;
   return stable === undefined
     ? target
     : { ...target, selectors: { stable, canary: buildCanaryServiceSelector(cache, target, stable) } };
@@ -79,13 +89,13 @@ const checkMetricsSelectedByService = (
   { selectors, service, canaryService }: Target,
 ): readonly Finding[] =>
   metrics.flatMap((metric) => {
-    const placeholders = placeholdersIn(JSON.stringify(metric)).map(({ name }) => name);
+    const placeholders = findPlaceholders(JSON.stringify(metric)).map(({ name }) => name);
     const isByService =
       placeholders.includes('service') && !placeholders.includes('pods') && !placeholders.includes('deployment');
     if (selectors === undefined || !isByService || metric.endpoint !== undefined) return [];
-    return finding(
+    return createFinding(
       'selector-metric-by-service',
-      whereOf(metric),
+      formatMetricLocation(metric),
       `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`,
       'Select by `{{pods}}` or `{{deployment}}`.',
     );
@@ -95,7 +105,7 @@ const checkHoldKeepsConnections = ({ conduct }: Spec, { selectors }: Target): re
   selectors === undefined || conduct.onFailure !== 'hold'
     ? []
     : [
-        finding(
+        createFinding(
           'selector-hold-keeps-connections',
           'on-failure',
           'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.',
@@ -104,7 +114,7 @@ const checkHoldKeepsConnections = ({ conduct }: Spec, { selectors }: Target): re
       ];
 
 /** Returns warnings about inputs that work differently with `route: selector`. */
-export const selectorWarnings = (spec: Spec, target: Target): readonly Finding[] => [
+export const checkSelectorSwitchInputs = (spec: Spec, target: Target): readonly Finding[] => [
   ...checkMetricsSelectedByService(spec, target),
   ...checkHoldKeepsConnections(spec, target),
 ];

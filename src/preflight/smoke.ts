@@ -1,14 +1,14 @@
 // Plans the HTTP checks in `checks`, and tries them on stable.
 
-import { type Finding, finding } from '../findings/finding.ts';
-import { predictingRollback } from '../findings/rollback-risk.ts';
-import { asKind, type PodTemplate, type ServicePort } from '../kube/objects/built-in.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { withRollbackRisk } from '../findings/rollback-risk.ts';
+import { asBuiltInKind, type PodTemplate, type ServicePort } from '../kube/objects/built-in.ts';
 import { CHECK_JOB_PERMISSION } from '../kube/objects/check-job.ts';
 import {
+  createObjectRef,
   DEPLOYMENT,
+  getCachedObject,
   type ObjectCache,
-  objectIn,
-  objectRef,
   type Permission,
   SERVICE,
 } from '../kube/objects/objects.ts';
@@ -18,7 +18,7 @@ import type { Workload } from '../ports/workload.ts';
 import type { SmokeCheck } from '../rollout/model/checks.ts';
 import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { askPods } from '../rollout/reconciler/smoke.ts';
+import { runSmokeTests } from '../rollout/reconciler/smoke.ts';
 
 const POD_PROXY_PERMISSION: Permission = {
   group: '',
@@ -27,7 +27,7 @@ const POD_PROXY_PERMISSION: Permission = {
   why: 'send the HTTP requests in `checks` to the canary',
 };
 
-export const smokePermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => [
+export const listSmokeTestPermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => [
   ...(smoke.length === 0 ? [] : [POD_PROXY_PERMISSION]),
   ...(jobs.length === 0 ? [] : [CHECK_JOB_PERMISSION]),
 ];
@@ -44,17 +44,17 @@ const WEB_PORT_NAME = /^(?:https?|web)(?:-|$)/;
  * Finds the port that serves users: the Service's HTTP port, or else its first port. Without a Service, uses the first
  * container port.
  */
-export const placeOf = (
+export const findDefaultHttpPort = (
   { namespace, service, deployment, template, succeeds }: Target,
   cache: ObjectCache,
 ): PortAndScheme | null => {
-  const stable = objectIn(cache, objectRef(DEPLOYMENT, namespace, deployment));
+  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, namespace, deployment));
   // A released pod template was already validated by the API server, so the cast is safe.
   const podTemplate =
     ((template ?? succeeds?.released) as PodTemplate | undefined) ??
-    (stable && asKind('Deployment', stable).spec?.template);
-  const serviceObject = service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
-  const ports = (serviceObject && asKind('Service', serviceObject).spec?.ports) ?? [];
+    (stable && asBuiltInKind('Deployment', stable).spec?.template);
+  const serviceObject = service === null ? null : getCachedObject(cache, createObjectRef(SERVICE, namespace, service));
+  const ports = (serviceObject && asBuiltInKind('Service', serviceObject).spec?.ports) ?? [];
   const servicePort = ports.find(({ name = '' }) => WEB_PORT_NAME.test(name)) ?? ports[0];
   if (servicePort !== undefined)
     return { port: String(servicePort.targetPort ?? servicePort.port), scheme: inferPortScheme(servicePort) };
@@ -75,7 +75,7 @@ const inferPortScheme = ({
 }: Pick<ServicePort, 'name' | 'appProtocol'>): PlannedCheck['scheme'] =>
   appProtocol === 'https' || /^https(?:-|$)/.test(name) ? 'https' : 'http';
 
-export const withPort = <Request extends Pick<SmokeCheck, 'port' | 'scheme'>>(
+export const withDefaultPort = <Request extends Pick<SmokeCheck, 'port' | 'scheme'>>(
   check: Request,
   defaultPort: PortAndScheme | null,
 ): (Request & PortAndScheme) | null => {
@@ -88,13 +88,13 @@ export const withPort = <Request extends Pick<SmokeCheck, 'port' | 'scheme'>>(
  * Returns the user's HTTP checks with their ports filled in. Checks without a known port are dropped, and
  * `runSmokeTestsOnStable` reports them.
  */
-export const plannedChecks = (
+export const planSmokeTests = (
   { smoke }: Pick<Spec, 'smoke'>,
   target: Target,
   cache: ObjectCache,
 ): readonly PlannedCheck[] => {
-  const defaultPort = placeOf(target, cache);
-  return smoke.map((check) => withPort(check, defaultPort)).filter((check) => check !== null);
+  const defaultPort = findDefaultHttpPort(target, cache);
+  return smoke.map((check) => withDefaultPort(check, defaultPort)).filter((check) => check !== null);
 };
 
 interface SmokeTestInput {
@@ -109,14 +109,14 @@ interface SmokeTestInput {
  * Runs the HTTP checks against stable, so that a wrong path is found before the first write. The path may be new, so a
  * failure only warns.
  */
-export const tryChecks = async (
+export const runSmokeTestsOnStable = async (
   { spec, cluster, workload, signal, clock }: SmokeTestInput,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
   cache: ObjectCache,
 ): Promise<readonly Finding[]> => {
   if (smoke.length < spec.smoke.length)
     return [
-      finding(
+      createFinding(
         'check-no-port',
         'checks',
         'The check has no port. There is no Service, and the containers do not declare a port.',
@@ -124,9 +124,9 @@ export const tryChecks = async (
       ),
     ];
   if (smoke.length === 0) return [];
-  const outcome = await askPods({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
+  const outcome = await runSmokeTests({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
   if (outcome.kind === 'passed') return [];
-  const failureFinding = finding(
+  const failureFinding = createFinding(
     'check-fails-on-stable',
     'checks',
     outcome.kind === 'failed'
@@ -134,5 +134,5 @@ export const tryChecks = async (
       : `The checks could not be run against stable: ${outcome.why}`,
     'Ignore this if only the new version is expected to pass. Otherwise fix the check, or the canary will be rolled back.',
   );
-  return [predictingRollback(failureFinding, 'check')];
+  return [withRollbackRisk(failureFinding, 'check')];
 };

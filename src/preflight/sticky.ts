@@ -1,15 +1,15 @@
 // Validates `sticky` against the router, and names the rollout's cookie.
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { UnroutedTarget } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { stickyCookie } from '../rollout/model/sticky.ts';
+import { buildStickyCookie } from '../rollout/model/sticky.ts';
 
 const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
   const supportingRouters = routers.flatMap(({ name, sticky }) =>
     sticky === undefined ? [] : [`\`${name}\` (${sticky})`],
   );
-  return finding(
+  return createFinding(
     'sticky-unsupported',
     'sticky',
     `Router \`${router.name}\` does not support \`sticky\`.`,
@@ -18,7 +18,7 @@ const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly 
 };
 
 const buildStickyInPlaceUpdateFinding = (): Finding =>
-  finding(
+  createFinding(
     'sticky-update-in-place',
     'sticky',
     'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.',
@@ -34,7 +34,7 @@ export const withStickyCookie = (
   if (spec.sticky !== true) return { target, findings: [] };
   if (router.sticky === undefined) return { target, findings: [buildStickyUnsupportedFinding(router, routers)] };
   return {
-    target: { ...target, sticky: stickyCookie(target, spec.timeoutMs) },
+    target: { ...target, sticky: buildStickyCookie(target, spec.timeoutMs) },
     findings: spec.surroundings.promoteAt === 'last-step' ? [buildStickyInPlaceUpdateFinding()] : [],
   };
 };

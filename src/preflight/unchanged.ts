@@ -1,8 +1,8 @@
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding } from '../findings/finding.ts';
-import { isMoving } from '../kube/objects/image-name.ts';
-import { requestedImages } from '../kube/objects/manifest.ts';
-import type { Outcome, Subject } from '../rollout/model/outcome.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { hasMovingTag } from '../kube/objects/image-name.ts';
+import { listRequestedImages } from '../kube/objects/manifest.ts';
+import type { ReleaseSubject, RunOutcome } from '../rollout/model/outcome.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 
 /**
@@ -10,18 +10,22 @@ import type { Spec } from '../rollout/model/spec.ts';
  * rollout.
  */
 const checkMutableImageTag = (spec: Spec): readonly Finding[] => {
-  const image = requestedImages(spec).find(isMoving);
+  const image = listRequestedImages(spec).find(hasMovingTag);
   if (image === undefined) return [];
   const message = `If ${image} was pushed again, that build was NOT released.`;
   const advice = 'Give each build a unique tag, such as the commit SHA, or use its digest.';
-  return [finding('image-mutable-tag', 'image', message, advice)];
+  return [createFinding('image-mutable-tag', 'image', message, advice)];
 };
 
 /**
  * Builds the outcome for a release that stable already runs. `unreleasedFindings` reports differences that the release
  * would not apply.
  */
-export const unchanged = (spec: Spec, subject: Subject, unreleasedFindings: readonly Finding[]): Outcome => ({
+export const buildUnchangedOutcome = (
+  spec: Spec,
+  subject: ReleaseSubject,
+  unreleasedFindings: readonly Finding[],
+): RunOutcome => ({
   kind: 'unchanged',
   reason: {
     code: 'already-running',
@@ -29,5 +33,5 @@ export const unchanged = (spec: Spec, subject: Subject, unreleasedFindings: read
     metric: null,
   },
   subject,
-  findings: withoutAcknowledged([...checkMutableImageTag(spec), ...unreleasedFindings], spec.surroundings.allow),
+  findings: withoutAllowedWarnings([...checkMutableImageTag(spec), ...unreleasedFindings], spec.surroundings.allow),
 });

@@ -1,29 +1,36 @@
-import { notCounted, severalWorkers } from '../analysis/no-counter.ts';
-import { failingStable } from '../analysis/stable-failures.ts';
-import { thinTraffic } from '../analysis/traffic-estimate.ts';
+import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../analysis/no-counter.ts';
+import { checkStableFailsNearlyAll } from '../analysis/stable-failures.ts';
+import { checkTrafficIsSufficient } from '../analysis/traffic-estimate.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
-import { allowing } from '../findings/allow.ts';
-import { type Finding, finding, hasErrors } from '../findings/finding.ts';
+import { downgradeAllowedErrors } from '../findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import { type ObjectCache, objectIn } from '../kube/objects/objects.ts';
-import { type PodProbe, podProbes } from '../kube/objects/pod-probes.ts';
+import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
+import { listPodProbes, type PodProbe } from '../kube/objects/pod-probes.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { Facts } from '../rollout/machine/make-plan.ts';
-import type { Entry } from '../rollout/model/journal.ts';
+import type { PlanInputs } from '../rollout/machine/make-plan.ts';
+import type { JournalEntry } from '../rollout/model/journal.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import type { MeasuredSpec, MetricSpec, Spec, StableCheck } from '../rollout/model/spec.ts';
-import { bindQueries } from '../rollout/reconciler/sampling.ts';
+import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
-import { calibrateAll, type Past, pastOf, readPast, sampleOf, withoutProbes } from './history.ts';
-import { whereOf } from './preset-findings.ts';
-import { withSeriesRead } from './preset-signals.ts';
-import { browsing, resolvePresets } from './presets.ts';
+import {
+  calibrateMetrics,
+  findMetricSample,
+  getStableSamplesForMetric,
+  readStableSamples,
+  type StableSamples,
+  withoutProbeTraffic,
+} from './history.ts';
+import { formatMetricLocation } from './preset-findings.ts';
+import { withDetectedSignals } from './preset-signals.ts';
+import { createSeriesBrowser, resolvePresets } from './presets.ts';
 
-export interface MetricsInput {
+export interface MetricsCheckInput {
   readonly spec: Spec;
   readonly source: MetricsProvider | null;
   readonly presets: readonly Preset[];
@@ -32,11 +39,11 @@ export interface MetricsInput {
   readonly signal: AbortSignal;
   /** The clock used to wait for scrapes. Without a clock and a log, the metrics provider is queried only once. */
   readonly clock?: Clock;
-  readonly log?: (entry: Entry) => void;
+  readonly log?: (entry: JournalEntry) => void;
 }
 
-export type CheckedMetrics = Pick<
-  Facts,
+export type MetricsCheckResult = Pick<
+  PlanInputs,
   'metrics' | 'calibrations' | 'scrapeIntervalMs' | 'counterIntervalMs' | 'paceMs' | 'ahead'
 > & {
   readonly findings: readonly Finding[];
@@ -48,7 +55,7 @@ const DEFAULT_METRICS_POLL_MS: Ms = 5_000;
 /** How far back a sample of stable reaches. Providers that aggregate into buckets publish them minutes late. */
 const SAMPLE_LOOKBACK_MS: Ms = 15 * 60_000;
 
-const EMPTY_METRICS_RESULT: CheckedMetrics = {
+const EMPTY_METRICS_RESULT: MetricsCheckResult = {
   metrics: [],
   calibrations: {},
   scrapeIntervalMs: null,
@@ -61,22 +68,22 @@ const EMPTY_METRICS_RESULT: CheckedMetrics = {
  * Resolves presets to metrics, runs each query against stable, and calibrates the canary analysis from stable's
  * history.
  */
-export const checkMetrics = async (
-  input: MetricsInput,
+export const validateMetrics = async (
+  input: MetricsCheckInput,
   target: Target,
   cache: ObjectCache,
-): Promise<CheckedMetrics> => {
+): Promise<MetricsCheckResult> => {
   const { clock, log, signal, workload } = input;
   if (clock === undefined || log === undefined) return validateMetricsOnce(input, target, cache);
-  const validate = (now: Ms): Promise<CheckedMetrics> => validateMetricsOnce({ ...input, now }, target, cache);
-  return whenScraped(validate, { clock, log, signal }, findOldestStablePodTime(workload, cache, target));
+  const validate = (now: Ms): Promise<MetricsCheckResult> => validateMetricsOnce({ ...input, now }, target, cache);
+  return retryUntilScraped(validate, { clock, log, signal }, findOldestStablePodTime(workload, cache, target));
 };
 
 const validateMetricsOnce = async (
-  input: MetricsInput,
+  input: MetricsCheckInput,
   target: Target,
   cache: ObjectCache,
-): Promise<CheckedMetrics> => {
+): Promise<MetricsCheckResult> => {
   const { source, spec, signal } = input;
   if (source === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
   const bindToStable = (metrics: readonly MetricSpec[]): readonly BoundQuery[] =>
@@ -89,7 +96,7 @@ const validateMetricsOnce = async (
       const { findings } = await source.check(bindToStable([metric]), signal);
       return findings.find(({ severity }) => severity === 'error') ?? true;
     },
-    browsing(source, bindToStable, input),
+    createSeriesBrowser(source, bindToStable, input),
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
   const queries = bindToStable(resolution.metrics);
@@ -105,8 +112,8 @@ const validateMetricsOnce = async (
     ? providerCheck.findings.map(downgradeMissingMetricError)
     : providerCheck.findings;
   const findings = [
-    ...allowing([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
-    ...notices.filter(({ where }) => customMetricNames.some((name) => where === whereOf({ name }))),
+    ...downgradeAllowedErrors([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
+    ...notices.filter(({ where }) => customMetricNames.some((name) => where === formatMetricLocation({ name }))),
   ];
   // The analysis is calibrated for the first step, because variance between pods matters most when the canary has the
   // fewest.
@@ -115,20 +122,23 @@ const validateMetricsOnce = async (
   const result = { metrics: resolution.metrics.map(withoutStableChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
   if (hasErrors(findings)) return { ...result, calibrations: {}, findings };
   const [stableSamples, ahead] = await Promise.all([
-    readPast(input, source, queries),
+    readStableSamples(input, source, queries),
     source.readAhead?.(queries, signal),
   ]);
   const probes = listReleasedContainerProbes(input, target, cache);
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
-    .map((metric) => withSeriesRead(metric, pastOf(stableSamples, metric), probes));
-  const userSamples = withoutProbes(stableSamples, comparativeMetrics);
-  const calibration = calibrateAll(comparativeMetrics, userSamples, canaryPods, target.sticky !== undefined);
+    .map((metric) => withDetectedSignals(metric, getStableSamplesForMetric(stableSamples, metric), probes));
+  const userSamples = withoutProbeTraffic(stableSamples, comparativeMetrics);
+  const calibration = calibrateMetrics(comparativeMetrics, userSamples, canaryPods, target.sticky !== undefined);
   const selectorProblems = comparativeMetrics.flatMap((metric) =>
     checkSelectorsAgainstHistory(spec, metric, stableSamples, customMetricNames.includes(metric.name)),
   );
   const workerFindings = comparativeMetrics
-    .flatMap((metric) => severalWorkers(whereOf(metric), sampleOf(stableSamples.history, metric)) ?? [])
+    .flatMap(
+      (metric) =>
+        checkMultiWorkerCounters(formatMetricLocation(metric), findMetricSample(stableSamples.history, metric)) ?? [],
+    )
     .slice(0, 1);
   // All metrics count the same requests, so low traffic is reported only once.
   const lowTrafficFindings = hasErrors(selectorProblems)
@@ -142,7 +152,7 @@ const validateMetricsOnce = async (
     findings: [
       ...findings,
       ...calibration.findings,
-      ...allowing(selectorProblems.map(downgradeIfDryRun), allow),
+      ...downgradeAllowedErrors(selectorProblems.map(downgradeIfDryRun), allow),
       ...workerFindings,
       ...lowTrafficFindings,
     ],
@@ -151,11 +161,11 @@ const validateMetricsOnce = async (
 
 /** Runs the metrics provider's own check, then the configuration checks that need stable's data. */
 const checkQueriesAgainstStable = async (
-  { spec, now, signal }: MetricsInput,
+  { spec, now, signal }: MetricsCheckInput,
   source: MetricsProvider,
   metrics: readonly MetricSpec[],
   bind: (metrics: readonly MetricSpec[]) => readonly BoundQuery[],
-): Promise<SourceCheck> => {
+): Promise<ProviderCheckResult> => {
   const providerCheck = await source.check(bind(metrics), signal);
   const confirmedFindings = await confirmSuspectQueries(
     metrics,
@@ -169,22 +179,22 @@ const checkQueriesAgainstStable = async (
 
 /** Lists the health probes of the released containers only, because a sidecar serves its own probes. */
 const listReleasedContainerProbes = (
-  { workload }: MetricsInput,
+  { workload }: MetricsCheckInput,
   target: Target,
   cache: ObjectCache,
 ): readonly PodProbe[] => {
-  const probes = workload.pods(cache, target, 'stable').slice(0, 1).flatMap(podProbes);
+  const probes = workload.pods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
   const releasedContainers = target.images.map(({ container }) => container);
   return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
 };
 
 /** Adds the query variants that each preset derives from the route objects. */
 const withRouteSpecificVariants = (
-  { presets }: MetricsInput,
+  { presets }: MetricsCheckInput,
   target: Target,
   cache: ObjectCache,
 ): readonly Preset[] => {
-  const routes = target.routes.flatMap((ref) => objectIn(cache, ref) ?? []);
+  const routes = target.routes.flatMap((ref) => getCachedObject(cache, ref) ?? []);
   return presets.map((preset) => {
     const routeVariants = preset.variantsOf?.(routes, target) ?? [];
     return routeVariants.length === 0 ? preset : { ...preset, variants: [...routeVariants, ...preset.variants] };
@@ -192,14 +202,14 @@ const withRouteSpecificVariants = (
 };
 
 const buildStableQueries = (
-  { spec, workload }: MetricsInput,
+  { spec, workload }: MetricsCheckInput,
   target: Target,
   cache: ObjectCache,
   metrics: readonly MetricSpec[],
 ): readonly BoundQuery[] => {
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
   const options = { windowMs: Math.max(60_000, shortestIntervalMs), arms: ['stable'] } as const;
-  return bindQueries(metrics, workload, cache, target, options).map((query) => {
+  return bindMetricQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'
       ? { ...query, limits: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }
@@ -230,7 +240,9 @@ const createDryRunMetricDowngrader = (
   { judgement }: Spec,
   metrics: readonly MetricSpec[],
 ): ((metricFinding: Finding) => Finding) => {
-  const dryRunLocations = metrics.filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run').map(whereOf);
+  const dryRunLocations = metrics
+    .filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run')
+    .map(formatMetricLocation);
   const isMisleadingSelector = ({ allow }: Finding): boolean =>
     Object.values(METRIC_ALLOWANCES).some((allowance) => allowance === allow);
   return (metricFinding) =>
@@ -245,29 +257,34 @@ const createDryRunMetricDowngrader = (
 const checkSelectorsAgainstHistory = (
   { command }: Spec,
   metric: EvidenceSpec,
-  { history, current }: Past,
+  { history, current }: StableSamples,
   isCustomMetric: boolean,
 ): readonly Finding[] => {
-  const historySample = sampleOf(history, metric);
-  const key = notCounted(historySample);
+  const historySample = findMetricSample(history, metric);
+  const key = findNonCounterSelectorKey(historySample);
   if (key !== null) return [buildCounterIsGaugeFinding(metric, key)];
   const failureFinding = isCustomMetric
-    ? failingStable(whereOf(metric), historySample?.kind === 'counters' ? historySample : sampleOf(current, metric))
+    ? checkStableFailsNearlyAll(
+        formatMetricLocation(metric),
+        historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric),
+      )
     : null;
   if (failureFinding === null) return [];
   // During `command: rollback`, stable may well be failing every request.
   return [command === 'rollback' ? { ...failureFinding, severity: 'warning' } : failureFinding];
 };
 
-const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: Past): Finding | null => {
+const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSamples): Finding | null => {
   const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
-  return affectsVerdict ? thinTraffic(whereOf(metric), sampleOf(history, metric), spec) : null;
+  return affectsVerdict
+    ? checkTrafficIsSufficient(formatMetricLocation(metric), findMetricSample(history, metric), spec)
+    : null;
 };
 
 const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding =>
-  finding(
+  createFinding(
     'counter-is-gauge',
-    whereOf(metric),
+    formatMetricLocation(metric),
     `\`${key}\` does not select counters. Stable's series dropped repeatedly to values well above 0 in the last 15 minutes, like a gauge or a recorded rate.`,
     'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).',
     { allow: METRIC_ALLOWANCES.gauge },
@@ -275,7 +292,7 @@ const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding 
 
 interface WaitContext {
   readonly clock: Clock;
-  readonly log: (entry: Entry) => void;
+  readonly log: (entry: JournalEntry) => void;
   readonly signal: AbortSignal;
 }
 
@@ -288,7 +305,7 @@ const SCRAPE_POLL_MS: Ms = 5_000;
  * Retries while stable's pods are too new to have been scraped, so that back-to-back releases do not need a manual
  * re-run.
  */
-export const whenScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
+export const retryUntilScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
   validate: (now: Ms) => Promise<CheckResult>,
   { clock, log, signal }: WaitContext,
   oldestPodCreatedAt: Ms | null,
@@ -370,7 +387,11 @@ const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSam
 const buildSuspectQueryFinding = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
   const { severity, message, advice, when } = check;
   const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
-  return finding(rule, whereOf(metric), `${state} ${message}`, advice, { severity, code: 'invalid-config', allow });
+  return createFinding(rule, formatMetricLocation(metric), `${state} ${message}`, advice, {
+    severity,
+    code: 'invalid-config',
+    allow,
+  });
 };
 
 /** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */

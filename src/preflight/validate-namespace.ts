@@ -1,26 +1,26 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { listRef, NAMESPACE, type ObjectCache, objectRef } from '../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { createListRef, createObjectRef, NAMESPACE, type ObjectCache } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import { suggestion } from '../util/nearest.ts';
+import { formatNameSuggestion } from '../util/nearest.ts';
 
 /**
  * Returns a finding if the namespace is missing, naming the existing ones if they can be listed. Returns null if it
  * exists or cannot be read.
  */
-export const missingNamespace = async (
+export const checkNamespaceExists = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   namespace: string,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const response = await cluster.read(objectRef(NAMESPACE, '', namespace), signal);
+  const response = await cluster.read(createObjectRef(NAMESPACE, '', namespace), signal);
   if (response.kind !== 'missing') return null;
-  const namespaceList = await cluster.list(listRef(NAMESPACE, ''), signal);
+  const namespaceList = await cluster.list(createListRef(NAMESPACE, ''), signal);
   const names = namespaceList.kind === 'ok' ? namespaceList.value.map(({ metadata }) => metadata.name) : [];
-  return finding(
+  return createFinding(
     'namespace-missing',
     `Namespace ${namespace}`,
     `Namespace ${namespace} does not exist.`,
-    suggestion(
+    formatNameSuggestion(
       namespace,
       names,
       'The cluster',
@@ -33,7 +33,7 @@ export const missingNamespace = async (
  * Checks that the namespace exists if all its lists are empty, because that is how a missing namespace appears to a
  * cluster admin. `mayBeFirstRelease` is true if a manifest could create the Deployment.
  */
-export const nothingThere = async (
+export const checkEmptyNamespaceExists = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   { lists }: Pick<ObjectCache, 'lists'>,
   namespace: string,
@@ -41,7 +41,7 @@ export const nothingThere = async (
   mayBeFirstRelease: boolean,
 ): Promise<Finding | null> => {
   const isEmpty = lists.size > 0 && [...lists.values()].every((objects) => objects.length === 0);
-  const missingFinding = isEmpty ? await missingNamespace(cluster, namespace, signal) : null;
+  const missingFinding = isEmpty ? await checkNamespaceExists(cluster, namespace, signal) : null;
   if (missingFinding === null || !mayBeFirstRelease) return missingFinding;
   const createAdvice = `For a first release, create it in an earlier step: \`kubectl create namespace ${namespace}\`.`;
   return { ...missingFinding, advice: `${missingFinding.advice} ${createAdvice}` };

@@ -1,16 +1,23 @@
 import { distance } from 'fastest-levenshtein';
-import { type Finding, finding } from '../findings/finding.ts';
-import { asKind } from '../kube/objects/built-in.ts';
-import { CONFIG_MAP, type KubeObject, listRef, objectRef, type Permission, SECRET } from '../kube/objects/objects.ts';
-import { type Reference, referencesOf } from '../kube/objects/references.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import {
+  CONFIG_MAP,
+  createListRef,
+  createObjectRef,
+  type KubeObject,
+  type Permission,
+  SECRET,
+} from '../kube/objects/objects.ts';
+import { type ConfigReference, listRequiredConfigReferences } from '../kube/objects/references.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Manifest, ManifestObject, Spec } from '../rollout/model/spec.ts';
-import { podStartWarnings } from '../rules/cluster/manifest-pods.ts';
-import { fieldsOf, listOf } from '../util/shape.ts';
+import { checkPodStartProblems } from '../rules/cluster/manifest-pods.ts';
+import { asArray, asRecord } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';
-import { checkOthers } from './other-resources.ts';
+import { checkUnreleasedManifestObjects } from './other-resources.ts';
 
-export interface CheckedTemplate {
+export interface TemplateSource {
   readonly namespace: string;
   readonly template: Json;
   /** The manifest that the pod template comes from, or null if it is stable's previous template. */
@@ -21,21 +28,21 @@ const REFERENCE_KINDS = { ConfigMap: CONFIG_MAP, Secret: SECRET } as const;
 /** References beyond this limit are reported as not checked. */
 const MAX_CHECKED_REFERENCES = 100;
 
-type ReferenceLookup = { readonly reference: Reference; readonly answer: CallResult<KubeObject> };
+type ReferenceLookup = { readonly reference: ConfigReference; readonly answer: CallResult<KubeObject> };
 
 /**
  * Checks that the ConfigMaps and Secrets that a pod template references exist. For Secrets, only the metadata is
  * requested.
  */
-export const checkReferences = async (
+export const checkConfigReferences = async (
   cluster: Cluster,
-  source: CheckedTemplate,
+  source: TemplateSource,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const references = referencesOf(source.template);
+  const references = listRequiredConfigReferences(source.template);
   const lookups = await Promise.all(
     references.slice(0, MAX_CHECKED_REFERENCES).map(async (reference): Promise<ReferenceLookup> => {
-      const ref = objectRef(REFERENCE_KINDS[reference.kind], source.namespace, reference.name);
+      const ref = createObjectRef(REFERENCE_KINDS[reference.kind], source.namespace, reference.name);
       const readRef = reference.kind === 'Secret' ? { ...ref, nameOnly: true as const } : ref;
       return { reference, answer: await cluster.read(readRef, signal) };
     }),
@@ -55,16 +62,16 @@ export const checkReferences = async (
   ];
 };
 
-const describeTemplateSource = ({ manifest }: CheckedTemplate): string => manifest?.file ?? 'the previous version';
+const describeTemplateSource = ({ manifest }: TemplateSource): string => manifest?.file ?? 'the previous version';
 
-const getReferenceReasonCode = ({ manifest }: CheckedTemplate): Pick<Finding, 'code'> => ({
+const getReferenceReasonCode = ({ manifest }: TemplateSource): Pick<Finding, 'code'> => ({
   code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
 });
 
 const buildMissingReferenceFindings = async (
   cluster: Cluster,
-  source: CheckedTemplate,
-  missing: readonly Reference[],
+  source: TemplateSource,
+  missing: readonly ConfigReference[],
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
   const kinds = [...new Set(missing.map(({ kind }) => kind))];
@@ -72,7 +79,7 @@ const buildMissingReferenceFindings = async (
     await Promise.all(
       kinds.map(async (kind) => {
         const response = await cluster.list(
-          { ...listRef(REFERENCE_KINDS[kind], source.namespace), nameOnly: true },
+          { ...createListRef(REFERENCE_KINDS[kind], source.namespace), nameOnly: true },
           signal,
         );
         return [kind, response.kind === 'ok' ? response.value.map(({ metadata }) => metadata.name) : []] as const;
@@ -82,7 +89,7 @@ const buildMissingReferenceFindings = async (
   return missing.map((reference) => {
     const { kind, name, where } = reference;
     if (kind === 'Secret' && usesSecretsStoreCsi(source.template)) return buildCsiSecretFinding(reference, source);
-    return finding(
+    return createFinding(
       'reference-missing',
       `${describeTemplateSource(source)}: ${where}`,
       `${kind} ${source.namespace}/${name} does not exist, and the new version's pods cannot start without it.`,
@@ -97,12 +104,12 @@ const buildMissingReferenceFindings = async (
  * docs/book/src/topics/sync-as-kubernetes-secret.md).
  */
 const usesSecretsStoreCsi = (template: Json): boolean =>
-  listOf(fieldsOf(fieldsOf(template)['spec'])['volumes']).some(
-    (volume) => fieldsOf(fieldsOf(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
+  asArray(asRecord(asRecord(template)['spec'])['volumes']).some(
+    (volume) => asRecord(asRecord(volume)['csi'])['driver'] === 'secrets-store.csi.k8s.io',
   );
 
-const buildCsiSecretFinding = ({ name, where }: Reference, source: CheckedTemplate): Finding =>
-  finding(
+const buildCsiSecretFinding = ({ name, where }: ConfigReference, source: TemplateSource): Finding =>
+  createFinding(
     'reference-csi-secret',
     `${describeTemplateSource(source)}: ${where}`,
     `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`,
@@ -117,7 +124,7 @@ const formatApplyFirstAdvice = ({ file }: Manifest, { line }: ManifestObject): s
  * Points to the manifest line that defines a missing object. Admission rejects a pod whose ServiceAccount or
  * PriorityClass does not exist yet, and names that object.
  */
-export const withPlaceInFile = (admissionFinding: Finding, manifest: Manifest | null): Finding => {
+export const withManifestLocationAdvice = (admissionFinding: Finding, manifest: Manifest | null): Finding => {
   const lowerCaseMessage = admissionFinding.message.toLowerCase();
   const manifestObject = manifest?.others.find(({ kind, name }) =>
     [` "${name}" not found`, ` with name ${name} was found`].some((suffix) =>
@@ -130,8 +137,8 @@ export const withPlaceInFile = (admissionFinding: Finding, manifest: Manifest | 
 };
 
 const formatMissingReferenceAdvice = (
-  { kind, name }: Reference,
-  { manifest }: CheckedTemplate,
+  { kind, name }: ConfigReference,
+  { manifest }: TemplateSource,
   names: readonly string[],
 ): string => {
   const manifestObject = manifest?.others.find((other) => other.kind === kind && other.name === name);
@@ -157,15 +164,15 @@ const findSimilarName = (name: string, names: readonly string[]): string | null 
 };
 
 /** Reports referenced keys that a ConfigMap lacks. Secrets are skipped, because their keys are never read. */
-const checkConfigMapKeys = ({ reference, answer }: ReferenceLookup, source: CheckedTemplate): readonly Finding[] => {
+const checkConfigMapKeys = ({ reference, answer }: ReferenceLookup, source: TemplateSource): readonly Finding[] => {
   if (answer.kind !== 'ok' || reference.kind === 'Secret') return [];
-  const { data, binaryData } = asKind('ConfigMap', answer.value);
+  const { data, binaryData } = asBuiltInKind('ConfigMap', answer.value);
   const existingKeys = Object.keys({ ...data, ...binaryData });
   const missingKeys = reference.keys.filter((key) => !existingKeys.includes(key));
   if (missingKeys.length === 0) return [];
   const similarName = findSimilarName(missingKeys[0] ?? '', existingKeys);
   return [
-    finding(
+    createFinding(
       'reference-key-missing',
       `${describeTemplateSource(source)}: ${reference.where}`,
       `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`,
@@ -177,12 +184,12 @@ const checkConfigMapKeys = ({ reference, answer }: ReferenceLookup, source: Chec
   ];
 };
 
-const reportUncheckedReferences = (references: readonly Reference[]): readonly Finding[] => {
+const reportUncheckedReferences = (references: readonly ConfigReference[]): readonly Finding[] => {
   if (references.length === 0) return [];
   const names = references.slice(0, 10).map(({ kind, name }) => `${kind} ${name}`);
   const omittedText = references.length > names.length ? `, and ${references.length - names.length} more` : '';
   return [
-    finding(
+    createFinding(
       'reference-unchecked',
       'cluster',
       `Could not check that these objects exist, because they cannot be read: ${names.join(', ')}${omittedText}.`,
@@ -191,7 +198,7 @@ const reportUncheckedReferences = (references: readonly Reference[]): readonly F
   ];
 };
 
-export interface TemplateInput {
+export interface TemplateCheckInput {
   readonly cluster: Cluster;
   readonly spec: Pick<Spec, 'manifest'>;
   readonly namespace: string;
@@ -202,15 +209,15 @@ export interface TemplateInput {
  * Checks the objects that a pod template references. For a manifest, also checks for pod start problems and for objects
  * that are not released.
  */
-export const checkTemplate = async (
-  { cluster, spec: { manifest }, namespace, signal }: TemplateInput,
+export const checkPodTemplate = async (
+  { cluster, spec: { manifest }, namespace, signal }: TemplateCheckInput,
   template: Json,
 ): Promise<readonly Finding[]> => {
   const [referenceFindings, otherObjectFindings] = await Promise.all([
-    checkReferences(cluster, { namespace, template, manifest }, signal),
-    manifest === null ? [] : checkOthers(cluster, namespace, manifest, signal),
+    checkConfigReferences(cluster, { namespace, template, manifest }, signal),
+    manifest === null ? [] : checkUnreleasedManifestObjects(cluster, namespace, manifest, signal),
   ]);
-  return [...(manifest === null ? [] : podStartWarnings(manifest)), ...referenceFindings, ...otherObjectFindings];
+  return [...(manifest === null ? [] : checkPodStartProblems(manifest)), ...referenceFindings, ...otherObjectFindings];
 };
 
 /**

@@ -1,11 +1,16 @@
 // Validates the workflows in `checks`.
-import { withoutAcknowledged } from '../findings/allow.ts';
-import { type Finding, finding, hasErrors } from '../findings/finding.ts';
-import type { WorkflowFound, Workflows } from '../ports/workflows.ts';
-import { INPUT_NAMES, type PlannedWorkflow, type WorkflowCheck, type WorkflowFile } from '../rollout/model/checks.ts';
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
+import type { WorkflowLookupResult, Workflows } from '../ports/workflows.ts';
+import {
+  type PlannedWorkflow,
+  WORKFLOW_INPUT_NAMES,
+  type WorkflowCheck,
+  type WorkflowFile,
+} from '../rollout/model/checks.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { nearest, someOf } from '../util/nearest.ts';
-import type { Preflight } from './preflight.ts';
+import { findClosestName, formatNameList } from '../util/nearest.ts';
+import type { PreflightResult } from './preflight.ts';
 
 interface WorkflowCheckInput {
   readonly spec: Pick<Spec, 'command' | 'workflows' | 'surroundings'>;
@@ -21,9 +26,15 @@ interface WorkflowCheckResult {
 /**
  * Validates the workflows in `checks` during pre-flight, so that their errors are reported together with all others.
  */
-export const withWorkflows = async (input: WorkflowCheckInput, preflight: Promise<Preflight>): Promise<Preflight> => {
-  const [result, { planned, findings: workflowFindings }] = await Promise.all([preflight, checkWorkflows(input)]);
-  const findings = withoutAcknowledged(workflowFindings, input.spec.surroundings.allow);
+export const withWorkflowChecks = async (
+  input: WorkflowCheckInput,
+  preflight: Promise<PreflightResult>,
+): Promise<PreflightResult> => {
+  const [result, { planned, findings: workflowFindings }] = await Promise.all([
+    preflight,
+    validateCheckWorkflows(input),
+  ]);
+  const findings = withoutAllowedWarnings(workflowFindings, input.spec.surroundings.allow);
   if (result.kind === 'rejected') return { ...result, findings: [...result.findings, ...findings] };
   if (result.kind !== 'ready') return result;
   const allFindings = [...result.findings, ...findings];
@@ -33,12 +44,15 @@ export const withWorkflows = async (input: WorkflowCheckInput, preflight: Promis
 };
 
 /** The inputs that a rollout passes to a dispatched workflow. */
-const PROVIDED_INPUT_NAMES: readonly string[] = INPUT_NAMES;
+const PROVIDED_INPUT_NAMES: readonly string[] = WORKFLOW_INPUT_NAMES;
 
 const getWorkflowPath = (file: string): string => `.github/workflows/${file}`;
 
 /** Validates the workflows in `checks` as far as possible without dispatching them. */
-export const checkWorkflows = async ({ spec, workflows: github }: WorkflowCheckInput): Promise<WorkflowCheckResult> => {
+export const validateCheckWorkflows = async ({
+  spec,
+  workflows: github,
+}: WorkflowCheckInput): Promise<WorkflowCheckResult> => {
   const { workflows: checks = [], command } = spec;
   const [first] = checks;
   if (first === undefined) return { planned: [], findings: [] };
@@ -75,7 +89,7 @@ const skipBrokenWorkflowsOnRollback = (
   };
 };
 
-const NO_TOKEN_FINDING = finding(
+const NO_TOKEN_FINDING = createFinding(
   'workflow-no-token',
   'checks',
   'Starting a workflow requires a token, but `github-token` is empty.',
@@ -83,19 +97,19 @@ const NO_TOKEN_FINDING = finding(
 );
 
 const buildWorkflowPermissionFinding = (reason: string): Finding =>
-  finding(
+  createFinding(
     'workflow-permission',
     'checks',
     `The job's token is not allowed to start workflows: ${reason}`,
     "Add `actions: write` to the job's existing `permissions`.",
   );
 
-const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowFound): readonly Finding[] => {
+const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowLookupResult): readonly Finding[] => {
   const where = getWorkflowPath(file);
   switch (lookup.kind) {
     case 'missing':
       return [
-        finding(
+        createFinding(
           'workflow-missing',
           where,
           `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`,
@@ -105,19 +119,25 @@ const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowFound): re
     case 'unknown':
       return lookup.ref === null
         ? [
-            finding(
+            createFinding(
               'workflow-ref-unknown',
               where,
               `Could not determine which branch the workflow would run on: ${lookup.why}`,
               'Re-run the job.',
             ),
           ]
-        : [finding('workflow-unchecked', where, `Could not check whether the workflow can be started: ${lookup.why}`)];
+        : [
+            createFinding(
+              'workflow-unchecked',
+              where,
+              `Could not check whether the workflow can be started: ${lookup.why}`,
+            ),
+          ];
     case 'there':
       return [
         ...(lookup.isDisabled
           ? [
-              finding(
+              createFinding(
                 'workflow-disabled',
                 where,
                 'The workflow is disabled.',
@@ -127,7 +147,7 @@ const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowFound): re
           : []),
         ...(lookup.file === null
           ? [
-              finding(
+              createFinding(
                 'workflow-unchecked',
                 where,
                 'The workflow file could not be read, so its trigger and inputs were not checked.',
@@ -140,15 +160,15 @@ const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowFound): re
 };
 
 const formatWorkflowSuggestion = (file: string, existingFiles: readonly string[]): string => {
-  const nearestName = nearest(file, existingFiles);
+  const nearestName = findClosestName(file, existingFiles);
   if (nearestName !== null) return ` Did you mean \`${nearestName}\`?`;
-  return existingFiles.length === 0 ? '' : ` Available workflows: ${someOf(existingFiles)}.`;
+  return existingFiles.length === 0 ? '' : ` Available workflows: ${formatNameList(existingFiles)}.`;
 };
 
 const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: string): readonly Finding[] => {
   if (inputs === null)
     return [
-      finding(
+      createFinding(
         'workflow-no-dispatch',
         where,
         `The workflow has no \`workflow_dispatch\` trigger on \`${ref}\`.`,
@@ -160,7 +180,9 @@ const checkDispatchTrigger = ({ inputs }: WorkflowFile, ref: string, where: stri
     .map(({ name }) => name);
   if (unprovidedInputs.length === 0) return [];
   const message = `The workflow requires inputs that a rollout does not provide: ${unprovidedInputs.join(', ')}. A rollout provides ${PROVIDED_INPUT_NAMES.join(', ')}.`;
-  return [finding('workflow-required-inputs', where, message, 'Give them a `default`, or remove `required: true`.')];
+  return [
+    createFinding('workflow-required-inputs', where, message, 'Give them a `default`, or remove `required: true`.'),
+  ];
 };
 
 /**
@@ -180,7 +202,7 @@ const suggestWorkflowImprovements = (
   return [
     ...(hasNoRolloutInputs
       ? [
-          finding(
+          createFinding(
             'workflow-no-inputs',
             getWorkflowPath(file),
             'The workflow has no input that identifies the canary or its weight.',
@@ -190,7 +212,7 @@ const suggestWorkflowImprovements = (
       : []),
     ...(isRunUnidentifiable
       ? [
-          finding(
+          createFinding(
             'workflow-run-name',
             getWorkflowPath(file),
             'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.',

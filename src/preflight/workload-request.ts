@@ -1,23 +1,23 @@
 import { type Finding, hasErrors } from '../findings/finding.ts';
-import { asKind } from '../kube/objects/built-in.ts';
-import { type ObjectCache, type Request, refText } from '../kube/objects/objects.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { formatObjectRef, type ObjectCache, type WriteRequest } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../ports/workload.ts';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
-import type { Run } from '../rollout/model/plan.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { problemFinding } from '../rules/cluster/api-errors.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Json } from '../util/units.ts';
 
 interface WorkloadRequestInput {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
-  readonly run: Run;
+  readonly run: RunInfo;
 }
 
 /** Converts the user's configuration into the request that a workload adapter resolves. */
-export const requestOf = ({ spec, namespace, rolloutId, run }: WorkloadRequestInput): WorkloadRequest => ({
+export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: WorkloadRequestInput): WorkloadRequest => ({
   rolloutId,
   namespace,
   deployment: spec.deployment,
@@ -36,7 +36,7 @@ export const requestOf = ({ spec, namespace, rolloutId, run }: WorkloadRequestIn
 });
 
 const usesServicePlaceholder = ({ metrics }: Spec): boolean =>
-  placeholdersIn(JSON.stringify(metrics)).some(({ name }) => name === 'service');
+  findPlaceholders(JSON.stringify(metrics)).some(({ name }) => name === 'service');
 
 const getRequestedVersion = ({ command, manifest, images, skipsAnalysis }: Spec): RequestedVersion => {
   if (command === 'rollback' && manifest === null)
@@ -47,7 +47,7 @@ const getRequestedVersion = ({ command, manifest, images, skipsAnalysis }: Spec)
 interface ManifestDryRunResult {
   readonly request: WorkloadRequest;
   /** The request that creates the Deployment, or null if it already exists. */
-  readonly creation: Request | null;
+  readonly creation: WriteRequest | null;
   readonly findings: readonly Finding[];
 }
 
@@ -55,7 +55,7 @@ interface ManifestDryRunResult {
  * Dry-runs the manifest to get its pod template as the API server would store it, with defaults and webhook changes.
  * Otherwise the template would never equal the running one. Requests without a manifest are returned unchanged.
  */
-export const completeManifest = async (
+export const completeManifestByDryRun = async (
   {
     cluster,
     workload,
@@ -72,11 +72,11 @@ export const completeManifest = async (
   const response = await cluster.send(write, { dryRun: true, signal });
   if (response.kind !== 'ok') {
     const { file, places } = version.manifest;
-    const apiFinding = problemFinding(response, `${file}:${places.template.line}`, cluster.server);
-    const rejection = { ...apiFinding, message: `${refText(write.ref)}: ${apiFinding.message}` };
+    const apiFinding = toApiErrorFinding(response, `${file}:${places.template.line}`, cluster.server);
+    const rejection = { ...apiFinding, message: `${formatObjectRef(write.ref)}: ${apiFinding.message}` };
     return { request, creation, findings: [...findings, rejection] };
   }
   // The template comes from the API server, so it is valid JSON.
-  const template = (asKind('Deployment', response.value).spec?.template ?? {}) as Json;
+  const template = (asBuiltInKind('Deployment', response.value).spec?.template ?? {}) as Json;
   return { request: { ...request, version: { ...version, template } }, creation, findings };
 };

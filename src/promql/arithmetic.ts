@@ -1,5 +1,5 @@
 // Evaluates constant PromQL expressions, and extracts the constant factor and offset around an expression.
-import { COMPARISONS, type Expression, isCall, isOperator, parseQuery } from './expression.ts';
+import { COMPARISON_OPERATORS, type Expression, isBinaryOperation, isFunctionCall, parsePromql } from './expression.ts';
 
 const OPERATIONS: Readonly<Record<string, (left: number, right: number) => number>> = {
   '+': (left, right) => left + right,
@@ -10,17 +10,17 @@ const OPERATIONS: Readonly<Record<string, (left: number, right: number) => numbe
 };
 
 /** Evaluates a PromQL expression that consists only of numbers. Returns null if the expression reads any series. */
-export const constantOf = (expression: Expression | undefined): number | null => {
+export const evaluateConstantExpression = (expression: Expression | undefined): number | null => {
   if (expression?.kind === 'number') return expression.value;
-  if (isCall(expression, 'vector', 'scalar')) return constantOf(expression?.args[0]);
+  if (isFunctionCall(expression, 'vector', 'scalar')) return evaluateConstantExpression(expression?.args[0]);
   if (expression?.kind !== 'binary') return null;
-  const left = constantOf(expression.args[0]);
-  const right = left === null ? null : constantOf(expression.args[1]);
+  const left = evaluateConstantExpression(expression.args[0]);
+  const right = left === null ? null : evaluateConstantExpression(expression.args[1]);
   return left === null || right === null ? null : (OPERATIONS[expression.operator]?.(left, right) ?? null);
 };
 
 /** A PromQL expression in the form `offset + factor × operand`. */
-export interface Linear {
+export interface LinearForm {
   readonly offset: number;
   readonly factor: number;
   readonly of: Expression;
@@ -30,16 +30,16 @@ export interface Linear {
  * Separates constant arithmetic from a PromQL expression, so that `100 - x * 1e2` and `(1 - x) / 0.01` have the same
  * form.
  */
-export const linearOf = (expression: Expression): Linear => {
+export const toLinearForm = (expression: Expression): LinearForm => {
   const identity = { offset: 0, factor: 1, of: expression };
   const [left, right] = expression.args;
-  if (left !== undefined && isCall(expression, 'scalar', 'vector')) return linearOf(left);
+  if (left !== undefined && isFunctionCall(expression, 'scalar', 'vector')) return toLinearForm(left);
   if (expression.kind !== 'binary' || left === undefined || right === undefined) return identity;
-  const [leftConstant, rightConstant] = [constantOf(left), constantOf(right)];
+  const [leftConstant, rightConstant] = [evaluateConstantExpression(left), evaluateConstantExpression(right)];
   const constant = rightConstant ?? leftConstant;
-  if (constant === null || !isOperator(expression, '+', '-', '*', '/')) return identity;
+  if (constant === null || !isBinaryOperation(expression, '+', '-', '*', '/')) return identity;
   if (expression.operator === '/' && rightConstant === null) return identity;
-  const inner = linearOf(rightConstant === null ? right : left);
+  const inner = toLinearForm(rightConstant === null ? right : left);
   if (expression.operator === '*') return scaleLinearForm(inner, constant);
   if (expression.operator === '/') return scaleLinearForm(inner, 1 / constant);
   if (expression.operator === '+') return addToLinearForm(inner, constant);
@@ -48,32 +48,35 @@ export const linearOf = (expression: Expression): Linear => {
     : addToLinearForm(inner, -constant);
 };
 
-const scaleLinearForm = ({ offset, factor, of }: Linear, multiplier: number): Linear => ({
+const scaleLinearForm = ({ offset, factor, of }: LinearForm, multiplier: number): LinearForm => ({
   offset: offset * multiplier,
   factor: factor * multiplier,
   of,
 });
-const addToLinearForm = (linear: Linear, constant: number): Linear => ({ ...linear, offset: linear.offset + constant });
+const addToLinearForm = (linear: LinearForm, constant: number): LinearForm => ({
+  ...linear,
+  offset: linear.offset + constant,
+});
 
 /**
  * Returns the operand whose values pass through a PromQL filter: the `x` in `x > 0`, `0 < x`, `x and y` and `x unless
  * y`. Returns null if the expression is not a filter.
  */
-export const filtered = (expression: Expression): Expression | null => {
+export const findFilteredOperand = (expression: Expression): Expression | null => {
   if (expression.kind !== 'binary' || expression.isBool) return null;
   const [left = null, right = null] = expression.args;
-  if (isOperator(expression, 'and', 'unless')) return left;
-  if (!isOperator(expression, ...COMPARISONS)) return null;
-  return constantOf(left ?? undefined) === null ? left : right;
+  if (isBinaryOperation(expression, 'and', 'unless')) return left;
+  if (!isBinaryOperation(expression, ...COMPARISON_OPERATORS)) return null;
+  return evaluateConstantExpression(left ?? undefined) === null ? left : right;
 };
 
 /** Rounds away floating-point error, so that 99.9 / 100 is exactly 0.999. */
-export const rounded = (value: number): number => Number(value.toPrecision(12));
+export const roundOffFloatError = (value: number): number => Number(value.toPrecision(12));
 
 /** Returns the constant factor applied to a `histogram_quantile`, or null if the query is not a scaled quantile. */
-export const quantileFactor = (query: string): number | null => {
-  const expression = parseQuery(query);
+export const findQuantileScaleFactor = (query: string): number | null => {
+  const expression = parsePromql(query);
   if (expression === null) return null;
-  const { offset, factor, of } = linearOf(expression);
-  return offset === 0 && factor > 0 && isCall(of, 'histogram_quantile') ? factor : null;
+  const { offset, factor, of } = toLinearForm(expression);
+  return offset === 0 && factor > 0 && isFunctionCall(of, 'histogram_quantile') ? factor : null;
 };

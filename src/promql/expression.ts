@@ -1,20 +1,20 @@
 // Parses a PromQL query into a normalised expression tree. Parentheses, comments, quote style, keyword case and number
 // notation are dropped.
 
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
-import { promqlDurationMs } from '../util/promql-duration.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import { parsePromqlDuration } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
-import { type Matcher, matcherOf } from './matcher.ts';
-import { nameOf, type SelectorText, selectorAt } from './selectors.ts';
-import { childrenOf, hasError, readable, type SyntaxNode, textOf } from './tree.ts';
+import { compileLabelMatcher, type LabelMatcher } from './matcher.ts';
+import { parseSelectorNode, readPromqlIdentifier, type SelectorText } from './selectors.ts';
+import { getNodeText, hasSyntaxError, listChildNodes, parseTreeWithPlaceholders, type SyntaxNode } from './tree.ts';
 
-export interface Selector extends SelectorText {
+export interface SelectorExpression extends SelectorText {
   readonly kind: 'selector';
-  readonly matchers: readonly Matcher[];
+  readonly matchers: readonly LabelMatcher[];
 }
 
 /** A PromQL range such as `[5m]`, or the `[5m:]` of a subquery. */
-export interface Range {
+export interface RangeExpression {
   readonly kind: 'range' | 'subquery';
   /**
    * The length of the range, or `window` for the `{{window}}` placeholder. Null if the length is a computed expression.
@@ -35,8 +35,8 @@ export interface Grouping {
  * multiplication by -1.
  */
 export type Expression = { readonly args: readonly Expression[] } & (
-  | Selector
-  | Range
+  | SelectorExpression
+  | RangeExpression
   | { readonly kind: 'number'; readonly value: number }
   | { readonly kind: 'string' }
   /** An `offset` or `@` modifier. `ms` is set only for an offset that is a plain duration. */
@@ -53,36 +53,36 @@ const MAX_DEPTH = 300;
  * Returns null if the query is not valid PromQL, for example MetricsQL or a typo. Callers must then draw no conclusions
  * about the query.
  */
-export const parseQuery = (query: string): Expression | null => {
-  const { top } = readable(query);
-  if (hasError(top)) return null;
+export const parsePromql = (query: string): Expression | null => {
+  const { top } = parseTreeWithPlaceholders(query);
+  if (hasSyntaxError(top)) return null;
   try {
-    return syntaxNodeToExpression(childrenOf(top)[0], query, 0);
+    return syntaxNodeToExpression(listChildNodes(top)[0], query, 0);
   } catch {
     return null;
   }
 };
 
 /** Lists an expression and all of its subexpressions, in source order. */
-export const partsOf = (expression: Expression | null): readonly Expression[] =>
-  expression === null ? [] : [expression, ...expression.args.flatMap(partsOf)];
+export const listSubexpressions = (expression: Expression | null): readonly Expression[] =>
+  expression === null ? [] : [expression, ...expression.args.flatMap(listSubexpressions)];
 
-export const selectorsOf = (expression: Expression | null): readonly Selector[] =>
-  partsOf(expression).filter((part) => part.kind === 'selector');
+export const listExpressionSelectors = (expression: Expression | null): readonly SelectorExpression[] =>
+  listSubexpressions(expression).filter((part) => part.kind === 'selector');
 
-export const isCall = (expression: Expression | undefined, ...names: readonly string[]): boolean =>
+export const isFunctionCall = (expression: Expression | undefined, ...names: readonly string[]): boolean =>
   expression?.kind === 'call' && names.includes(expression.name);
 
-export const isOperator = (expression: Expression | undefined, ...operators: readonly string[]): boolean =>
+export const isBinaryOperation = (expression: Expression | undefined, ...operators: readonly string[]): boolean =>
   expression?.kind === 'binary' && operators.includes(expression.operator);
 
-export const COMPARISONS: readonly string[] = ['>', '>=', '<', '<=', '==', '!='];
+export const COMPARISON_OPERATORS: readonly string[] = ['>', '>=', '<', '<=', '==', '!='];
 
 /** The query placeholders whose value differs between canary and stable. */
 export const VERSION_PLACEHOLDERS: readonly string[] = ['pods', 'deployment', 'service', 'arm'];
 
-export const selectsVersion = ({ value }: Matcher): boolean =>
-  placeholdersIn(value).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));
+export const hasVersionPlaceholder = ({ value }: LabelMatcher): boolean =>
+  findPlaceholders(value).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));
 
 /**
  * Converts a node of the parser's syntax tree. Throws on syntax that the parser accepts but this module does not
@@ -90,7 +90,7 @@ export const selectsVersion = ({ value }: Matcher): boolean =>
  */
 const syntaxNodeToExpression = (node: SyntaxNode | undefined, query: string, depth: number): Expression => {
   if (node === undefined || depth > MAX_DEPTH) throw new Error('not readable');
-  const children = childrenOf(node);
+  const children = listChildNodes(node);
   const convertChild = (child: SyntaxNode | undefined): Expression => syntaxNodeToExpression(child, query, depth + 1);
   const [first, second] = children;
   switch (node.name) {
@@ -99,20 +99,20 @@ const syntaxNodeToExpression = (node: SyntaxNode | undefined, query: string, dep
     case 'SmoothedExpr':
       return convertChild(first);
     case 'NumberDurationLiteral':
-      return { kind: 'number', value: parseNumberLiteral(textOf(node, query)), args: [] };
+      return { kind: 'number', value: parseNumberLiteral(getNodeText(node, query)), args: [] };
     case 'StringLiteral':
       return { kind: 'string', args: [] };
     case 'VectorSelector':
       return { ...buildSelectorExpression(node, query), args: [] };
     case 'UnaryExpr':
-      return textOf(first, query) === '-' ? negateExpression(convertChild(second)) : convertChild(second);
+      return getNodeText(first, query) === '-' ? negateExpression(convertChild(second)) : convertChild(second);
     case 'BinaryExpr':
       return buildBinaryExpression(node, query, [convertChild(first), convertChild(children.at(-1))]);
     case 'FunctionCall':
     case 'AggregateExpr': {
       const grouping = parseGroupingClause(node.getChild('AggregateModifier'), query);
-      const args = childrenOf(node.getChild('FunctionCallBody')).map(convertChild);
-      return { kind: 'call', name: textOf(first, query).toLowerCase(), grouping, args };
+      const args = listChildNodes(node.getChild('FunctionCallBody')).map(convertChild);
+      return { kind: 'call', name: getNodeText(first, query).toLowerCase(), grouping, args };
     }
     default:
       return wrapInRangeOrOffset(convertChild(first), node, query);
@@ -129,7 +129,7 @@ const negateExpression = (operand: Expression): Expression => ({
 
 const buildBinaryExpression = (node: SyntaxNode, query: string, args: readonly Expression[]): Expression => ({
   kind: 'binary',
-  operator: textOf(childrenOf(node)[1], query).toLowerCase(),
+  operator: getNodeText(listChildNodes(node)[1], query).toLowerCase(),
   isBool: node.getChild('BoolModifier') !== null,
   grouping: parseGroupingClause(node.getChild('MatchingModifierClause'), query),
   args,
@@ -137,17 +137,17 @@ const buildBinaryExpression = (node: SyntaxNode, query: string, args: readonly E
 
 /** Wraps an operand in the range, subquery, `offset` or `@` modifier that follows it. */
 const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: string): Expression => {
-  const [first, ...rest] = childrenOf(node);
+  const [first, ...rest] = listChildNodes(node);
   if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') {
-    const ms = node.name === 'OffsetExpr' ? parseDurationLiteral(textOf(rest.at(-1), query)) : null;
+    const ms = node.name === 'OffsetExpr' ? parseDurationLiteral(getNodeText(rest.at(-1), query)) : null;
     return { kind: 'shift', ms, text: query.slice(first?.to, node.to).trim(), args: [operand] };
   }
   const duration = node.getChild('DurationExpr');
   if (duration === null) throw new Error('not readable');
-  const isWindow = placeholdersIn(query).some(({ from }) => from >= duration.from && from < duration.to);
+  const isWindow = findPlaceholders(query).some(({ from }) => from >= duration.from && from < duration.to);
   return {
     kind: node.name === 'MatrixSelector' ? 'range' : 'subquery',
-    duration: isWindow ? 'window' : parseDurationLiteral(textOf(duration, query)),
+    duration: isWindow ? 'window' : parseDurationLiteral(getNodeText(duration, query)),
     at: [duration.from, duration.to],
     args: [operand],
   };
@@ -158,7 +158,7 @@ const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: strin
  * https://prometheus.io/docs/prometheus/latest/querying/basics/#float-literals-and-time-durations
  */
 const parseDurationLiteral = (text: string): Ms | null => {
-  const ms = promqlDurationMs(text) ?? 1000 * parseNumberLiteral(text);
+  const ms = parsePromqlDuration(text) ?? 1000 * parseNumberLiteral(text);
   return Number.isFinite(ms) ? ms : null;
 };
 
@@ -166,7 +166,7 @@ const parseNumberLiteral = (literal: string): number => {
   const sign = literal.startsWith('-') ? -1 : 1;
   const digits = ('+-'.includes(literal.charAt(0)) ? literal.slice(1) : literal).trim().replaceAll('_', '');
   if (digits.toLowerCase() === 'inf') return sign * Number.POSITIVE_INFINITY;
-  const ms = promqlDurationMs(digits);
+  const ms = parsePromqlDuration(digits);
   return sign * (ms === null ? Number(digits) : ms / 1000);
 };
 
@@ -175,10 +175,10 @@ const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping
     ? null
     : {
         isExcluding: (clause.getChild('Without') ?? clause.getChild('Ignoring')) !== null,
-        labels: childrenOf(clause.getChild('GroupingLabels')).map((label) => nameOf(label, query)),
+        labels: listChildNodes(clause.getChild('GroupingLabels')).map((label) => readPromqlIdentifier(label, query)),
       };
 
-const buildSelectorExpression = (node: SyntaxNode, query: string): Selector => {
-  const { selector, terms, naming } = selectorAt(node, query);
-  return { kind: 'selector', ...selector, matchers: terms.filter((term) => term !== naming).map(matcherOf) };
+const buildSelectorExpression = (node: SyntaxNode, query: string): SelectorExpression => {
+  const { selector, terms, naming } = parseSelectorNode(node, query);
+  return { kind: 'selector', ...selector, matchers: terms.filter((term) => term !== naming).map(compileLabelMatcher) };
 };

@@ -1,7 +1,7 @@
 // Evaluates PromQL label matchers the way Prometheus does.
 import { RE2JS } from 're2js';
 
-export interface Matcher {
+export interface LabelMatcher {
   /** The matcher as it is written in the query, such as `code=~"5.."`. */
   readonly text: string;
   readonly label: string;
@@ -11,7 +11,7 @@ export interface Matcher {
 }
 
 /** Throws if the label matcher's regular expression is invalid. */
-export const matcherOf = ({ text, label, operator, value }: Omit<Matcher, 'matches'>): Matcher => {
+export const compileLabelMatcher = ({ text, label, operator, value }: Omit<LabelMatcher, 'matches'>): LabelMatcher => {
   const matchesValue =
     operator === '=' || operator === '!=' ? (labelValue: string) => labelValue === value : compileLabelRegex(value);
   const isNegative = operator.startsWith('!');
@@ -44,7 +44,7 @@ const ESCAPE_CHARACTERS: Readonly<Record<string, string>> = {
 };
 
 /** Unquotes a PromQL string literal. Escapes follow Go's rules, and a string in backticks has none. */
-export const unquote = (literal: string): string => {
+export const unquotePromqlString = (literal: string): string => {
   const content = literal.slice(1, -1);
   if (literal.startsWith('`')) return content;
   return content.replace(

@@ -1,10 +1,18 @@
 // Determines how far back a PromQL query reads, and how its value depends on the length of that range.
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
-import { promqlDurationMs } from '../util/promql-duration.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import { parsePromqlDuration } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
-import { constantOf, filtered, linearOf } from './arithmetic.ts';
-import { type Expression, isCall, isOperator, partsOf, type Range, selectorsOf, selectsVersion } from './expression.ts';
-import { nodesNamed, nodesOf, readable, textOf, treeOf } from './tree.ts';
+import { evaluateConstantExpression, findFilteredOperand, toLinearForm } from './arithmetic.ts';
+import {
+  type Expression,
+  hasVersionPlaceholder,
+  isBinaryOperation,
+  isFunctionCall,
+  listExpressionSelectors,
+  listSubexpressions,
+  type RangeExpression,
+} from './expression.ts';
+import { findNodesByName, getNodeText, listSyntaxNodes, parseSyntaxTree, parseTreeWithPlaceholders } from './tree.ts';
 
 /**
  * The PromQL functions that read counters. A terminating pod still exports its gauges, but its counters stop rising.
@@ -15,8 +23,8 @@ export const COUNTER_FUNCTIONS: readonly string[] = ['rate', 'irate', 'increase'
  * Returns the distinct range durations of the selectors that select one version, joined into a string for comparison.
  */
 const joinVersionRangeDurations = (expression: Expression): string => {
-  const durations = partsOf(expression).flatMap((part) =>
-    part.kind === 'range' && selectorsOf(part).some(({ matchers }) => matchers.some(selectsVersion))
+  const durations = listSubexpressions(expression).flatMap((part) =>
+    part.kind === 'range' && listExpressionSelectors(part).some(({ matchers }) => matchers.some(hasVersionPlaceholder))
       ? [part.duration]
       : [],
   );
@@ -27,9 +35,9 @@ const joinVersionRangeDurations = (expression: Expression): string => {
  * True for a query such as `rate(x[1m]) - rate(x[30m])`, which measures the difference between two ranges. With equal
  * ranges, its value would be constant.
  */
-export const comparesRanges = (expression: Expression | null): boolean =>
-  partsOf(expression).some((part) => {
-    if (part.kind !== 'binary' || isOperator(part, '+', 'and', 'or', 'unless')) return false;
+export const comparesDifferentRanges = (expression: Expression | null): boolean =>
+  listSubexpressions(expression).some((part) => {
+    if (part.kind !== 'binary' || isBinaryOperation(part, '+', 'and', 'or', 'unless')) return false;
     return new Set(part.args.map(joinVersionRangeDurations).filter((durations) => durations !== '')).size > 1;
   });
 
@@ -39,14 +47,15 @@ const PROPORTIONAL_FUNCTIONS = ['sum', 'avg', 'max', 'min', 'topk', 'bottomk', '
  * True if the query's value grows in proportion to the counted events, as sums of rates or increases and their
  * multiples do.
  */
-export const isAmount = (expression: Expression | null | undefined): boolean => {
+export const isProportionalToEventCount = (expression: Expression | null | undefined): boolean => {
   if (expression == null) return false;
-  const { offset, factor, of } = linearOf(expression);
+  const { offset, factor, of } = toLinearForm(expression);
   if (offset !== 0 || factor <= 0) return false;
-  if (isCall(of, ...COUNTER_FUNCTIONS)) return true;
-  if (isCall(of, ...PROPORTIONAL_FUNCTIONS)) return of.args.some(isAmount);
-  if (isOperator(of, '+', 'or')) return of.args.every((operand) => constantOf(operand) === 0 || isAmount(operand));
-  return isAmount(filtered(of));
+  if (isFunctionCall(of, ...COUNTER_FUNCTIONS)) return true;
+  if (isFunctionCall(of, ...PROPORTIONAL_FUNCTIONS)) return of.args.some(isProportionalToEventCount);
+  if (isBinaryOperation(of, '+', 'or'))
+    return of.args.every((operand) => evaluateConstantExpression(operand) === 0 || isProportionalToEventCount(operand));
+  return isProportionalToEventCount(findFilteredOperand(of));
 };
 
 /** How far a query looks back: not at all, by the `{{window}}` placeholder, or by a fixed range. */
@@ -56,9 +65,9 @@ type LookbackKind = 'nothing' | 'window' | 'range';
  * Classifies a query's lookback from the raw syntax tree, which has range and offset nodes even for MetricsQL that is
  * invalid PromQL.
  */
-export const reachOf = (query: string): LookbackKind => {
-  const windows = placeholdersIn(query).filter(({ name }) => name === 'window');
-  const lookbacks = nodesOf(readable(query).top).flatMap((node): readonly LookbackKind[] => {
+export const classifyQueryLookback = (query: string): LookbackKind => {
+  const windows = findPlaceholders(query).filter(({ name }) => name === 'window');
+  const lookbacks = listSyntaxNodes(parseTreeWithPlaceholders(query).top).flatMap((node): readonly LookbackKind[] => {
     if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return ['range'];
     if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') return [];
     return [windows.some(({ from }) => from === node.getChild('DurationExpr')?.from) ? 'window' : 'range'];
@@ -66,42 +75,47 @@ export const reachOf = (query: string): LookbackKind => {
   return lookbacks.includes('range') ? 'range' : (lookbacks[0] ?? 'nothing');
 };
 
-export interface Ranged {
+export interface RangeSelector {
   /** The name of the PromQL function that the range is passed to, such as `rate`. */
   readonly of: string;
   readonly selector: string;
   /** The length of the range. It is 0 for `{{window}}`, which never has to be shortened or prorated. */
   readonly ms: Ms;
-  readonly at: Range['at'];
+  readonly at: RangeExpression['at'];
 }
 
 /**
  * Lists the range selectors that select one version. Returns none if the query has a subquery, `offset` or `@`, because
  * those look back regardless of the range.
  */
-export const rangedIn = (expression: Expression | null): readonly Ranged[] => {
-  const parts = partsOf(expression);
+export const listVersionRangeSelectors = (expression: Expression | null): readonly RangeSelector[] => {
+  const parts = listSubexpressions(expression);
   if (parts.some(({ kind }) => kind === 'subquery' || kind === 'shift')) return [];
   return parts
     .flatMap((call) => (call.kind === 'call' ? call.args.map((range) => ({ of: call.name, range })) : []))
-    .flatMap(({ of, range }): readonly Ranged[] => {
+    .flatMap(({ of, range }): readonly RangeSelector[] => {
       const [selector] = range.args;
       if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') return [];
       const ms = range.duration === 'window' ? 0 : range.duration;
-      return selector.matchers.some(selectsVersion) ? [{ of, selector: selector.text, ms, at: range.at }] : [];
+      return selector.matchers.some(hasVersionPlaceholder) ? [{ of, selector: selector.text, ms, at: range.at }] : [];
     })
     .sort((a, b) => a.at[0] - b.at[0]);
 };
 
-export const isCounted = ({ of }: Ranged): boolean => COUNTER_FUNCTIONS.includes(of);
+export const isCounterRange = ({ of }: RangeSelector): boolean => COUNTER_FUNCTIONS.includes(of);
 
 /**
  * True if a shorter range gives the same value apart from noise. A peak or a sum would shrink with the range, which
  * could make a healthy canary look worse.
  */
-export const isAverage = (expression: Expression | null, rangeSelectors: readonly Ranged[]): boolean => {
-  const isRatio = partsOf(expression).some(
-    (part) => isCall(part, 'histogram_quantile') || (isOperator(part, '/') && constantOf(part.args[1]) === null),
+export const isAverageOverRange = (
+  expression: Expression | null,
+  rangeSelectors: readonly RangeSelector[],
+): boolean => {
+  const isRatio = listSubexpressions(expression).some(
+    (part) =>
+      isFunctionCall(part, 'histogram_quantile') ||
+      (isBinaryOperation(part, '/') && evaluateConstantExpression(part.args[1]) === null),
   );
   return rangeSelectors.every(({ of }) => ['rate', 'avg_over_time'].includes(of) || (of === 'increase' && isRatio));
 };
@@ -109,11 +123,11 @@ export const isAverage = (expression: Expression | null, rangeSelectors: readonl
 /**
  * Finds the shortest range that follows a selector, ignoring subqueries. Returns null if no range is a plain duration.
  */
-export const shortestRange = (query: string): { readonly text: string; readonly ms: Ms } | null =>
-  nodesNamed(treeOf(query), 'MatrixSelector')
+export const findShortestRange = (query: string): { readonly text: string; readonly ms: Ms } | null =>
+  findNodesByName(parseSyntaxTree(query), 'MatrixSelector')
     .flatMap((node) => {
-      const text = textOf(node.getChild('DurationExpr'), query).trim();
-      const ms = promqlDurationMs(text);
+      const text = getNodeText(node.getChild('DurationExpr'), query).trim();
+      const ms = parsePromqlDuration(text);
       return ms === null ? [] : [{ text, ms }];
     })
     .sort((a, b) => a.ms - b.ms)[0] ?? null;

@@ -1,18 +1,24 @@
-import { isPlaceholder, placeholdersIn } from '../rollout/model/placeholders.ts';
-import { isCall, parseQuery, partsOf, selectorsOf, selectsVersion } from './expression.ts';
+import { findPlaceholders, isPlaceholder } from '../rollout/model/placeholders.ts';
+import {
+  hasVersionPlaceholder,
+  isFunctionCall,
+  listExpressionSelectors,
+  listSubexpressions,
+  parsePromql,
+} from './expression.ts';
 
 /**
  * Builds selectors that have series as soon as a version is scraped, for a query whose own series may only appear with
  * the first error. Only the matchers with placeholders are kept. The query's own metrics come first, then `up`, which
  * Prometheus writes on every scrape (https://prometheus.io/docs/concepts/jobs_instances/).
  */
-export const targetSelectors = (query: string): readonly string[] => {
-  const versionSelectors = selectorsOf(parseQuery(query)).flatMap(({ metric, matchers }) => {
+export const buildScrapeTargetSelectors = (query: string): readonly string[] => {
+  const versionSelectors = listExpressionSelectors(parsePromql(query)).flatMap(({ metric, matchers }) => {
     const placeholderMatchers = matchers.filter(({ value }) =>
-      placeholdersIn(value).some(({ name }) => isPlaceholder(name)),
+      findPlaceholders(value).some(({ name }) => isPlaceholder(name)),
     );
     const isVersionSpecific = placeholderMatchers.some(
-      (matcher) => selectsVersion(matcher) && !matcher.operator.startsWith('!'),
+      (matcher) => hasVersionPlaceholder(matcher) && !matcher.operator.startsWith('!'),
     );
     return metric !== null && isVersionSpecific
       ? [{ metric, matchers: placeholderMatchers.map(({ text }) => text).join(', ') }]
@@ -30,5 +36,5 @@ export const targetSelectors = (query: string): readonly string[] => {
  * True if the query has a fallback such as `… or vector(0)`, which returns a value even before the version's pods are
  * scraped.
  */
-export const hasDefaultValue = (query: string): boolean =>
-  partsOf(parseQuery(query)).some((part) => isCall(part, 'vector'));
+export const hasVectorFallback = (query: string): boolean =>
+  listSubexpressions(parsePromql(query)).some((part) => isFunctionCall(part, 'vector'));

@@ -1,27 +1,28 @@
 // Defines which HTTP and gRPC statuses are failures. A label matcher is classified by testing it against sample
 // statuses.
-import type { Matcher } from './matcher.ts';
+import type { LabelMatcher } from './matcher.ts';
 
 const isHttpStatusCode = (value: string): boolean => /^[1-5]\d\d$/.test(value);
 const isHttpStatusClass = (value: string): boolean => /^[1-5]xx$/i.test(value);
 
-export const isStatus = (value: string): boolean => isHttpStatusCode(value) || isHttpStatusClass(value);
+export const isStatusCodeOrClass = (value: string): boolean => isHttpStatusCode(value) || isHttpStatusClass(value);
 export const isStatusLabel = (label: string): boolean => /code|status/i.test(label);
 
 /**
  * Returns the first digit of an HTTP status, such as 5 for `503` or `5xx`. Returns null if the value is not an HTTP
  * status.
  */
-export const statusClass = (value: string): number | null => (isStatus(value) ? Number(value[0]) : null);
+export const getHttpStatusClass = (value: string): number | null =>
+  isStatusCodeOrClass(value) ? Number(value[0]) : null;
 
 /**
  * The regex for HTTP statuses that count as failures. It also matches `5xx`, which some libraries report instead of the
  * code.
  */
-export const HTTP_ERRORS = '5..';
+export const HTTP_ERROR_PATTERN = '5..';
 
 export const isServerError = (label: string, value: string): boolean =>
-  isStatusLabel(label) && statusClass(value) === 5;
+  isStatusLabel(label) && getHttpStatusClass(value) === 5;
 
 /** Every possible HTTP status code, followed by the status classes that some libraries report instead. */
 const HTTP_STATUS_CODES: readonly string[] = Array.from({ length: 500 }, (_, index) => String(index + 100));
@@ -57,17 +58,17 @@ const buildGrpcErrorPattern = (spelling: readonly string[]): string =>
  * Regexes for the gRPC server errors in each spelling: `2|4|…`, `Unknown|DeadlineExceeded|…` and
  * `UNKNOWN|DEADLINE_EXCEEDED|…`.
  */
-export const GRPC_ERRORS = {
+export const GRPC_ERROR_PATTERNS = {
   numbers: buildGrpcErrorPattern(GRPC_CODE_NUMBERS),
   words: buildGrpcErrorPattern(GRPC_CODE_NAMES),
   capitals: buildGrpcErrorPattern(GRPC_UPPER_CASE_NAMES),
 };
 
 /** The labels of histograms and summaries whose values all exist from the first scrape. */
-export const FIXED: readonly string[] = ['le', 'quantile'];
+export const FIXED_VALUE_LABELS: readonly string[] = ['le', 'quantile'];
 
 /** True if a matcher selects numeric gRPC error codes but not OK, which is 0. */
-const selectsGrpcErrors = ({ label, matches }: Matcher): boolean =>
+const selectsGrpcErrors = ({ label, matches }: LabelMatcher): boolean =>
   /rpc/i.test(label) &&
   isStatusLabel(label) &&
   !matches('0') &&
@@ -85,13 +86,13 @@ const SUCCESS_ERROR_PAIRS: readonly (readonly [success: string, error: string])[
   ['2XX', '5XX'],
 ];
 
-export type Outcome = 'successes' | 'failures';
+export type ResponseOutcome = 'successes' | 'failures';
 
 /**
  * Determines whether a matcher selects successes or failures, by testing it against status codes. Returns null if it
  * selects both or neither, or is not on a status label.
  */
-export const outcomeOf = (matcher: Matcher): Outcome | null => {
+export const classifyStatusMatcher = (matcher: LabelMatcher): ResponseOutcome | null => {
   const { label, matches } = matcher;
   if (selectsGrpcErrors(matcher)) return 'failures';
   const distinguishedPairs = SUCCESS_ERROR_PAIRS.filter(([success, error]) => matches(success) !== matches(error));
@@ -127,28 +128,28 @@ const FAILURE_VALUES = [
  * True if a matcher on any label selects only errors, of any kind. A `!=` or `!~` matcher needs to exclude just one
  * spelling of success, because the label never has the others.
  */
-export const selectsErrors = (matcher: Matcher): boolean => {
+export const selectsOnlyErrors = (matcher: LabelMatcher): boolean => {
   const { label, operator, matches } = matcher;
   if (selectsGrpcErrors(matcher)) return true;
   const matchedSuccessCount = SUCCESS_VALUES.filter(matches).length;
   const isWithoutSuccess = operator.startsWith('!')
     ? matchedSuccessCount < SUCCESS_VALUES.length
     : matchedSuccessCount === 0;
-  return !FIXED.includes(label) && isWithoutSuccess && FAILURE_VALUES.some(matches);
+  return !FIXED_VALUE_LABELS.includes(label) && isWithoutSuccess && FAILURE_VALUES.some(matches);
 };
 
 /** True if a matcher selects HTTP server errors, but neither successes nor series without the label. */
-export const selectsServerErrors = ({ label, matches }: Matcher): boolean =>
-  !FIXED.includes(label) && !['', '200', '2xx'].some(matches) && ['500', '503'].some(matches);
+export const selectsServerErrors = ({ label, matches }: LabelMatcher): boolean =>
+  !FIXED_VALUE_LABELS.includes(label) && !['', '200', '2xx'].some(matches) && ['500', '503'].some(matches);
 
 /**
  * True if a matcher is meant to exclude server errors. Labels with `error` in their name are exempt, because they only
  * appear with the first error.
  */
-export const excludesFailures = (matcher: Matcher): boolean => {
+export const excludesServerErrors = (matcher: LabelMatcher): boolean => {
   const { label, operator, matches } = matcher;
   if (!operator.startsWith('!') || /error/i.test(label)) return false;
-  return patternInstead(matcher) !== null || (['', '200'].every(matches) && !['500', '5xx', '5XX'].every(matches));
+  return suggestRegexMatcher(matcher) !== null || (['', '200'].every(matches) && !['500', '5xx', '5XX'].every(matches));
 };
 
 /**
@@ -156,14 +157,14 @@ export const excludesFailures = (matcher: Matcher): boolean => {
  * writes (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/). It is also assumed when the matcher accepts
  * any value, because successes with that label would count as failures.
  */
-export const comesWithFailure = ({ label, matches }: Matcher): boolean =>
+export const isFailureOnlyLabel = ({ label, matches }: LabelMatcher): boolean =>
   /^error[._]type$/.test(label) || ['200', 'ok', 'success'].every(matches);
 
 /**
  * Suggests `code=~"5.."` for `code="5.."`. Returns null unless the matcher compares with a status regex as literal
  * text.
  */
-export const patternInstead = ({ label, operator, value }: Matcher): string | null => {
+export const suggestRegexMatcher = ({ label, operator, value }: LabelMatcher): string | null => {
   if ((operator !== '=' && operator !== '!=') || !STATUS_REGEX_PATTERN.test(value)) return null;
   return `${label}${operator === '=' ? '=~' : '!~'}${JSON.stringify(value)}`;
 };
@@ -173,7 +174,7 @@ const STATUS_WILDCARD_PATTERN = String.raw`(?:[1-5]|\[[1-5-]+\])(?:\.\.|\d\.|\.[
 const STATUS_REGEX_PATTERN = new RegExp(`^${STATUS_WILDCARD_PATTERN}(?:\\|${STATUS_WILDCARD_PATTERN})*$`);
 
 /** Whether a matcher that selects no series yet can match later, given the label's current values. */
-export type Prospect =
+export type MatchPrediction =
   /** The label's values come from a known set, and the matcher accepts some values of that set. */
   | { readonly kind: 'will' }
   /** The matcher can never match a value of this label. `instead` suggests a matcher that would. */
@@ -220,10 +221,10 @@ const FAILURE_WORDS: readonly string[] = [
  * Predicts whether a matcher can match in the future. `values` are all of the label's current values, none of which
  * match.
  */
-export const prospectOf = (matcher: Matcher, values: readonly string[]): Prospect => {
+export const predictFutureMatch = (matcher: LabelMatcher, values: readonly string[]): MatchPrediction => {
   const { label, matches } = matcher;
   if (values.length === 0) return { kind: 'open' };
-  if (FIXED.includes(label)) return { kind: 'never', instead: null };
+  if (FIXED_VALUE_LABELS.includes(label)) return { kind: 'never', instead: null };
   const classes = values.some((value) => /X/.test(value))
     ? HTTP_STATUS_CLASSES.map((statusClassName) => statusClassName.toUpperCase())
     : HTTP_STATUS_CLASSES;
@@ -235,7 +236,7 @@ export const prospectOf = (matcher: Matcher, values: readonly string[]): Prospec
     ),
   ];
   if (lists.some((list) => list.some(matches))) return { kind: 'will' };
-  const pattern = values.every(isStatus) ? patternInstead(matcher) : null;
+  const pattern = values.every(isStatusCodeOrClass) ? suggestRegexMatcher(matcher) : null;
   if (pattern !== null) return { kind: 'never', instead: pattern };
   if (hasWordValue(matcher)) return { kind: 'open' };
   if (values.every(isHttpStatusCode)) return { kind: 'never', instead: suggestStatusCodeMatcher(matcher) };
@@ -251,28 +252,28 @@ export const prospectOf = (matcher: Matcher, values: readonly string[]): Prospec
  * True if the matcher's value contains a word. A request without a response has no status, so apps report a reason such
  * as `timeout` instead. `5xx` does not count as a word.
  */
-const hasWordValue = ({ value }: Matcher): boolean => /[a-wyz]{2}/i.test(value);
+const hasWordValue = ({ value }: LabelMatcher): boolean => /[a-wyz]{2}/i.test(value);
 
 /** Suggests `5..` for a matcher that uses `5xx` on a label with numeric status codes. */
-const suggestStatusCodeMatcher = ({ label, value }: Matcher): string | null => {
+const suggestStatusCodeMatcher = ({ label, value }: LabelMatcher): string | null => {
   const digits = [...new Set([...value.matchAll(/([1-5])xx/gi)].map(([, digit]) => digit))];
   return digits.length === 0 ? null : `${label}=~"${digits.map((digit) => `${digit}..`).join('|')}"`;
 };
 
-const suggestStatusClassMatcher = ({ label, matches }: Matcher, classes: readonly string[]): string | null => {
+const suggestStatusClassMatcher = ({ label, matches }: LabelMatcher, classes: readonly string[]): string | null => {
   const matchedClasses = classes.filter((statusClassName) =>
     HTTP_STATUS_CODES.some((code) => code[0] === statusClassName[0] && matches(code)),
   );
   return matchedClasses.length === 0 ? null : `${label}=~"${matchedClasses.join('|')}"`;
 };
 
-export const isHttpStatus = (text: string): boolean => /^(?:0|[1-5](?:\d\d|xx))$/.test(text);
+export const isHttpStatusOrZero = (text: string): boolean => /^(?:0|[1-5](?:\d\d|xx))$/.test(text);
 
 /**
  * True for the statuses of a client that disconnected before the response: 499 in Traefik and nginx, and 0 in Istio.
  */
-export const isUnanswered = (status: string): boolean => status === '499' || status === '0';
+export const isClientAbortStatus = (status: string): boolean => status === '499' || status === '0';
 
 /** True for redirects and 4xx statuses, except client aborts. A 304 counts as a success with a cached body. */
 export const isClientError = (status: string): boolean =>
-  /^[34](?:\d\d|xx)$/.test(status) && status !== '304' && !isUnanswered(status);
+  /^[34](?:\d\d|xx)$/.test(status) && status !== '304' && !isClientAbortStatus(status);

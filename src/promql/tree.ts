@@ -1,28 +1,28 @@
 // Parses a PromQL query into a syntax tree. No other file calls the parser.
 import type { SyntaxNode } from '@lezer/common';
 import { parser } from '@prometheus-io/lezer-promql';
-import { placeholdersIn } from '../rollout/model/placeholders.ts';
+import { findPlaceholders } from '../rollout/model/placeholders.ts';
 
 export type { SyntaxNode };
 
 /** Parses any text into a syntax tree. Parts that are not valid PromQL become error nodes. */
-export const treeOf = (query: string): SyntaxNode => parser.parse(query).topNode;
+export const parseSyntaxTree = (query: string): SyntaxNode => parser.parse(query).topNode;
 
 /** Replaces each placeholder with a valid token of the same length, so that offsets still match the user's query. */
 const replacePlaceholdersWithTokens = (query: string): string =>
-  placeholdersIn(query).reduce((text, { name, from, to }) => {
+  findPlaceholders(query).reduce((text, { name, from, to }) => {
     const token = name === 'window' ? '5m'.padEnd(to - from) : 'x'.repeat(to - from);
     return text.slice(0, from) + token + text.slice(to);
   }, query);
 
 /** Parses a query that may have placeholders. Returns the syntax tree and the text that was actually parsed. */
-export const readable = (query: string): { readonly top: SyntaxNode; readonly text: string } => {
+export const parseTreeWithPlaceholders = (query: string): { readonly top: SyntaxNode; readonly text: string } => {
   const text = replacePlaceholdersWithTokens(query);
-  return { top: treeOf(text), text };
+  return { top: parseSyntaxTree(text), text };
 };
 
 /** Lists a syntax node and all of its descendants. */
-export const nodesOf = (top: SyntaxNode): readonly SyntaxNode[] => {
+export const listSyntaxNodes = (top: SyntaxNode): readonly SyntaxNode[] => {
   const nodes: SyntaxNode[] = [];
   top.cursor().iterate((node) => {
     nodes.push(node.node);
@@ -31,22 +31,22 @@ export const nodesOf = (top: SyntaxNode): readonly SyntaxNode[] => {
 };
 
 /** Lists the children of a syntax node, skipping comments, which may appear between any two tokens. */
-export const childrenOf = (parent: SyntaxNode | null): readonly SyntaxNode[] => {
+export const listChildNodes = (parent: SyntaxNode | null): readonly SyntaxNode[] => {
   const children: SyntaxNode[] = [];
   for (let node = parent?.firstChild ?? null; node !== null; node = node.nextSibling)
     if (node.name !== 'LineComment') children.push(node);
   return children;
 };
 
-export const hasError = (top: SyntaxNode): boolean => nodesOf(top).some(({ type }) => type.isError);
+export const hasSyntaxError = (top: SyntaxNode): boolean => listSyntaxNodes(top).some(({ type }) => type.isError);
 
 /** Finds all syntax nodes with the given name, in source order. */
-export const nodesNamed = (top: SyntaxNode, name: string): readonly SyntaxNode[] =>
-  nodesOf(top).filter((node) => node.name === name);
+export const findNodesByName = (top: SyntaxNode, name: string): readonly SyntaxNode[] =>
+  listSyntaxNodes(top).filter((node) => node.name === name);
 
-export const textOf = (node: SyntaxNode | null | undefined, query: string): string =>
+export const getNodeText = (node: SyntaxNode | null | undefined, query: string): string =>
   node == null ? '' : query.slice(node.from, node.to);
 
 /** Returns the grammar's name for the function that a node calls, such as `AbsentOverTime`. */
-export const functionOf = (node: SyntaxNode | null): string | undefined =>
+export const getCalledFunctionName = (node: SyntaxNode | null): string | undefined =>
   node?.getChild('FunctionIdentifier')?.firstChild?.name;

@@ -1,9 +1,16 @@
 // Rewrites queries whose error series do not exist until the first failure, so that they return 0 instead of no data.
-import { readSelector } from './selectors.ts';
-import { selectsErrors } from './statuses.ts';
-import { functionOf, hasError, nodesNamed, type SyntaxNode, textOf, treeOf } from './tree.ts';
+import { compileSelector } from './selectors.ts';
+import { selectsOnlyErrors } from './statuses.ts';
+import {
+  findNodesByName,
+  getCalledFunctionName,
+  getNodeText,
+  hasSyntaxError,
+  parseSyntaxTree,
+  type SyntaxNode,
+} from './tree.ts';
 
-export interface Filled {
+export interface ZeroFilledQuery {
   readonly query: string;
   /** The error selectors that may match no series in the rewritten query. */
   readonly selectors: readonly string[];
@@ -26,17 +33,17 @@ const ARITHMETIC_NODES = ['Add', 'Sub', 'Mul', 'Div'];
  *
  * Returns null if no part counts only failures, or if the query already has a fallback.
  */
-export const withoutFailures = (query: string): Filled | null => {
-  const top = treeOf(query);
+export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
+  const top = parseSyntaxTree(query);
   // The query may be MetricsQL, whose structure is unknown, so it is not rewritten.
-  if (hasError(top)) return null;
-  const edits = nodesNamed(top, 'VectorSelector').flatMap((node) => {
-    const selector = textOf(node, query);
+  if (hasSyntaxError(top)) return null;
+  const edits = findNodesByName(top, 'VectorSelector').flatMap((node) => {
+    const selector = getNodeText(node, query);
     const anyStatus = toAnyStatusSelector(selector);
     const part = anyStatus === null ? null : findErrorCountExpression(node);
     if (anyStatus === null || part === null) return [];
     const [before, after] = [query.slice(part.from, node.from), query.slice(node.to, part.to)];
-    const text = `((${textOf(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
+    const text = `((${getNodeText(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
     return [{ from: part.from, to: part.to, text, selector, shown: anyStatus.shown }];
   });
   if (edits.length === 0) return null;
@@ -53,9 +60,9 @@ export const withoutFailures = (query: string): Filled | null => {
 
 /** Turns `r{code=~"5.."}` into `r{code!=""}`. Returns null if the selector does not select only failures. */
 const toAnyStatusSelector = (text: string): { readonly text: string; readonly shown: string } | null => {
-  const selector = readSelector(text);
+  const selector = compileSelector(text);
   if (!selector.ok) return null;
-  const errorMatchers = selector.value.matchers.filter(selectsErrors);
+  const errorMatchers = selector.value.matchers.filter(selectsOnlyErrors);
   const getLabelName = (matcher: string): string => /^(?:"(?:[^"\\]|\\.)*"|\w+)/.exec(matcher)?.[0] ?? '';
   if (errorMatchers.length === 0) return null;
   return {
@@ -91,29 +98,35 @@ const isArithmeticNode = (node: SyntaxNode): boolean =>
  * series of the divisor.
  */
 const hasUnmatchedZeroFallback = (orNode: SyntaxNode, part: SyntaxNode): boolean => {
-  const isZero = functionOf(orNode.lastChild) === 'Vector';
+  const isZero = getCalledFunctionName(orNode.lastChild) === 'Vector';
   const isGrouped = part.getChild('AggregateModifier') !== null;
   const isDivided = orNode.parent?.name === 'ParenExpr' && orNode.parent.parent?.getChild('Div') != null;
   return orNode.getChild('Or') !== null && isZero && isGrouped && isDivided;
 };
 
 const isZeroPreservingCall = (node: SyntaxNode): boolean =>
-  ZERO_PRESERVING_FUNCTIONS.includes(functionOf(node) ?? node.getChild('AggregateOp')?.firstChild?.name ?? '');
+  ZERO_PRESERVING_FUNCTIONS.includes(
+    getCalledFunctionName(node) ?? node.getChild('AggregateOp')?.firstChild?.name ?? '',
+  );
 
 /**
  * True if a query expects the selector to match no series, because it has a fallback or tests for the selector's
  * absence.
  */
-export const mayBeEmpty = (query: string, selector: string, isFallback: (text: string) => boolean): boolean =>
-  nodesNamed(treeOf(query), 'VectorSelector').every((occurrence) => {
-    if (textOf(occurrence, query) !== selector) return true;
+export const toleratesEmptySelector = (
+  query: string,
+  selector: string,
+  isFallback: (text: string) => boolean,
+): boolean =>
+  findNodesByName(parseSyntaxTree(query), 'VectorSelector').every((occurrence) => {
+    if (getNodeText(occurrence, query) !== selector) return true;
     for (let node = occurrence; node.parent !== null; node = node.parent) {
       const { parent } = node;
-      if (['Absent', 'AbsentOverTime'].includes(functionOf(parent) ?? '')) return true;
+      if (['Absent', 'AbsentOverTime'].includes(getCalledFunctionName(parent) ?? '')) return true;
       const [left, right] = [parent.firstChild, parent.lastChild];
       const otherOperand = left !== null && left.from === node.from ? right : left;
       if (parent.getChild('Unless') !== null && otherOperand === left) return true;
-      if (parent.getChild('Or') !== null && otherOperand !== null && isFallback(textOf(otherOperand, query)))
+      if (parent.getChild('Or') !== null && otherOperand !== null && isFallback(getNodeText(otherOperand, query)))
         return true;
     }
     return false;

@@ -1,5 +1,5 @@
 /** Wraps an async function so that at most `limit` calls run at once. Further calls wait in order. */
-export const bounded = <Arguments extends readonly unknown[], Value>(
+export const limitConcurrency = <Arguments extends readonly unknown[], Value>(
   task: (...args: Arguments) => Promise<Value>,
   limit: number,
 ): ((...args: Arguments) => Promise<Value>) => {

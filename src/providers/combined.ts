@@ -1,12 +1,12 @@
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { Clock } from '../ports/clock.ts';
-import type { MetricsProvider, SourceCheck } from '../ports/metrics-provider.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
-import { whereOf } from '../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../rules/metrics/shown.ts';
 import type { Ms } from '../util/units.ts';
 import type { MetricDiscovery } from './scrape/check.ts';
-import { ROUND_EVERY_MS } from './scrape/check.ts';
-import { isOfCounters, needsPrometheus, type PodSource } from './scrape/index.ts';
+import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/check.ts';
+import { buildNeedsPrometheusFinding, isCounterQuery, type PodSource } from './scrape/index.ts';
 
 // Combines direct pod scrapes and Prometheus into one metrics provider.
 
@@ -18,12 +18,12 @@ type ProviderByMetric = Map<string, MetricsProvider>;
  * is made in pre-flight, or at the first sample of a resumed rollout. It is final, because points from two providers
  * cannot be mixed. Expressions and history always come from Prometheus.
  */
-export const sourceOfSeveral = (
+export const combineMetricsProviders = (
   pods: readonly PodSource[],
   prometheus: MetricsProvider | null,
   clock: Pick<Clock, 'now'>,
 ): MetricsProvider => {
-  const throttled = prometheus === null ? null : throttle(prometheus, clock);
+  const throttled = prometheus === null ? null : throttleCounterQueries(prometheus, clock);
   const providers: readonly MetricsProvider[] = throttled === null ? pods : [...pods, throttled];
   const providerByMetric: ProviderByMetric = new Map();
   return {
@@ -34,12 +34,12 @@ export const sourceOfSeveral = (
       const sampleByQuery = await chooseProvidersBySampling(
         providers,
         providerByMetric,
-        queries.filter((query) => isOfCounters(query) && !providerByMetric.has(query.metric)),
+        queries.filter((query) => isCounterQuery(query) && !providerByMetric.has(query.metric)),
         runQueries,
       );
       const remainingQueries = queries.filter((query) => !sampleByQuery.has(query));
       const getProvider = (query: BoundQuery): MetricsProvider | undefined =>
-        isOfCounters(query) ? providerByMetric.get(query.metric) : (throttled ?? pods[0]);
+        isCounterQuery(query) ? providerByMetric.get(query.metric) : (throttled ?? pods[0]);
       await Promise.all(
         providers.map(async (source) => {
           const providerQueries = remainingQueries.filter((query) => getProvider(query) === source);
@@ -117,7 +117,7 @@ const checkAllProviders = async (
   providerByMetric: ProviderByMetric,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
-): Promise<SourceCheck> => {
+): Promise<ProviderCheckResult> => {
   // Earlier choices of provider are forgotten, because a preset tries several queries under one metric name.
   for (const { metric } of queries) providerByMetric.delete(metric);
   const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
@@ -126,7 +126,7 @@ const checkAllProviders = async (
   const failedQueries =
     prometheusCheck === null ? open : open.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
   const prometheusQueries =
-    prometheus === null ? [] : open.filter((query) => isOfCounters(query) && !failedQueries.includes(query));
+    prometheus === null ? [] : open.filter((query) => isCounterQuery(query) && !failedQueries.includes(query));
   for (const { metric } of prometheusQueries) if (prometheus !== null) providerByMetric.set(metric, prometheus);
   const acceptedFallbacks = [...allowable].filter(([name]) => failedQueries.some(({ metric }) => metric === name));
   for (const [name, { source }] of acceptedFallbacks) providerByMetric.set(name, source);
@@ -144,7 +144,7 @@ const checkAllProviders = async (
     notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
     scrapeIntervalMs: findLongestInterval([intervalMs, prometheusCheck?.scrapeIntervalMs ?? null]),
     ...(intervalMs === null ? {} : { counterIntervalMs: intervalMs }),
-    paceMs: intervalMs === null && prometheusCheck !== null ? prometheusCheck.paceMs : ROUND_EVERY_MS,
+    paceMs: intervalMs === null && prometheusCheck !== null ? prometheusCheck.paceMs : SCRAPE_ROUND_INTERVAL_MS,
   };
 };
 
@@ -166,10 +166,10 @@ const discoverMetricsOnPods = async (
   const allowable = new Map<string, FallbackPodSource>();
   const intervals: Ms[] = [];
   for (const source of pods) {
-    const batch = queries.filter((query) => isOfCounters(query) && !providerByMetric.has(query.metric));
+    const batch = queries.filter((query) => isCounterQuery(query) && !providerByMetric.has(query.metric));
     if (batch.length === 0) break;
     const discovery = await source.discover(batch, signal);
-    const intervalMs = discovery.scrapeIntervalMs ?? ROUND_EVERY_MS;
+    const intervalMs = discovery.scrapeIntervalMs ?? SCRAPE_ROUND_INTERVAL_MS;
     findings.push(...discovery.about);
     // A metric with an error, such as a missing status label, is not assigned to these pods, because a later provider
     // may have the label.
@@ -192,19 +192,20 @@ const discoverMetricsOnPods = async (
     if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);
   }
   const open = queries.filter(({ metric }) => !providerByMetric.has(metric));
-  for (const query of open) if (!isOfCounters(query)) missing.set(query.metric, [needsPrometheus(query)]);
+  for (const query of open) if (!isCounterQuery(query)) missing.set(query.metric, [buildNeedsPrometheusFinding(query)]);
   return { findings, notices, open, missing, allowable, intervalMs: findLongestInterval(intervals) };
 };
 
-const hasErrorForMetric = ({ findings }: SourceCheck, metric: string): boolean =>
+const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): boolean =>
   findings.some(
-    ({ severity, where }) => severity === 'error' && (where === whereOf({ metric }) || where === 'prometheus'),
+    ({ severity, where }) =>
+      severity === 'error' && (where === formatQueryLocation({ metric }) || where === 'prometheus'),
   );
 
 const buildScrapeFallbackFinding = ({ metric }: BoundQuery): Finding =>
-  finding(
+  createFinding(
     'scrape-fallback',
-    whereOf({ metric }),
+    formatQueryLocation({ metric }),
     'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
   );
 
@@ -217,7 +218,7 @@ const TIMER_SLACK_MS: Ms = 250;
  * Caches Prometheus counter results while other sources are polled every second. Repeated points are not counted twice.
  * Expressions are not cached, because they have their own interval.
  */
-export const throttle = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
+export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
   const cache = new Map<
     string,
     { readonly askedAt: Ms; readonly query: string; readonly sample: Sample | undefined }

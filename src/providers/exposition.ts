@@ -8,7 +8,7 @@ import { ok, problem } from '../util/units.ts';
  * A sample from a metrics endpoint. Labels are stored in a Map because their names are untrusted, and `__proto__` is a
  * valid one.
  */
-export interface Exposed {
+export interface ExpositionSample {
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;
   /** The sample's value, which may be NaN or infinite. */
@@ -17,7 +17,7 @@ export interface Exposed {
   readonly isGauge?: true;
 }
 
-export const MOST_SERIES = 20_000;
+export const MAX_EXPOSITION_SERIES = 20_000;
 const MAX_LINE_LENGTH = 16 * 1024;
 const MAX_LABELS = 64;
 
@@ -28,8 +28,8 @@ const MAX_LABELS = 64;
  * https://prometheus.io/docs/instrumenting/exposition_formats/
  * https://prometheus.io/docs/specs/om/open_metrics_spec/
  */
-export const parseExposition = (text: string): Result<readonly Exposed[], string> => {
-  const samples: Exposed[] = [];
+export const parsePrometheusExposition = (text: string): Result<readonly ExpositionSample[], string> => {
+  const samples: ExpositionSample[] = [];
   const gauges = new Set<string>();
   let lineNumber = 0;
   let hasEnded = false;
@@ -45,7 +45,7 @@ export const parseExposition = (text: string): Result<readonly Exposed[], string
     }
     const sample = line.length > MAX_LINE_LENGTH ? null : parseSampleLine(line);
     if (sample === null) return problem(`line ${lineNumber} is not a valid sample in the Prometheus text format`);
-    if (samples.length === MOST_SERIES) return problem(`it has more than ${MOST_SERIES} series`);
+    if (samples.length === MAX_EXPOSITION_SERIES) return problem(`it has more than ${MAX_EXPOSITION_SERIES} series`);
     samples.push(gauges.has(sample.name) ? { ...sample, isGauge: true } : sample);
   }
   return ok(samples);
@@ -80,7 +80,7 @@ interface LabelBlock {
   readonly end: number;
 }
 
-const parseSampleLine = (line: string): Exposed | null => {
+const parseSampleLine = (line: string): ExpositionSample | null => {
   const head = matchAtOffset(METRIC_NAME_AND_BRACE, line, 0);
   if (head === null) return null;
   const [start, bareName = null, brace] = head;

@@ -1,20 +1,20 @@
-import { type Finding, finding } from '../findings/finding.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
-import { serviceProxyPermission } from '../kube/objects/rbac.ts';
+import { buildServiceProxyPermission } from '../kube/objects/rbac.ts';
 import type { Authenticate } from '../ports/auth.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Http } from '../ports/http.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { PrometheusSpec, SourcesSpec } from '../rollout/model/providers-spec.ts';
-import { sourceOfSeveral } from './combined.ts';
-import { createPrometheus } from './prometheus/index.ts';
-import { checkingLabels } from './prometheus/lost-labels.ts';
-import { BYTES_PER_SECOND } from './scrape/budget.ts';
-import { createRouterScrape, createScrape } from './scrape/index.ts';
-import { VENDORS } from './vendors/index.ts';
-import { createVendorProvider, withVendor } from './vendors/source.ts';
-import { LIST_BINDINGS } from './vendors/target-groups.ts';
+import { combineMetricsProviders } from './combined.ts';
+import { createPrometheusProvider } from './prometheus/index.ts';
+import { withMissingLabelDetection } from './prometheus/lost-labels.ts';
+import { MAX_SCRAPE_BYTES_PER_SECOND } from './scrape/budget.ts';
+import { createAppPodScraper, createRouterPodScraper } from './scrape/index.ts';
+import { METRICS_VENDORS } from './vendors/index.ts';
+import { createVendorProvider, routeQueriesToVendor } from './vendors/source.ts';
+import { LIST_TARGET_GROUP_BINDINGS_PERMISSION } from './vendors/target-groups.ts';
 
 /** Lists the metrics providers by input name, for documentation tables and error messages. */
 export const METRICS_PROVIDERS = [
@@ -30,10 +30,15 @@ export const METRICS_PROVIDERS = [
  * Lists the RBAC permissions that the metrics providers need. A provider that is reached by URL needs none. A
  * permission without a namespace applies to the rollout's namespace.
  */
-export const sourcePermissions = ({ prometheus, scrape, scrapeRouter, store }: SourcesSpec): readonly Permission[] => [
+export const listMetricsProviderPermissions = ({
+  prometheus,
+  scrape,
+  scrapeRouter,
+  store,
+}: SourcesSpec): readonly Permission[] => [
   ...(prometheus === null ? [] : listServiceProxyPermissions(prometheus, 'Prometheus')),
   ...(store === undefined ? [] : listServiceProxyPermissions(store, 'the metrics provider')),
-  ...(store?.readsTargetGroups ? [LIST_BINDINGS] : []),
+  ...(store?.readsTargetGroups ? [LIST_TARGET_GROUP_BINDINGS_PERMISSION] : []),
   ...(scrape === null ? [] : [buildListPodsPermission(), buildPodProxyPermission()]),
   ...(scrapeRouter === null
     ? []
@@ -48,7 +53,7 @@ const listServiceProxyPermissions = ({ address }: PrometheusSpec, providerTitle:
     ? []
     : [
         {
-          ...serviceProxyPermission(address, `query ${providerTitle} through the API server`),
+          ...buildServiceProxyPermission(address, `query ${providerTitle} through the API server`),
           namespace: address.namespace,
         },
       ];
@@ -80,7 +85,7 @@ const buildPodProxyPermission = (): Permission => ({
 });
 
 /** Builds plan notices for providers that need a broader RBAC permission than they use. */
-export const sourceNotices = (sources: SourcesSpec, namespace: string): readonly Finding[] => [
+export const listMetricsProviderNotices = (sources: SourcesSpec, namespace: string): readonly Finding[] => [
   ...(sources.scrape === null ? [] : [buildProxyPermissionFinding('scrape', namespace)]),
   ...(sources.scrapeRouter === null
     ? []
@@ -88,14 +93,14 @@ export const sourceNotices = (sources: SourcesSpec, namespace: string): readonly
 ];
 
 const buildProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
-  finding(
+  createFinding(
     'scrape-proxy-permission',
     where,
     `If the runner cannot reach pod IPs, scraping needs the RBAC permission \`get\` on \`pods/proxy\`. It allows any GET on any port of every pod in the namespace ${namespace}. The action requests only the configured port and path.`,
     'Grant it to a dedicated ServiceAccount, or use a runner that can reach pod IPs.',
   );
 
-export interface SourcesOptions {
+export interface MetricsProviderOptions {
   readonly http: Http;
   readonly logIn?: Authenticate;
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy' | 'proxy'>;
@@ -103,14 +108,14 @@ export interface SourcesOptions {
 }
 
 /** Creates the rollout's metrics provider. Returns null if none is configured. */
-export const createSources = (sources: SourcesSpec, options: SourcesOptions): MetricsProvider | null =>
-  withVendor(createPromqlProvider(sources, options), createConfiguredVendorProvider(sources, options));
+export const createMetricsProvider = (sources: SourcesSpec, options: MetricsProviderOptions): MetricsProvider | null =>
+  routeQueriesToVendor(createPromqlProvider(sources, options), createConfiguredVendorProvider(sources, options));
 
 const createConfiguredVendorProvider = (
   { store: spec }: SourcesSpec,
-  options: SourcesOptions,
+  options: MetricsProviderOptions,
 ): MetricsProvider | null => {
-  const vendor = VENDORS.find(({ name }) => name === spec?.name);
+  const vendor = METRICS_VENDORS.find(({ name }) => name === spec?.name);
   if (spec === undefined || vendor === undefined) return null;
   const http = (spec.login && options.logIn?.(spec.login)) ?? options.http;
   return createVendorProvider({ ...options, http, vendor, spec });
@@ -118,16 +123,19 @@ const createConfiguredVendorProvider = (
 
 const createPromqlProvider = (
   { prometheus, scrape, scrapeRouter }: SourcesSpec,
-  options: SourcesOptions,
+  options: MetricsProviderOptions,
 ): MetricsProvider | null => {
-  const prometheusProvider = prometheus === null ? null : createPrometheus({ ...options, spec: prometheus });
+  const prometheusProvider = prometheus === null ? null : createPrometheusProvider({ ...options, spec: prometheus });
   // If both the app's pods and the router's pods are scraped, each scraper gets half of the bandwidth limit.
-  const bytesPerSecond = scrape === null || scrapeRouter === null ? BYTES_PER_SECOND : BYTES_PER_SECOND / 2;
+  const bytesPerSecond =
+    scrape === null || scrapeRouter === null ? MAX_SCRAPE_BYTES_PER_SECOND : MAX_SCRAPE_BYTES_PER_SECOND / 2;
   const podSources = [
-    ...(scrape === null ? [] : [createScrape({ ...options, spec: scrape, bytesPerSecond })]),
-    ...(scrapeRouter === null ? [] : [createRouterScrape({ ...options, spec: scrapeRouter, bytesPerSecond })]),
+    ...(scrape === null ? [] : [createAppPodScraper({ ...options, spec: scrape, bytesPerSecond })]),
+    ...(scrapeRouter === null ? [] : [createRouterPodScraper({ ...options, spec: scrapeRouter, bytesPerSecond })]),
   ];
   const provider =
-    podSources.length === 0 ? prometheusProvider : sourceOfSeveral(podSources, prometheusProvider, options.clock);
-  return provider === null ? null : checkingLabels(provider);
+    podSources.length === 0
+      ? prometheusProvider
+      : combineMetricsProviders(podSources, prometheusProvider, options.clock);
+  return provider === null ? null : withMissingLabelDetection(provider);
 };

@@ -6,17 +6,17 @@ type ErrorSample = Extract<Sample, { kind: 'error' }>;
 
 export type NoDataReason = Extract<Sample, { kind: 'no-data' }>['why'];
 
-export const noData = ({ metric, arm }: SampleKey, why: NoDataReason): Sample => ({
+export const createNoDataSample = ({ metric, arm }: SampleKey, why: NoDataReason): Sample => ({
   metric,
   arm,
   kind: 'no-data',
   why,
 });
 
-export const errorSample = (
+export const createErrorSample = (
   { metric, arm }: SampleKey,
   { code, message, retryAfterMs = null }: Pick<ErrorSample, 'code' | 'message'> & Partial<ErrorSample>,
 ): Sample => ({ metric, arm, kind: 'error', code, message, retryAfterMs });
 
-export const invalidSample = (key: SampleKey, message: string): Sample =>
-  errorSample(key, { code: 'metric-invalid', message });
+export const createInvalidMetricSample = (key: SampleKey, message: string): Sample =>
+  createErrorSample(key, { code: 'metric-invalid', message });

@@ -1,10 +1,10 @@
-import type { Entry } from '../rollout/model/journal.ts';
-import { cut, visible } from './escape.ts';
-import { clockTime } from './numbers.ts';
+import type { JournalEntry } from '../rollout/model/journal.ts';
+import { revealInvisibleCharacters, truncateWithEllipsis } from './escape.ts';
+import { formatClockTime } from './numbers.ts';
 
 const MAX_LINE_LENGTH = 2_000;
 const MAX_LINES_PER_ENTRY = 50;
-const LEVEL_PREFIXES: Readonly<Record<Entry['level'], string>> = {
+const LEVEL_PREFIXES: Readonly<Record<JournalEntry['level'], string>> = {
   debug: '',
   info: '',
   warning: 'Warning: ',
@@ -15,11 +15,14 @@ const LEVEL_PREFIXES: Readonly<Record<Entry['level'], string>> = {
  * Formats a journal entry as time, level and message, so that it is readable without colour. Any further lines are
  * indented below the first.
  */
-export const consoleLines = (entry: Entry): readonly string[] => {
-  const [first = '', ...rest] = visible(entry.text).trimEnd().split('\n').slice(0, MAX_LINES_PER_ENTRY);
-  const time = clockTime(entry.at);
+export const formatJournalEntryLines = (entry: JournalEntry): readonly string[] => {
+  const [first = '', ...rest] = revealInvisibleCharacters(entry.text)
+    .trimEnd()
+    .split('\n')
+    .slice(0, MAX_LINES_PER_ENTRY);
+  const time = formatClockTime(entry.at);
   return [
-    `${time}  ${LEVEL_PREFIXES[entry.level]}${cut(first, MAX_LINE_LENGTH)}`,
-    ...rest.map((line) => `${' '.repeat(time.length)}  | ${cut(line, MAX_LINE_LENGTH)}`),
+    `${time}  ${LEVEL_PREFIXES[entry.level]}${truncateWithEllipsis(first, MAX_LINE_LENGTH)}`,
+    ...rest.map((line) => `${' '.repeat(time.length)}  | ${truncateWithEllipsis(line, MAX_LINE_LENGTH)}`),
   ];
 };

@@ -1,17 +1,17 @@
 // Messages refer to a page of the manual as `docs/PAGE.md`. Markdown reports turn that into a link to the running
 // version of the action.
-import type { Environment } from '../ports/host.ts';
-import { safeUrl } from './escape.ts';
+import type { EnvironmentVariables } from '../ports/host.ts';
+import { toSafeLinkUrl } from './escape.ts';
 
 /**
  * Returns the base URL of the action's files, without a trailing slash. Returns null if it is unknown, as with `uses:
  * ./` or on a laptop.
  * https://docs.github.com/en/actions/reference/workflows-and-actions/variables#default-environment-variables
  */
-export const actionUrlOf = (environment: Environment): string | null => {
+export const getActionSourceUrl = (environment: EnvironmentVariables): string | null => {
   const { GITHUB_SERVER_URL: server, GITHUB_ACTION_REPOSITORY: repository, GITHUB_ACTION_REF: ref } = environment;
   if (!server || !repository || !ref) return null;
-  return safeUrl(`${server}/${repository}/blob/${ref.split('/').map(encodeURIComponent).join('/')}`);
+  return toSafeLinkUrl(`${server}/${repository}/blob/${ref.split('/').map(encodeURIComponent).join('/')}`);
 };
 
 const DOCS_PATH_PATTERN = String.raw`docs/(?:[a-z0-9-]+/)*[A-Za-z0-9-]+\.md(?:#[a-z][a-z0-9-]*)?`;

@@ -1,24 +1,24 @@
 import { withDocsLinks } from './docs-links.ts';
-import { type Inline, toMarkdown } from './inline.ts';
+import { type InlineText, inlineTextToMarkdown } from './inline.ts';
 
 /**
  * A report as a headline and Markdown sections. Sections with a title are collapsed in a comment and expanded in a job
  * summary.
  */
-export interface Document {
+export interface ReportDocument {
   readonly headline: string;
-  readonly sections: readonly Section[];
+  readonly sections: readonly ReportSection[];
   /** The base URL for links to the manual. Null if its pages are not linked. */
   readonly actionUrl: string | null;
 }
 
-export interface Section {
+export interface ReportSection {
   /** The title of a collapsible section. Null if the section is always visible. */
-  readonly title: Inline | null;
+  readonly title: InlineText | null;
   readonly body: string;
 }
 
-export interface Limit {
+export interface SizeLimit {
   readonly maximum: number;
   readonly size: (text: string) => number;
 }
@@ -27,26 +27,33 @@ export interface Limit {
  * GitHub rejects a comment of more than 65,536 characters with status 422. This limit leaves room for the hidden
  * marker.
  */
-export const COMMENT_LIMIT: Limit = { maximum: 64_000, size: (text) => text.length };
+export const COMMENT_SIZE_LIMIT: SizeLimit = { maximum: 64_000, size: (text) => text.length };
 /** GitHub does not show a step summary that is larger than 1 MiB. */
-export const SUMMARY_LIMIT: Limit = { maximum: 900_000, size: (text) => Buffer.byteLength(text, 'utf8') };
+export const SUMMARY_SIZE_LIMIT: SizeLimit = { maximum: 900_000, size: (text) => Buffer.byteLength(text, 'utf8') };
 
-export const section = (title: Inline | null, blocks: readonly (string | null)[]): Section | null => {
+export const buildReportSection = (
+  title: InlineText | null,
+  blocks: readonly (string | null)[],
+): ReportSection | null => {
   const body = blocks.filter((block) => block !== null && block !== '').join('\n\n');
   return body === '' ? null : { title, body };
 };
 
-const renderCollapsedSection = ({ title, body }: Section): string =>
-  title === null ? body : `<details><summary>${toMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
+const renderCollapsedSection = ({ title, body }: ReportSection): string =>
+  title === null ? body : `<details><summary>${inlineTextToMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
 
-const renderExpandedSection = ({ title, body }: Section): string =>
-  title === null ? body : `#### ${toMarkdown(title)}\n\n${body}`;
+const renderExpandedSection = ({ title, body }: ReportSection): string =>
+  title === null ? body : `#### ${inlineTextToMarkdown(title)}\n\n${body}`;
 
 /**
  * Renders a report within a size limit. A section that does not fit is omitted as a whole and named in a notice, so
  * that no code block or tag is ever cut open.
  */
-export const render = (document: Document, details: 'folded' | 'unfolded', limit: Limit): string => {
+export const renderReportDocument = (
+  document: ReportDocument,
+  details: 'folded' | 'unfolded',
+  limit: SizeLimit,
+): string => {
   const headline = withDocsLinks(document.headline, document.actionUrl);
   const blocks = [headline];
   const omittedTitles: string[] = [];
@@ -59,7 +66,7 @@ export const render = (document: Document, details: 'folded' | 'unfolded', limit
     );
     const size = limit.size(block) + 2;
     if (usedSize + size > maxSize) {
-      omittedTitles.push(reportSection.title === null ? 'the table' : toMarkdown(reportSection.title));
+      omittedTitles.push(reportSection.title === null ? 'the table' : inlineTextToMarkdown(reportSection.title));
       continue;
     }
     blocks.push(block);

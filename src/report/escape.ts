@@ -21,7 +21,7 @@ const formatCodePoint = (character: string): string =>
  * Replaces invisible characters with a label such as `⟨U+202E⟩`, and lone surrogates with U+FFFD. Newlines and tabs are
  * kept.
  */
-export const visible = (text: string): string =>
+export const revealInvisibleCharacters = (text: string): string =>
   text
     .toWellFormed()
     .replace(ANSI_COLOUR_CODES, '')
@@ -29,7 +29,7 @@ export const visible = (text: string): string =>
     .replace(INVISIBLE_CHARACTERS, formatCodePoint);
 
 /** Truncates a text to `limit` UTF-16 code units, ending in `…`. A surrogate pair is never split. */
-export const cut = (text: string, limit: number): string => {
+export const truncateWithEllipsis = (text: string, limit: number): string => {
   if (text.length <= limit) return text;
   const end = limit - 1;
   const lastCodeUnit = text.charCodeAt(end - 1);
@@ -41,8 +41,8 @@ export const cut = (text: string, limit: number): string => {
  * Makes a text a single, bounded line without invisible characters, for places without markup such as commit statuses,
  * the console and titles.
  */
-export const plain = (text: string, limit = MAX_INLINE_LENGTH): string =>
-  cut(visible(text).replace(/\s+/g, ' ').trim(), limit);
+export const toSafeSingleLine = (text: string, limit = MAX_INLINE_LENGTH): string =>
+  truncateWithEllipsis(revealInvisibleCharacters(text).replace(/\s+/g, ' ').trim(), limit);
 
 const toHtmlEntity = (character: string): string => `&#${character.codePointAt(0) ?? 0};`;
 
@@ -51,8 +51,8 @@ const toHtmlEntity = (character: string): string => `&#${character.codePointAt(0
  * used because they never form Markdown structure (CommonMark 0.31 §2.5). GitHub finds mentions and issue numbers after
  * rendering, when escapes are gone. A zero-width space in `@`, `#` and `://` therefore prevents pings and links.
  */
-export const markdownText = (text: string, limit = MAX_INLINE_LENGTH): string =>
-  plain(text, limit).replace(MARKDOWN_SPECIAL_PATTERN, (match) => {
+export const escapeMarkdownText = (text: string, limit = MAX_INLINE_LENGTH): string =>
+  toSafeSingleLine(text, limit).replace(MARKDOWN_SPECIAL_PATTERN, (match) => {
     if (/^[&<>\\`*_[\]|~$]$/.test(match)) return toHtmlEntity(match);
     if (match === '://') return ':&#8203;//';
     return /^(@|#|gh-)$/i.test(match) ? `${match}&#8203;` : `&#8203;${match}`;
@@ -69,8 +69,8 @@ const MARKDOWN_SPECIAL_PATTERN =
  * Renders inline code for paragraphs and table cells. Text that contains a backtick or a pipe uses `<code>` with
  * entities instead of backticks.
  */
-export const markdownCode = (text: string, limit = MAX_INLINE_LENGTH): string => {
-  const line = plain(text, limit);
+export const toMarkdownInlineCode = (text: string, limit = MAX_INLINE_LENGTH): string => {
+  const line = toSafeSingleLine(text, limit);
   if (line === '') return '';
   if (!/[`|]/.test(line)) return `\`${line}\``;
   return `<code>${line.replace(/[^\p{L}\p{N} .,/=-]/gu, toHtmlEntity)}</code>`;
@@ -80,15 +80,15 @@ export const markdownCode = (text: string, limit = MAX_INLINE_LENGTH): string =>
  * Renders a fenced code block whose fence is longer than any run of backticks inside it. `language` is not escaped, so
  * it must be trusted.
  */
-export const markdownFence = (text: string, language = ''): string => {
-  const body = visible(text).replace(/\n+$/, '');
+export const toMarkdownCodeBlock = (text: string, language = ''): string => {
+  const body = revealInvisibleCharacters(text).replace(/\n+$/, '');
   const longestBacktickRun = Math.max(0, ...(body.match(/`+/g) ?? []).map((run) => run.length));
   const fence = '`'.repeat(Math.max(3, longestBacktickRun + 1));
   return `${fence}${language}\n${body}\n${fence}`;
 };
 
 /** Returns an http or https URL encoded for use in a Markdown link, or null for anything else. */
-export const safeUrl = (url: string): string | null => {
+export const toSafeLinkUrl = (url: string): string | null => {
   if (!URL.canParse(url)) return null;
   const parsedUrl = new URL(url);
   if (parsedUrl.protocol !== 'https:' && parsedUrl.protocol !== 'http:') return null;
@@ -101,7 +101,7 @@ export const safeUrl = (url: string): string | null => {
  * Escapes a text for a marker inside an HTML comment. Only the characters of Kubernetes names and paths are left
  * unencoded.
  */
-export const markerText = (text: string): string =>
+export const escapeCommentMarkerText = (text: string): string =>
   text
     .replace(/[^A-Za-z0-9./_]/g, (character) =>
       character === '-' ? '-' : `.${(character.codePointAt(0) ?? 0).toString(16)}.`,

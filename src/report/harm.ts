@@ -1,14 +1,14 @@
 // Counts the user requests that failed on the canary.
 
-import { lateCounter } from '../analysis/providers/planned-buckets.ts';
-import { answeredAndDue } from '../analysis/unanswered.ts';
-import { isClientError, isUnanswered } from '../promql/statuses.ts';
-import { type Counts, REQUESTS, totalIn, totalOf } from '../rollout/model/readings.ts';
+import { findDelayedErrorCountProvider } from '../analysis/providers/planned-buckets.ts';
+import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';
+import { REQUESTS_KEY, type RouteCounts, sumMatchingRouteCounts, sumOverRoutes } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import { formatCount } from '../util/format.ts';
-import { type Inline, say, strong } from './inline.ts';
+import { boldText, type InlineText, inlineText } from './inline.ts';
 
-export interface Harm {
+export interface CanaryHarm {
   readonly requests: number;
   readonly failures: number;
   /** True if some of the canary's requests were not counted, so the real numbers may be higher. */
@@ -20,13 +20,13 @@ export interface Harm {
   readonly unanswered: number | null;
 }
 
-const countClientErrors = (counts: Counts): number => totalIn(counts, isClientError);
+const countClientErrors = (counts: RouteCounts): number => sumMatchingRouteCounts(counts, isClientError);
 
 /** 3xx and 4xx responses count as failures if they caused the rollback, but only those above stable's rate. */
 const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
   if (counts === undefined || reason?.cause !== 'client-errors' || reason.metric !== name) return total.canary.failures;
-  const stableRate = countClientErrors(counts.stable) / Math.max(1, totalOf(counts.stable, REQUESTS));
-  const excess = countClientErrors(counts.canary) - stableRate * totalOf(counts.canary, REQUESTS);
+  const stableRate = countClientErrors(counts.stable) / Math.max(1, sumOverRoutes(counts.stable, REQUESTS_KEY));
+  const excess = countClientErrors(counts.canary) - stableRate * sumOverRoutes(counts.canary, REQUESTS_KEY);
   return total.canary.failures + Math.max(0, Math.round(excess));
 };
 
@@ -37,7 +37,7 @@ const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: M
 const estimateUnansweredRequests = ({ reason, plan, steps }: Rollout, { traffic }: MetricState): number | null => {
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
   const missingByStep = traffic.steps.map((stepTraffic) => {
-    const { answered, due } = answeredAndDue({ ...traffic, steps: [stepTraffic] }, plan);
+    const { answered, due } = countServedAndExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
     const { verifiedAt = null, endedAt = null } = steps[stepTraffic.step] ?? {};
     const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : endedAt - verifiedAt;
     return (due - answered) * Math.max(1, ms / stepTraffic.ms);
@@ -49,22 +49,22 @@ const areCanaryCountsIncomplete = (
   { plan, traffic, pods }: Rollout,
   { isPartial, scrapedUntil, counts }: MetricState,
 ): boolean =>
-  lateCounter(plan) !== null ||
+  findDelayedErrorCountProvider(plan) !== null ||
   isPartial === true ||
   (pods?.canary.restarts ?? 0) > 0 ||
   (scrapedUntil !== undefined && scrapedUntil < (traffic.wayBackDoneAt ?? 0)) ||
   // A router only counts a hanging request when its client gives up.
-  totalIn(counts?.canary ?? {}, isUnanswered) > 0;
+  sumMatchingRouteCounts(counts?.canary ?? {}, isClientAbortStatus) > 0;
 
 /**
  * Returns the canary's failed requests, from the counter metric with the most failures. Returns null if no metric
  * counts requests.
  */
-export const harmOf = (rollout: Rollout): Harm | null => {
+export const computeCanaryHarm = (rollout: Rollout): CanaryHarm | null => {
   if (rollout.traffic.firstAt === null) return { requests: 0, failures: 0, isLowerBound: false, unanswered: null };
   const harms = rollout.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
-    .map((metric): Harm => {
+    .map((metric): CanaryHarm => {
       const unanswered = estimateUnansweredRequests(rollout, metric);
       const isLowerBound = unanswered !== null || areCanaryCountsIncomplete(rollout, metric);
       return {
@@ -77,17 +77,17 @@ export const harmOf = (rollout: Rollout): Harm | null => {
   return harms.toSorted((a, b) => b.failures - a.failures || b.requests - a.requests)[0] ?? null;
 };
 
-export const harmLine = (rollout: Rollout): Inline | null => {
+export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.traffic.firstAt === null) return null;
-  const harm = harmOf(rollout);
-  if (harm === null) return say`The number of failed user requests is unknown, because no metric counts them.`;
+  const harm = computeCanaryHarm(rollout);
+  if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   if (harm.unanswered !== null) {
     const count = `${formatCount(harm.unanswered)} user requests`;
     return rollout.reason?.cause === 'no-users'
-      ? say`${strong(say`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
-      : say`${strong(say`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
+      ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
+      : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
   const failedText = `${harm.isLowerBound ? 'At least ' : ''}${failures} user ${harm.failures === 1 ? 'request' : 'requests'}`;
-  return say`${strong(say`${failedText} failed`)} out of ${requests} sent to the canary.`;
+  return inlineText`${boldText(inlineText`${failedText} failed`)} out of ${requests} sent to the canary.`;
 };

@@ -1,12 +1,12 @@
 import type { Ms } from '../util/units.ts';
-import { markdownCode, markdownText, plain, safeUrl } from './escape.ts';
-import { instant } from './numbers.ts';
+import { escapeMarkdownText, toMarkdownInlineCode, toSafeLinkUrl, toSafeSingleLine } from './escape.ts';
+import { formatUtcTimeToMinute } from './numbers.ts';
 
 /**
  * A line of report text that is independent of the output format, so that the same sentence can be rendered as
  * Markdown, a commit status or console text.
  */
-export interface Inline {
+export interface InlineText {
   readonly kind: 'inline';
   readonly parts: readonly InlinePart[];
 }
@@ -19,13 +19,16 @@ type InlinePart =
   | { readonly kind: 'ours'; readonly text: string }
   | { readonly kind: 'text'; readonly text: string; readonly limit?: number }
   | { readonly kind: 'code'; readonly text: string }
-  | { readonly kind: 'strong'; readonly inner: Inline }
+  | { readonly kind: 'strong'; readonly inner: InlineText }
   | { readonly kind: 'link'; readonly text: string; readonly url: string };
 
-const createInlineText = (parts: readonly InlinePart[]): Inline => ({ kind: 'inline', parts });
+const createInlineText = (parts: readonly InlinePart[]): InlineText => ({ kind: 'inline', parts });
 
 /** A template tag for report text. The template itself is trusted, and interpolated strings are escaped. */
-export const say = (strings: TemplateStringsArray, ...values: readonly (string | number | Inline)[]): Inline =>
+export const inlineText = (
+  strings: TemplateStringsArray,
+  ...values: readonly (string | number | InlineText)[]
+): InlineText =>
   createInlineText(
     strings.flatMap((text, index): readonly InlinePart[] => {
       const value = values[index];
@@ -38,21 +41,21 @@ export const say = (strings: TemplateStringsArray, ...values: readonly (string |
     }),
   );
 
-export const NOTHING: Inline = createInlineText([]);
-export const code = (text: string): Inline => createInlineText([{ kind: 'code', text }]);
-export const strong = (inner: Inline): Inline => createInlineText([{ kind: 'strong', inner }]);
-export const link = (text: string, url: string): Inline => createInlineText([{ kind: 'link', text, url }]);
+export const EMPTY_INLINE_TEXT: InlineText = createInlineText([]);
+export const inlineCode = (text: string): InlineText => createInlineText([{ kind: 'code', text }]);
+export const boldText = (inner: InlineText): InlineText => createInlineText([{ kind: 'strong', inner }]);
+export const inlineLink = (text: string, url: string): InlineText => createInlineText([{ kind: 'link', text, url }]);
 
-export const joined = (parts: readonly Inline[], separator: string): Inline =>
+export const joinInlineText = (parts: readonly InlineText[], separator: string): InlineText =>
   createInlineText(
     parts.flatMap((part, index) => (index === 0 ? part.parts : [{ kind: 'ours', text: separator }, ...part.parts])),
   );
 
 /** Converts a message in which backticks mark code. `limit` caps the length of each stretch of plain text. */
-export const prose = (message: string, limit?: number): Inline =>
+export const messageToInlineText = (message: string, limit?: number): InlineText =>
   parseBacktickCode(message, (text) => [{ kind: 'text', text, ...(limit !== undefined && { limit }) }]);
 
-const parseBacktickCode = (message: string, parseText: (text: string) => readonly InlinePart[]): Inline => {
+const parseBacktickCode = (message: string, parseText: (text: string) => readonly InlinePart[]): InlineText => {
   const pieces = message.split('`');
   if (pieces.length % 2 === 0) return createInlineText(parseText(message));
   return createInlineText(
@@ -71,7 +74,7 @@ const RUN_URL_OR_TIMESTAMP =
  * Converts a message to report text in which workflow run URLs become links. Other URLs do not, because the text comes
  * from the cluster. Timestamps are shortened to the minute.
  */
-export const linkedRuns = (message: string, now: Ms): Inline =>
+export const linkWorkflowRunsInMessage = (message: string, now: Ms): InlineText =>
   parseBacktickCode(message, (text) => parseRunUrlsAndTimestamps(text, now));
 
 const parseRunUrlsAndTimestamps = (message: string, now: Ms): readonly InlinePart[] => {
@@ -82,7 +85,7 @@ const parseRunUrlsAndTimestamps = (message: string, now: Ms): readonly InlinePar
     if (match.index > end) parts.push({ kind: 'text', text: message.slice(end, match.index) });
     parts.push(
       url === undefined
-        ? { kind: 'text', text: instant(Date.parse(matchedText), now) }
+        ? { kind: 'text', text: formatUtcTimeToMinute(Date.parse(matchedText), now) }
         : { kind: 'link', text: `run ${run}`, url },
     );
     end = match.index + matchedText.length;
@@ -92,9 +95,9 @@ const parseRunUrlsAndTimestamps = (message: string, now: Ms): readonly InlinePar
 };
 
 /** Builds a link labelled with the workflow run's number. Returns null if the URL is not that of a run. */
-export const runLink = (url: string): Inline | null => {
+export const buildWorkflowRunLink = (url: string): InlineText | null => {
   const run = /\/actions\/runs\/(\d{1,20})(?:\/attempts\/\d{1,6})?$/.exec(url)?.[1];
-  return run === undefined || safeUrl(url) === null ? null : link(`run ${run}`, url);
+  return run === undefined || toSafeLinkUrl(url) === null ? null : inlineLink(`run ${run}`, url);
 };
 
 const renderKeepingOuterSpaces = (text: string, render: (text: string) => string): string => {
@@ -102,37 +105,37 @@ const renderKeepingOuterSpaces = (text: string, render: (text: string) => string
   return `${before === '' ? '' : ' '}${render(core)}${after === '' || core === '' ? '' : ' '}`;
 };
 
-export const toMarkdown = (line: Inline): string => line.parts.map(inlinePartToMarkdown).join('');
+export const inlineTextToMarkdown = (line: InlineText): string => line.parts.map(inlinePartToMarkdown).join('');
 
 const inlinePartToMarkdown = (part: InlinePart): string => {
   switch (part.kind) {
     case 'ours':
       return part.text;
     case 'text':
-      return renderKeepingOuterSpaces(part.text, (text) => markdownText(text, part.limit));
+      return renderKeepingOuterSpaces(part.text, (text) => escapeMarkdownText(text, part.limit));
     case 'code':
-      return markdownCode(part.text);
+      return toMarkdownInlineCode(part.text);
     case 'strong':
-      return `**${toMarkdown(part.inner)}**`;
+      return `**${inlineTextToMarkdown(part.inner)}**`;
     case 'link': {
-      const url = safeUrl(part.url);
-      return url === null ? markdownText(part.text) : `[${markdownText(part.text)}](${url})`;
+      const url = toSafeLinkUrl(part.url);
+      return url === null ? escapeMarkdownText(part.text) : `[${escapeMarkdownText(part.text)}](${url})`;
     }
   }
 };
 
-export const toPlain = (line: Inline): string => line.parts.map(inlinePartToPlain).join('');
+export const inlineTextToPlain = (line: InlineText): string => line.parts.map(inlinePartToPlain).join('');
 
 const inlinePartToPlain = (part: InlinePart): string => {
   switch (part.kind) {
     case 'ours':
       return part.text;
     case 'strong':
-      return toPlain(part.inner);
+      return inlineTextToPlain(part.inner);
     case 'text':
-      return renderKeepingOuterSpaces(part.text, (text) => plain(text, part.limit));
+      return renderKeepingOuterSpaces(part.text, (text) => toSafeSingleLine(text, part.limit));
     case 'code':
     case 'link':
-      return renderKeepingOuterSpaces(part.text, plain);
+      return renderKeepingOuterSpaces(part.text, toSafeSingleLine);
   }
 };

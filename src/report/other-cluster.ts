@@ -1,11 +1,11 @@
-import { type Section, section } from './document.ts';
-import { code, type Inline, joined, link, say, toMarkdown } from './inline.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
+import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 
 /**
  * A report about the same Deployment from another cluster, when neither cluster has a name. A recreated namespace also
  * counts as another cluster.
  */
-export type OtherCluster = {
+export type OtherClusterReport = {
   /** The namespace and name of the Deployment, such as `shop/checkout`. */
   readonly deployment: string;
 } & (
@@ -16,31 +16,31 @@ export type OtherCluster = {
 
 const OTHER_CLUSTER_TEXT = 'is also released in another cluster, or its namespace was recreated';
 
-const describeOtherReportLocation = (report: OtherCluster): Inline => {
+const describeOtherReportLocation = (report: OtherClusterReport): InlineText => {
   if (report.kind === 'status')
-    return say`The other release has the commit status ${code(report.taken)}, this one ${code(report.own)}.`;
+    return inlineText`The other release has the commit status ${inlineCode(report.taken)}, this one ${inlineCode(report.own)}.`;
   const comment = 'its own comment';
-  return say`The other release has ${report.url === null ? comment : link(comment, report.url)}.`;
+  return inlineText`The other release has ${report.url === null ? comment : inlineLink(comment, report.url)}.`;
 };
 
-const NAME_CLUSTERS_ADVICE = say`To tell them apart, name each cluster in its workflow: ${code('cluster-name: NAME')}`;
+const NAME_CLUSTERS_ADVICE = inlineText`To tell them apart, name each cluster in its workflow: ${inlineCode('cluster-name: NAME')}`;
 
 /**
  * Warns that another cluster also reports on this Deployment, so that readers do not mistake this report for the only
  * one.
  */
-export const otherClusterSection = (reports: readonly OtherCluster[]): Section | null => {
+export const buildOtherClusterSection = (reports: readonly OtherClusterReport[]): ReportSection | null => {
   const lines = [...Map.groupBy(reports, ({ deployment }) => deployment)].map(([deployment, deploymentReports]) => {
-    const warning = say`⚠️ ${code(deployment)} ${OTHER_CLUSTER_TEXT}.`;
-    return toMarkdown(
-      joined([warning, ...deploymentReports.map(describeOtherReportLocation), NAME_CLUSTERS_ADVICE], ' '),
+    const warning = inlineText`⚠️ ${inlineCode(deployment)} ${OTHER_CLUSTER_TEXT}.`;
+    return inlineTextToMarkdown(
+      joinInlineText([warning, ...deploymentReports.map(describeOtherReportLocation), NAME_CLUSTERS_ADVICE], ' '),
     );
   });
-  return section(null, lines);
+  return buildReportSection(null, lines);
 };
 
 /** Formats the warning about another cluster's report for the job log, which cannot show Markdown links. */
-export const otherClusterWarning = (report: OtherCluster): string => {
+export const formatOtherClusterWarning = (report: OtherClusterReport): string => {
   const place =
     report.kind === 'status'
       ? `has the commit status \`${report.taken}\`; this one's is \`${report.own}\``

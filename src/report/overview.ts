@@ -2,29 +2,39 @@
 
 import { markdownTable } from 'markdown-table';
 import { withRuleId } from '../findings/finding.ts';
-import { allTrafficOf } from '../rollout/machine/bypass-traffic.ts';
-import type { Outcome, RolloutEntry } from '../rollout/model/outcome.ts';
+import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
+import type { RolloutEntry, RunOutcome } from '../rollout/model/outcome.ts';
 import type { Rollout, Wait } from '../rollout/model/rollout.ts';
-import { formatWeight as share } from '../util/format.ts';
+import { formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
-import { type Section, section } from './document.ts';
-import { releaseStatusText } from './external/describe.ts';
-import { code, type Inline, joined, linkedRuns, NOTHING, prose, runLink, say, toMarkdown } from './inline.ts';
-import { instant, isoTime } from './numbers.ts';
-import { SEE_ROLLED_BACK } from './rollback.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
+import { describeControllerStatus } from './external/describe.ts';
 import {
-  approvalEnd,
-  deploymentIn,
-  holdEnd,
-  knownWeight,
-  mostPressing,
-  pausedBy,
-  shareOfNew,
-  versions,
-  wasAborted,
+  buildWorkflowRunLink,
+  EMPTY_INLINE_TEXT,
+  type InlineText,
+  inlineCode,
+  inlineText,
+  inlineTextToMarkdown,
+  joinInlineText,
+  linkWorkflowRunsInMessage,
+  messageToInlineText,
+} from './inline.ts';
+import { formatIsoTimestamp, formatUtcTimeToMinute } from './numbers.ts';
+import { ROLLBACK_DOCS_HINT } from './rollback.ts';
+import {
+  findMostUrgentWait,
+  formatDeploymentInCluster,
+  formatOldAndNewVersion,
+  formatPausedBy,
+  getApprovalDeadline,
+  getLastKnownCanaryWeight,
+  getNewVersionTrafficShare,
+  getPauseDeadline,
+  wasRolloutAborted,
 } from './subject.ts';
 
-type AcceptedOutcome = Outcome & { readonly kind: 'accepted' };
+type AcceptedOutcome = RunOutcome & { readonly kind: 'accepted' };
 
 /** One open rollout in the `result` of `status` and `sweep`. */
 export interface ResultRollout {
@@ -54,9 +64,9 @@ export interface ResultRollout {
   readonly failed: boolean;
 }
 
-export const resultRollouts = (entries: readonly RolloutEntry[]): readonly ResultRollout[] =>
+export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): readonly ResultRollout[] =>
   entries.map(({ namespace, deployment, rollout, lock, runUrl, note, failed }) => {
-    const newVersionShare = rollout === null ? null : shareOfNew(rollout);
+    const newVersionShare = rollout === null ? null : getNewVersionTrafficShare(rollout);
     const deadline = rollout === null ? null : findWaitDeadline(rollout);
     const cluster = rollout?.plan.run.cluster;
     return {
@@ -71,7 +81,7 @@ export const resultRollouts = (entries: readonly RolloutEntry[]): readonly Resul
       fromImages: (rollout?.plan.fromImages ?? []).map(({ image }) => image),
       toImages: (rollout?.plan.target.images ?? []).map(({ image }) => image),
       waits: (rollout?.waits ?? []).map(({ kind }) => kind),
-      until: isoTime(deadline),
+      until: formatIsoTimestamp(deadline),
       lock,
       runUrl,
       note,
@@ -82,11 +92,11 @@ export const resultRollouts = (entries: readonly RolloutEntry[]): readonly Resul
 /** Returns when a pause or a wait for approval expires, or null if the rollout is not waiting for a person. */
 const findWaitDeadline = (rollout: Rollout): Ms | null => {
   if (rollout.plan.engine !== undefined) return null;
-  const wait = mostPressing(rollout.waits);
-  if (rollout.phase === 'left' && rollout.paused !== null) return holdEnd(rollout, rollout.paused.since);
+  const wait = findMostUrgentWait(rollout.waits);
+  if (rollout.phase === 'left' && rollout.paused !== null) return getPauseDeadline(rollout, rollout.paused.since);
   if (rollout.phase !== 'progressing') return null;
-  if (wait?.kind === 'paused') return holdEnd(rollout, wait.since);
-  return wait?.kind === 'approval' ? approvalEnd(rollout, wait.since) : null;
+  if (wait?.kind === 'paused') return getPauseDeadline(rollout, wait.since);
+  return wait?.kind === 'approval' ? getApprovalDeadline(rollout, wait.since) : null;
 };
 
 // --- Headline ---------------------------------------------------------------------
@@ -95,46 +105,52 @@ const findWaitDeadline = (rollout: Rollout): Ms | null => {
  * Builds the headline for `status`, `sweep` and other accepted commands. `cluster` is the cluster name that this run
  * was given.
  */
-export const acceptedLine = (
+export const buildControlCommandHeadline = (
   { reason, rollouts, failed }: AcceptedOutcome,
   now: Ms,
   cluster: string | null = null,
-): Inline => {
+): InlineText => {
   const inCluster = cluster === null ? '' : ` in ${cluster}`;
   const [first] = rollouts;
   const countText = rollouts.length === 1 ? '1 open rollout' : `${rollouts.length} open rollouts`;
   if (reason.code === 'listed') {
-    if (first === undefined) return say`⚪ no rollout is open${inCluster}`;
-    const orphanedCount = rollouts.filter(isAbandoned).length;
+    if (first === undefined) return inlineText`⚪ no rollout is open${inCluster}`;
+    const orphanedCount = rollouts.filter(isRolloutOrphaned).length;
     const orphanedText = orphanedCount === 0 ? '' : `, ${orphanedCount} of them orphaned`;
     return rollouts.length === 1
-      ? say`${getRolloutStatusIcon(first)} ${formatRolloutEntryName(first, cluster)}: ${phaseText(first, now)}`
-      : say`${orphanedCount === 0 ? '⚪' : '⚠️'} ${countText}${inCluster}${orphanedText}`;
+      ? inlineText`${getRolloutStatusIcon(first)} ${formatRolloutEntryName(first, cluster)}: ${describeRolloutPhase(first, now)}`
+      : inlineText`${orphanedCount === 0 ? '⚪' : '⚠️'} ${countText}${inCluster}${orphanedText}`;
   }
   if (reason.code === 'swept' || reason.code === 'sweep-failed') {
     const failedCount = rollouts.filter((entry) => entry.failed).length;
-    if (failed) return say`⛔ sweep${inCluster}: ${failedCount} of ${countText} could not be recovered`;
+    if (failed) return inlineText`⛔ sweep${inCluster}: ${failedCount} of ${countText} could not be recovered`;
     return first === undefined
-      ? say`🟢 sweep${inCluster}: no rollout is open`
-      : say`🟢 sweep${inCluster}: ${countText}, all safe`;
+      ? inlineText`🟢 sweep${inCluster}: no rollout is open`
+      : inlineText`🟢 sweep${inCluster}: ${countText}, all safe`;
   }
-  const name = rollouts.length === 1 && first !== undefined ? say`${formatRolloutEntryName(first, cluster)}: ` : say``;
-  return say`⚪ ${name}${linkedRuns(reason.text.replace(/\.$/, ''), now)}`;
+  const name =
+    rollouts.length === 1 && first !== undefined
+      ? inlineText`${formatRolloutEntryName(first, cluster)}: `
+      : inlineText``;
+  return inlineText`⚪ ${name}${linkWorkflowRunsInMessage(reason.text.replace(/\.$/, ''), now)}`;
 };
 
 /** If a rollout's saved state cannot be read, the cluster name of the current run is used. */
-const formatRolloutEntryName = ({ deployment, rollout }: RolloutEntry, cluster: string | null): Inline =>
-  deploymentIn(deployment, rollout === null ? cluster : rollout.plan.run.cluster);
+const formatRolloutEntryName = ({ deployment, rollout }: RolloutEntry, cluster: string | null): InlineText =>
+  formatDeploymentInCluster(deployment, rollout === null ? cluster : rollout.plan.run.cluster);
 
 // --- Table of rollouts ------------------------------------------------------------
 
 const MAX_TABLE_ROWS = 200;
 
 /** Builds the table of open rollouts. Those that could not be recovered come first, then orphaned and halted ones. */
-export const overviewSections = ({ reason, rollouts }: AcceptedOutcome, now: Ms): readonly (Section | null)[] => {
+export const buildRolloutOverviewSections = (
+  { reason, rollouts }: AcceptedOutcome,
+  now: Ms,
+): readonly (ReportSection | null)[] => {
   if (rollouts.length === 0) return [];
   const rankByUrgency = (entry: RolloutEntry): number =>
-    entry.failed ? 0 : isAbandoned(entry) || entry.rollout?.phase === 'halted' ? 1 : 2;
+    entry.failed ? 0 : isRolloutOrphaned(entry) || entry.rollout?.phase === 'halted' ? 1 : 2;
   const sortedEntries = [...rollouts].sort((a, b) => rankByUrgency(a) - rankByUrgency(b));
   const hasNotes = sortedEntries.some(({ note }) => note !== null);
   const header = [
@@ -151,23 +167,23 @@ export const overviewSections = ({ reason, rollouts }: AcceptedOutcome, now: Ms)
     .slice(0, MAX_TABLE_ROWS)
     .map((entry) =>
       [
-        say`${getRolloutStatusIcon(entry)}`,
+        inlineText`${getRolloutStatusIcon(entry)}`,
         formatDeploymentCell(entry),
-        phaseText(entry, now),
+        describeRolloutPhase(entry, now),
         formatWeightCell(entry.rollout),
-        stepCell(entry.rollout),
-        versionCell(entry.rollout),
+        formatStepCell(entry.rollout),
+        formatVersionChangeCell(entry.rollout),
         describeRolloutOwner(entry, now),
-        ...(hasNotes ? [entry.note === null ? NOTHING : prose(entry.note)] : []),
-      ].map(toMarkdown),
+        ...(hasNotes ? [entry.note === null ? EMPTY_INLINE_TEXT : messageToInlineText(entry.note)] : []),
+      ].map(inlineTextToMarkdown),
     );
   const overflowNote =
     sortedEntries.length > MAX_TABLE_ROWS ? `and ${sortedEntries.length - MAX_TABLE_ROWS} more` : null;
   const align = ['c', 'l', 'l', 'r', 'r', 'l', 'l', ...(hasNotes ? ['l'] : [])];
   const handOverNote = reason.code === 'handed-over' ? 'The report of that run shows the outcome.' : null;
-  const rollbackHint = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? SEE_ROLLED_BACK : null;
+  const rollbackHint = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? ROLLBACK_DOCS_HINT : null;
   return [
-    section(null, [
+    buildReportSection(null, [
       markdownTable([header, ...rows], { align, alignDelimiters: false }),
       overflowNote,
       handOverNote,
@@ -176,27 +192,27 @@ export const overviewSections = ({ reason, rollouts }: AcceptedOutcome, now: Ms)
   ];
 };
 
-const formatDeploymentCell = ({ namespace, deployment, rollout }: RolloutEntry): Inline => {
+const formatDeploymentCell = ({ namespace, deployment, rollout }: RolloutEntry): InlineText => {
   const cluster = rollout?.plan.run.cluster;
-  const name = code(`${namespace}/${deployment}`);
-  return cluster === undefined ? name : say`${name} in ${cluster}`;
+  const name = inlineCode(`${namespace}/${deployment}`);
+  return cluster === undefined ? name : inlineText`${name} in ${cluster}`;
 };
 
 const PHASES_WITHOUT_JOB: ReadonlySet<Rollout['phase']> = new Set(['promoted', 'rolled-back', 'halted', 'left']);
 
 /** True if a rollout should be in progress, but no run holds its lock. */
-export const isAbandoned = ({ rollout, lock }: RolloutEntry): boolean =>
+export const isRolloutOrphaned = ({ rollout, lock }: RolloutEntry): boolean =>
   lock === 'free' && (rollout === null || !PHASES_WITHOUT_JOB.has(rollout.phase));
 
 const getRolloutStatusIcon = (entry: RolloutEntry): string => {
   const { rollout } = entry;
   if (entry.failed) return '⛔';
-  if (rollout === null || isAbandoned(entry)) return '⚠️';
+  if (rollout === null || isRolloutOrphaned(entry)) return '⚠️';
   switch (rollout.phase) {
     case 'promoted':
       return '🟢';
     case 'rolled-back':
-      return wasAborted(rollout) ? '⏹️' : '🔴';
+      return wasRolloutAborted(rollout) ? '⏹️' : '🔴';
     case 'rolling-back':
       return '🔴';
     case 'promoting':
@@ -210,109 +226,112 @@ const getRolloutStatusIcon = (entry: RolloutEntry): string => {
   }
 };
 
-export const phaseText = (entry: RolloutEntry, now: Ms): Inline => {
+export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText => {
   const { rollout } = entry;
-  if (rollout === null) return say`its state cannot be read`;
-  if (rollout.plan.engine !== undefined) return say`${prose(releaseStatusText(rollout))}${formatReasonSuffix(rollout)}`;
+  if (rollout === null) return inlineText`its state cannot be read`;
+  if (rollout.plan.engine !== undefined)
+    return inlineText`${messageToInlineText(describeControllerStatus(rollout))}${formatReasonSuffix(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
-      return say`starting the canary, no traffic yet`;
+      return inlineText`starting the canary, no traffic yet`;
     case 'progressing':
       return describeProgressingStatus(rollout, now);
     case 'promoting':
-      if (rollout.undoes) return say`rolling back to the old version${formatReasonSuffix(rollout)}`;
-      return say`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the analysed image' : ''}`;
+      if (rollout.undoes) return inlineText`rolling back to the old version${formatReasonSuffix(rollout)}`;
+      return inlineText`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the analysed image' : ''}`;
     case 'rolling-back':
-      return say`rolling back${formatReasonSuffix(rollout)}`;
+      return inlineText`rolling back${formatReasonSuffix(rollout)}`;
     case 'promoted':
-      return say`promoted`;
+      return inlineText`promoted`;
     case 'rolled-back':
-      return say`${wasAborted(rollout) ? 'aborted' : 'rolled back'}${formatReasonSuffix(rollout)}`;
+      return inlineText`${wasRolloutAborted(rollout) ? 'aborted' : 'rolled back'}${formatReasonSuffix(rollout)}`;
     case 'halted':
-      return say`halted${formatReasonSuffix(rollout)}`;
+      return inlineText`halted${formatReasonSuffix(rollout)}`;
     case 'left':
       return rollout.committedAt === null
-        ? say`paused${formatPauseSuffix(rollout, now)}`
-        : say`${allTrafficOf(rollout)} on the canary, waiting for your deploy step to update stable${formatDeadlineSuffix(rollout, now)}`;
+        ? inlineText`paused${formatPauseSuffix(rollout, now)}`
+        : inlineText`${formatAllTrafficPhrase(rollout)} on the canary, waiting for your deploy step to update stable${formatDeadlineSuffix(rollout, now)}`;
   }
 };
 
-const describeProgressingStatus = (rollout: Rollout, now: Ms): Inline => {
-  const wait = mostPressing(rollout.waits);
+const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
+  const wait = findMostUrgentWait(rollout.waits);
   switch (wait?.kind) {
     case 'paused':
-      return say`paused ${pausedBy(wait.by)}${formatDeadlineSuffix(rollout, now)}`;
+      return inlineText`paused ${formatPausedBy(wait.by)}${formatDeadlineSuffix(rollout, now)}`;
     case 'approval': {
       const { approvers } = rollout.plan.conduct.approval;
       const approversText =
         approvers.length === 0 ? '' : ` by ${approvers.slice(0, 5).join(', ')}${approvers.length > 5 ? ', …' : ''}`;
-      return say`waiting for approval${approversText}${formatDeadlineSuffix(rollout, now)}`;
+      return inlineText`waiting for approval${approversText}${formatDeadlineSuffix(rollout, now)}`;
     }
     case 'no-data':
-      return say`held: no data for ${code(wait.metric)}`;
+      return inlineText`held: no data for ${inlineCode(wait.metric)}`;
     case 'evidence':
-      return say`held: ${prose(wait.why)}`;
+      return inlineText`held: ${messageToInlineText(wait.why)}`;
     case undefined:
-      return say`holding the weight`;
+      return inlineText`holding the weight`;
   }
 };
 
-const formatPauseSuffix = (rollout: Rollout, now: Ms): Inline =>
+const formatPauseSuffix = (rollout: Rollout, now: Ms): InlineText =>
   rollout.paused === null
     ? formatReasonSuffix(rollout)
-    : say` ${pausedBy(rollout.paused.by)}${formatDeadlineSuffix(rollout, now)}`;
+    : inlineText` ${formatPausedBy(rollout.paused.by)}${formatDeadlineSuffix(rollout, now)}`;
 
 const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
   const deadline = findWaitDeadline(rollout);
-  return deadline === null ? '' : `, until ${instant(deadline, now)}`;
+  return deadline === null ? '' : `, until ${formatUtcTimeToMinute(deadline, now)}`;
 };
 
-const formatReasonSuffix = ({ reason }: Rollout): Inline =>
-  reason === null ? say`` : say`: ${prose(reason.text.replace(/\.$/, ''))}`;
+const formatReasonSuffix = ({ reason }: Rollout): InlineText =>
+  reason === null ? inlineText`` : inlineText`: ${messageToInlineText(reason.text.replace(/\.$/, ''))}`;
 
-const formatWeightCell = (rollout: Rollout | null): Inline => {
-  if (rollout === null) return NOTHING;
-  const weight = rollout.phase === 'promoted' ? null : knownWeight(rollout);
-  return weight === null ? NOTHING : say`${share(weight)}`;
+const formatWeightCell = (rollout: Rollout | null): InlineText => {
+  if (rollout === null) return EMPTY_INLINE_TEXT;
+  const weight = rollout.phase === 'promoted' ? null : getLastKnownCanaryWeight(rollout);
+  return weight === null ? EMPTY_INLINE_TEXT : inlineText`${formatWeight(weight)}`;
 };
 
-export const stepCell = (rollout: Rollout | null): Inline =>
-  rollout === null || rollout.step < 0 ? NOTHING : say`${rollout.step + 1} of ${rollout.plan.steps.length}`;
+export const formatStepCell = (rollout: Rollout | null): InlineText =>
+  rollout === null || rollout.step < 0
+    ? EMPTY_INLINE_TEXT
+    : inlineText`${rollout.step + 1} of ${rollout.plan.steps.length}`;
 
-export const versionCell = (rollout: Rollout | null): Inline => {
-  if (rollout === null) return NOTHING;
-  const { from, to } = versions(rollout.plan);
-  return joined([from, to], ' → ');
+export const formatVersionChangeCell = (rollout: Rollout | null): InlineText => {
+  if (rollout === null) return EMPTY_INLINE_TEXT;
+  const { from, to } = formatOldAndNewVersion(rollout.plan);
+  return joinInlineText([from, to], ' → ');
 };
 
-const describeRolloutOwner = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): Inline => {
-  const run = runUrl === null ? null : (runLink(runUrl) ?? say`${runUrl}`);
-  if (rollout?.plan.engine !== undefined) return say`${rollout.plan.engine.title}`;
-  if (lock === 'held') return run ?? say`a run without a URL`;
-  const lastRunNote = run === null ? say`` : say` (last: ${run})`;
+const describeRolloutOwner = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {
+  const run = runUrl === null ? null : (buildWorkflowRunLink(runUrl) ?? inlineText`${runUrl}`);
+  if (rollout?.plan.engine !== undefined) return inlineText`${rollout.plan.engine.title}`;
+  if (lock === 'held') return run ?? inlineText`a run without a URL`;
+  const lastRunNote = run === null ? inlineText`` : inlineText` (last: ${run})`;
   switch (rollout?.phase) {
     case 'promoted':
     case 'rolled-back':
-      return NOTHING;
+      return EMPTY_INLINE_TEXT;
     case 'left':
-      return say`none (paused)${lastRunNote}`;
+      return inlineText`none (paused)${lastRunNote}`;
     case 'halted':
-      return say`none (needs manual action)${lastRunNote}`;
+      return inlineText`none (needs manual action)${lastRunNote}`;
     case undefined:
-      return say`none${lastRunNote}`;
+      return inlineText`none${lastRunNote}`;
     default:
-      return say`orphaned since ${instant(rollout?.savedAt ?? now, now)}${lastRunNote}`;
+      return inlineText`orphaned since ${formatUtcTimeToMinute(rollout?.savedAt ?? now, now)}${lastRunNote}`;
   }
 };
 
 /** Builds the headline of a release that had nothing to do. */
-export const unchangedLine = (
-  { subject, findings }: Extract<Outcome, { kind: 'unchanged' }>,
-  reasonText: Inline,
+export const buildUnchangedHeadline = (
+  { subject, findings }: Extract<RunOutcome, { kind: 'unchanged' }>,
+  reasonText: InlineText,
   cluster: string | null,
-): Inline => {
-  const name = deploymentIn(subject.deployment, cluster);
+): InlineText => {
+  const name = formatDeploymentInCluster(subject.deployment, cluster);
   return findings.length === 0
-    ? say`🟢 ${name}: nothing to do: ${reasonText}`
-    : say`⚠️ ${name}: nothing to do: ${reasonText}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;
+    ? inlineText`🟢 ${name}: nothing to do: ${reasonText}`
+    : inlineText`⚠️ ${name}: nothing to do: ${reasonText}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;
 };

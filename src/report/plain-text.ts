@@ -4,7 +4,7 @@
  */
 
 const stripInlineMarkdown = (markdown: string): string =>
-  withoutEntities(
+  decodeHtmlEntities(
     markdown
       .replace(/<\/?(?:sub|code|summary|details)>/g, '')
       .replace(/\[([^\]]*)\]\(([^)\s]+)\)/g, (_, text: string, url: string) => `${text} (${url})`)
@@ -12,7 +12,7 @@ const stripInlineMarkdown = (markdown: string): string =>
       .replace(/&nbsp;|\u00a0/g, ' '),
   );
 
-export const withoutEntities = (text: string): string =>
+export const decodeHtmlEntities = (text: string): string =>
   text.replaceAll('&nbsp;', '\u00a0').replace(/&#(\d{1,7});/g, (_, digits: string) => decodeCodePoint(Number(digits)));
 
 const ZERO_WIDTH_SPACE = 0x200b;
@@ -37,7 +37,7 @@ const formatPlainTextTable = (rows: readonly string[]): readonly string[] => {
 };
 
 /** Converts a report line by line, treating code blocks, tables and ordinary text separately. */
-export const plainText = (markdown: string): string => {
+export const markdownToPlainText = (markdown: string): string => {
   const lines: string[] = [];
   let fence: string | null = null;
   let table: string[] = [];

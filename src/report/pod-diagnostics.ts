@@ -1,12 +1,20 @@
-import { podsText, podsVerdict } from '../analysis/pods.ts';
+import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods.ts';
 import type { Plan } from '../rollout/model/plan.ts';
-import type { ErrorKind, PodDiagnostics, Usage } from '../rollout/model/pod-diagnostics.ts';
-import { PODS } from '../rollout/model/pod-health.ts';
+import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../rollout/model/pod-diagnostics.ts';
+import { PODS_METRIC_NAME } from '../rollout/model/pod-health.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
-import { formatAmount, formatCount, formatWeight } from '../util/format.ts';
-import { type Section, section } from './document.ts';
-import { cut, markdownFence } from './escape.ts';
-import { code, type Inline, joined, prose, say, strong, toMarkdown } from './inline.ts';
+import { formatCount, formatResourceAmount, formatWeight } from '../util/format.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
+import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
+import {
+  boldText,
+  type InlineText,
+  inlineCode,
+  inlineText,
+  inlineTextToMarkdown,
+  joinInlineText,
+  messageToInlineText,
+} from './inline.ts';
 
 const MAX_ERROR_GROUPS_SHOWN = 5;
 
@@ -14,84 +22,88 @@ const MAX_ERROR_GROUPS_SHOWN = 5;
  * Builds the sections on pod logs and pod health that follow the verdict. `canShowLogs` is true if the user allowed log
  * lines in this report.
  */
-export const diagnosticsSections = (
+export const buildPodDiagnosticsSections = (
   rollout: Rollout,
   diagnostics: PodDiagnostics | undefined,
   canShowLogs: boolean,
-): readonly (Section | null)[] => [
-  errorSection(rollout, diagnostics, canShowLogs),
+): readonly (ReportSection | null)[] => [
+  buildLogErrorsSection(rollout, diagnostics, canShowLogs),
   buildPodHealthSection(rollout, diagnostics),
 ];
 
 /** Unless the release was rolled back, only errors that stable does not log are shown. */
-export const errorSection = (
+export const buildLogErrorsSection = (
   { phase }: Pick<Rollout, 'phase'>,
   diagnostics: PodDiagnostics | undefined,
   canShowLogs: boolean,
-): Section | null => {
+): ReportSection | null => {
   const isRolledBack = phase === 'rolled-back';
   const errorGroups = (diagnostics?.errors ?? []).filter(({ isNew }) => isRolledBack || isNew === true);
   if (errorGroups.length === 0) return null;
   const hasNew = errorGroups.some(({ isNew }) => isNew === true);
   if (!canShowLogs) {
     const errorsText = hasNew ? 'errors that stable did not' : 'errors';
-    return section(null, [
-      toMarkdown(say`The canary logged ${errorsText}. The input ${code('pod-logs')} controls where they are shown.`),
+    return buildReportSection(null, [
+      inlineTextToMarkdown(
+        inlineText`The canary logged ${errorsText}. The input ${inlineCode('pod-logs')} controls where they are shown.`,
+      ),
     ]);
   }
   const title = isRolledBack
-    ? say`${strong(say`Errors in the canary's log`)}, one line of each kind:`
-    : say`${strong(say`New errors in the canary's log`)} (informational):`;
+    ? inlineText`${boldText(inlineText`Errors in the canary's log`)}, one line of each kind:`
+    : inlineText`${boldText(inlineText`New errors in the canary's log`)} (informational):`;
   const overflowNote = errorGroups.length > MAX_ERROR_GROUPS_SHOWN ? ['and more kinds'] : [];
-  return section(null, [
-    toMarkdown(title),
-    markdownFence(
+  return buildReportSection(null, [
+    inlineTextToMarkdown(title),
+    toMarkdownCodeBlock(
       [...errorGroups.slice(0, MAX_ERROR_GROUPS_SHOWN).map(formatLogErrorGroup), ...overflowNote].join('\n'),
     ),
   ]);
 };
 
-const formatLogErrorGroup = ({ line, count, isNew }: ErrorKind): string =>
-  `(${formatCount(count)}×${isNew === null ? '' : isNew ? ', new' : ', also on stable'}) ${cut(line, 1_000)}`;
+const formatLogErrorGroup = ({ line, count, isNew }: LogErrorGroup): string =>
+  `(${formatCount(count)}×${isNew === null ? '' : isNew ? ', new' : ', also on stable'}) ${truncateWithEllipsis(line, 1_000)}`;
 
 /**
  * Reports the pods' restarts, readiness and resource usage. Pod failures that caused the rollback are reported
  * elsewhere.
  */
-const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | undefined): Section | null =>
-  section(
+const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | undefined): ReportSection | null =>
+  buildReportSection(
     null,
-    [describePodHealthProblems(rollout), describePodResourceUsage(diagnostics)].map((line) => line && toMarkdown(line)),
+    [describePodHealthProblems(rollout), describePodResourceUsage(diagnostics)].map(
+      (line) => line && inlineTextToMarkdown(line),
+    ),
   );
 
-const describePodHealthProblems = ({ pods, plan: { judgement }, reason }: Rollout): Inline | null => {
-  const text = pods === undefined ? null : podsText(pods);
-  if (pods === undefined || text === null || reason?.metric === PODS) return null;
-  const name = strong(say`${PODS}`);
-  const verdict = judgement.pods === 'dry-run' ? podsVerdict(pods, judgement) : null;
+const describePodHealthProblems = ({ pods, plan: { judgement }, reason }: Rollout): InlineText | null => {
+  const text = pods === undefined ? null : describePodFailures(pods);
+  if (pods === undefined || text === null || reason?.metric === PODS_METRIC_NAME) return null;
+  const name = boldText(inlineText`${PODS_METRIC_NAME}`);
+  const verdict = judgement.pods === 'dry-run' ? findPodHealthRollbackReason(pods, judgement) : null;
   return verdict === null
-    ? say`${name}: ${prose(text)}.`
-    : say`Dry run: ${name} would have triggered a rollback: ${prose(verdict)}.`;
+    ? inlineText`${name}: ${messageToInlineText(text)}.`
+    : inlineText`Dry run: ${name} would have triggered a rollback: ${messageToInlineText(verdict)}.`;
 };
 
-const formatCpuAndMemory = ({ cpu, memory }: Usage): string =>
-  `${formatAmount('cpu', cpu)} and ${formatAmount('memory', memory)}`;
+const formatCpuAndMemory = ({ cpu, memory }: PodResourceUsage): string =>
+  `${formatResourceAmount('cpu', cpu)} and ${formatResourceAmount('memory', memory)}`;
 
-const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): Inline | null => {
+const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): InlineText | null => {
   if (diagnostics?.usage.canary == null) return null;
   const { canary, stable } = diagnostics.usage;
   const stableText = stable === null ? '' : `, stable ${formatCpuAndMemory(stable)}`;
-  return say`Mean usage per pod at ${formatWeight(diagnostics.weight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
+  return inlineText`Mean usage per pod at ${formatWeight(diagnostics.weight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
 };
 
 /** Describes whether the pods are scraped directly in addition to the metrics provider, and how. */
-export const directScrapeLine = ({ ahead }: Plan): Inline | null => {
+export const describeDirectScraping = ({ ahead }: Plan): InlineText | null => {
   if (ahead === undefined) return null;
-  if (ahead.metrics.length === 0) return say`Pods are not scraped directly: ${prose(ahead.how)}.`;
-  return say`For ${joined(ahead.metrics.map(code), ', ')} the pods are also scraped directly every second, ${prose(ahead.how)}. Set ${code('scrape: off')} to disable this.`;
+  if (ahead.metrics.length === 0) return inlineText`Pods are not scraped directly: ${messageToInlineText(ahead.how)}.`;
+  return inlineText`For ${joinInlineText(ahead.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${messageToInlineText(ahead.how)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
-export const podsPlanLine = ({ judgement: { pods } }: Plan): Inline | null =>
+export const describePlannedPodHealthCheck = ({ judgement: { pods } }: Plan): InlineText | null =>
   pods === undefined
     ? null
-    : say`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${code(`preset: ${PODS}`)}).`;
+    : inlineText`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;

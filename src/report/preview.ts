@@ -1,26 +1,28 @@
-import { curlOption } from '../rollout/model/cohort-text.ts';
+import { formatCohortCurlOption } from '../rollout/model/cohort-text.ts';
 import type { Plan } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
-import { code, type Inline, say, strong, toMarkdown } from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown } from './inline.ts';
 
-const describeCohortMatcher = ({ kind, name, value }: Cohort): Inline =>
-  kind === 'header' ? say`the header ${code(`${name}: ${value}`)}` : say`the cookie ${code(`${name}=${value}`)}`;
+const describeCohortMatcher = ({ kind, name, value }: Cohort): InlineText =>
+  kind === 'header'
+    ? inlineText`the header ${inlineCode(`${name}: ${value}`)}`
+    : inlineText`the cookie ${inlineCode(`${name}=${value}`)}`;
 
 const describePreviewAnalysis = (isExcluded: boolean): string =>
   isExcluded ? 'These requests are excluded from the analysis.' : 'These requests are analysed like user traffic.';
 
-const describeCohortAnalysis = (cohort: Cohort): Inline =>
-  say`The cohort is every request with ${describeCohortMatcher(cohort)} (${code('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
+const describeCohortAnalysis = (cohort: Cohort): InlineText =>
+  inlineText`The cohort is every request with ${describeCohortMatcher(cohort)} (${inlineCode('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
 
 /**
  * Describes which requests get the new version before other users. Returns null if the plan has no preview or cohort.
  */
-export const previewPlanLine = ({ target: { preview } }: Plan): Inline | null => {
+export const describePlannedPreview = ({ target: { preview } }: Plan): InlineText | null => {
   if (preview === undefined) return null;
   return preview.match === true
     ? describeCohortAnalysis(preview.cohort)
-    : say`Starting before the first step, requests with ${describeCohortMatcher(preview.cohort)} get the new version (${code('preview')}). ${describePreviewAnalysis(preview.own !== null)}`;
+    : inlineText`Starting before the first step, requests with ${describeCohortMatcher(preview.cohort)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.own !== null)}`;
 };
 
 /** A preview also stays available while a rollout is paused without a running job. */
@@ -31,14 +33,17 @@ const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
  * Explains how to try the new version while its preview is available, or how a cohort is analysed. Returns null if
  * neither applies.
  */
-export const previewLine = (rollout: Rollout): string | null => {
+export const renderPreviewInstructions = (rollout: Rollout): string | null => {
   const { preview } = rollout.plan.target;
-  if (preview?.match === true) return toMarkdown(describeCohortAnalysis(preview.cohort));
+  if (preview?.match === true) return inlineTextToMarkdown(describeCohortAnalysis(preview.cohort));
   if (preview === undefined || !isPreviewAvailable(rollout)) return null;
   // The command uses `-L`, because many sites redirect from http to https.
-  const curlCommand = `curl -L ${curlOption(preview.cohort)} ${preview.address ?? 'HOST'}`;
-  const hostNote = preview.address === undefined ? say`, replacing ${code('HOST')} with your site's address` : say``;
-  return toMarkdown(
-    say`${strong(say`Try the new version`)}: ${code(curlCommand)}${hostNote}. Any request with ${describeCohortMatcher(preview.cohort)} gets it.`,
+  const curlCommand = `curl -L ${formatCohortCurlOption(preview.cohort)} ${preview.address ?? 'HOST'}`;
+  const hostNote =
+    preview.address === undefined
+      ? inlineText`, replacing ${inlineCode('HOST')} with your site's address`
+      : inlineText``;
+  return inlineTextToMarkdown(
+    inlineText`${boldText(inlineText`Try the new version`)}: ${inlineCode(curlCommand)}${hostNote}. Any request with ${describeCohortMatcher(preview.cohort)} gets it.`,
   );
 };

@@ -1,13 +1,13 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
-import { rangeOf } from '../promql/selectors.ts';
-import { namesOf } from '../rollout/model/placeholder-names.ts';
+import { buildRangeQuery } from '../promql/selectors.ts';
+import { getStaticPlaceholderValues } from '../rollout/model/placeholder-names.ts';
 import { bindPlaceholders } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import type { Arm } from '../util/units.ts';
-import { markdownFence } from './escape.ts';
+import type { VersionRole } from '../util/units.ts';
+import { toMarkdownCodeBlock } from './escape.ts';
 
-const VERSION_ROLES: readonly Arm[] = ['canary', 'stable'];
+const VERSION_ROLES: readonly VersionRole[] = ['canary', 'stable'];
 
 /** This window contains two samples at Prometheus's default scrape interval of one minute. */
 const RATE_WINDOW = '2m';
@@ -20,7 +20,7 @@ const MAX_TEMPLATE_HASH_LENGTH = 10;
  * The canary's pods are gone when the report is read, so they are matched by a name pattern. Stable's pattern excludes
  * them.
  */
-const buildPodNameRegex = (target: Target, version: Arm): string => {
+const buildPodNameRegex = (target: Target, version: VersionRole): string => {
   const name = version === 'canary' ? target.canaryDeployment : (target.succeeds?.stable ?? target.deployment);
   // A Knative revision's Deployment is named `NAME-deployment`.
   const base = `${name}${target.succeeds === undefined ? '' : '-deployment'}-`;
@@ -32,10 +32,11 @@ const buildPodNameRegex = (target: Target, version: Arm): string => {
     : `${prefix}[^aeiou]+`;
 };
 
-export const isPromql = ({ store, endpoint }: MetricSpec): boolean => store === undefined && endpoint === undefined;
+export const isPromqlMetric = ({ store, endpoint }: MetricSpec): boolean =>
+  store === undefined && endpoint === undefined;
 
 /** Returns a metric's queries as they are configured, keyed by their config key. */
-export const queriesOf = (metric: MetricSpec, version: Arm): Readonly<Record<string, string>> => {
+export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {
   if (metric.kind === 'measured') return { query: metric.query };
   if (metric.kind === 'latency')
     return { histogram: (version === 'canary' && metric.canaryHistogram) || metric.histogram };
@@ -43,10 +44,14 @@ export const queriesOf = (metric: MetricSpec, version: Arm): Readonly<Record<str
   return { requests, failures };
 };
 
-const wrapInPromqlRate = (selector: string): string => `rate(${rangeOf(selector, RATE_WINDOW)})`;
+const wrapInPromqlRate = (selector: string): string => `rate(${buildRangeQuery(selector, RATE_WINDOW)})`;
 
-const buildGraphableExpression = (metric: MetricSpec, version: Arm, bind: (query: string) => string): string => {
-  const { query = '', histogram = '', requests = '', failures = '' } = queriesOf(metric, version);
+const buildGraphableExpression = (
+  metric: MetricSpec,
+  version: VersionRole,
+  bind: (query: string) => string,
+): string => {
+  const { query = '', histogram = '', requests = '', failures = '' } = getConfiguredQueries(metric, version);
   switch (metric.kind) {
     case 'measured':
       return bind(query);
@@ -65,9 +70,13 @@ const QUERY_TITLES: Readonly<Record<MetricSpec['kind'], string>> = {
 };
 
 /** Builds one query for each version, or a single query if both are the same. */
-export const pastableQueries = (metric: MetricSpec, target: Target): readonly string[] => {
+export const buildPastableQueries = (metric: MetricSpec, target: Target): readonly string[] => {
   const [canary, stable] = VERSION_ROLES.map((version) => {
-    const values = { ...namesOf(target, version), pods: buildPodNameRegex(target, version), window: RATE_WINDOW };
+    const values = {
+      ...getStaticPlaceholderValues(target, version),
+      pods: buildPodNameRegex(target, version),
+      window: RATE_WINDOW,
+    };
     return buildGraphableExpression(metric, version, (query) => bindPlaceholders(query, values));
   });
   const title = QUERY_TITLES[metric.kind];
@@ -75,19 +84,19 @@ export const pastableQueries = (metric: MetricSpec, target: Target): readonly st
 };
 
 const joinConfiguredQueries = (metric: MetricSpec): string =>
-  [...new Set(VERSION_ROLES.flatMap((version) => Object.values(queriesOf(metric, version))))].join('\n');
+  [...new Set(VERSION_ROLES.flatMap((version) => Object.values(getConfiguredQueries(metric, version))))].join('\n');
 
 /**
  * Each query gets its own code block, and so its own copy button. Queries of providers other than Prometheus keep their
  * placeholders.
  */
-export const queryBlocks = (metric: MetricSpec, target: Target): readonly string[] => {
-  if (!isPromql(metric)) return [markdownFence(joinConfiguredQueries(metric), 'text')];
+export const renderQueryCodeBlocks = (metric: MetricSpec, target: Target): readonly string[] => {
+  if (!isPromqlMetric(metric)) return [toMarkdownCodeBlock(joinConfiguredQueries(metric), 'text')];
   try {
-    return pastableQueries(metric, target).map((query) => markdownFence(query, 'promql'));
+    return buildPastableQueries(metric, target).map((query) => toMarkdownCodeBlock(query, 'promql'));
   } catch {
     // Binding throws if a name is unsafe at its position in the query. The report then shows the query with its
     // placeholders.
-    return [markdownFence(joinConfiguredQueries(metric), 'promql')];
+    return [toMarkdownCodeBlock(joinConfiguredQueries(metric), 'promql')];
   }
 };

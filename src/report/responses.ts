@@ -1,30 +1,30 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
-import { MATTERS, meanSlowdown, msPerUnit } from '../analysis/slowdown.ts';
-import { answeredAndDue } from '../analysis/unanswered.ts';
-import { isClientError, isHttpStatus, isUnanswered } from '../promql/statuses.ts';
+import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/slowdown.ts';
+import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { isClientAbortStatus, isClientError, isHttpStatusOrZero } from '../promql/statuses.ts';
 import {
-  addCounts,
-  boundsIn,
-  type Counts,
-  countIn,
-  FAILED,
-  partsOfKey,
-  REQUESTS,
-  routesIn,
-  SUM,
-  slowerThan,
-  totalIn,
-  totalOf,
+  addRouteCounts,
+  FAILED_KEY,
+  getRouteCount,
+  LATENCY_SUM_KEY,
+  listCountedLatencyBounds,
+  listCountedRoutes,
+  parseRouteCountKey,
+  REQUESTS_KEY,
+  type RouteCounts,
+  sumMatchingRouteCounts,
+  sumOverRoutes,
+  toLatencyBoundCountKey,
 } from '../rollout/model/readings.ts';
 import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import type { LatencySpec } from '../rollout/model/spec.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../util/format.ts';
-import type { Arm } from '../util/units.ts';
-import { type Section, section } from './document.ts';
-import { code, type Inline, joined, say, strong, toMarkdown } from './inline.ts';
-import { routeNames } from './subject.ts';
+import type { VersionRole } from '../util/units.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
+import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { listRouteDisplayNames } from './subject.ts';
 
-type CountsByVersion = Readonly<Record<Arm, Counts>>;
+type CountsByVersion = Readonly<Record<VersionRole, RouteCounts>>;
 
 const MAX_STATUSES_SHOWN = 5;
 const MAX_ROUTES_SHOWN = 3;
@@ -33,33 +33,35 @@ const MAX_ROUTES_SHOWN = 3;
  */
 const MIN_SIGNIFICANT_REQUESTS = 20;
 
-const formatStatusDistribution = (counts: Counts): string => {
-  const statuses = [...new Set(Object.keys(counts).map((key) => partsOfKey(key)[0]))].filter(isHttpStatus);
+const formatStatusDistribution = (counts: RouteCounts): string => {
+  const statuses = [...new Set(Object.keys(counts).map((key) => parseRouteCountKey(key)[0]))].filter(
+    isHttpStatusOrZero,
+  );
   const statusCounts = statuses
-    .map((status) => ({ status, count: totalOf(counts, status) }))
+    .map((status) => ({ status, count: sumOverRoutes(counts, status) }))
     .filter(({ count }) => count > 0);
   return statusCounts
     .sort((a, b) => b.count - a.count)
     .slice(0, MAX_STATUSES_SHOWN)
     .map(({ status, count }) => {
-      const name = isUnanswered(status) ? `${status} no response` : status;
-      return `${name} (${formatRatio(count / totalOf(counts, REQUESTS))})`;
+      const name = isClientAbortStatus(status) ? `${status} no response` : status;
+      return `${name} (${formatRatio(count / sumOverRoutes(counts, REQUESTS_KEY))})`;
     })
     .join(', ');
 };
 
-const describeStatusCodes = ({ canary, stable }: CountsByVersion): Inline | null =>
+const describeStatusCodes = ({ canary, stable }: CountsByVersion): InlineText | null =>
   formatStatusDistribution(canary) === ''
     ? null
-    : say`${strong(say`Status codes`)}: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`;
+    : inlineText`${boldText(inlineText`Status codes`)}: canary ${formatStatusDistribution(canary)} · stable ${formatStatusDistribution(stable) || 'none'}`;
 
-type RouteCounter = (counts: Counts, route: string) => number;
+type RouteCounter = (counts: RouteCounts, route: string) => number;
 
-const countRouteFailures: RouteCounter = (counts, route) => countIn(counts, FAILED, route);
+const countRouteFailures: RouteCounter = (counts, route) => getRouteCount(counts, FAILED_KEY, route);
 const countRouteNonSuccesses: RouteCounter = (counts, route) =>
-  totalIn(
+  sumMatchingRouteCounts(
     counts,
-    (countName, countRoute) => countRoute === route && (countName === FAILED || isClientError(countName)),
+    (countName, countRoute) => countRoute === route && (countName === FAILED_KEY || isClientError(countName)),
   );
 
 /**
@@ -70,92 +72,97 @@ const describeWorstRoutes = (
   { canary, stable }: CountsByVersion,
   count: RouteCounter,
   minExcess: number,
-): readonly Inline[] => {
-  const countRequests: RouteCounter = (counts, route) => countIn(counts, REQUESTS, route);
-  const formatRouteRate = (counts: Counts, route: string): string =>
+): readonly InlineText[] => {
+  const countRequests: RouteCounter = (counts, route) => getRouteCount(counts, REQUESTS_KEY, route);
+  const formatRouteRate = (counts: RouteCounts, route: string): string =>
     countRequests(counts, route) === 0 ? 'no requests' : formatRate(count(counts, route), countRequests(counts, route));
   const estimateErrorsAtStableRate = (route: string): number =>
     (count(stable, route) / Math.max(1, countRequests(stable, route))) * countRequests(canary, route);
-  return routesIn(canary)
+  return listCountedRoutes(canary)
     .map((route) => ({ route, excess: count(canary, route) - 2 * estimateErrorsAtStableRate(route) }))
     .filter(({ route, excess }) => route !== '' && excess >= minExcess)
     .sort((a, b) => b.excess - a.excess)
     .map(
       ({ route }) =>
-        say`${code(route)} canary ${formatRouteRate(canary, route)}, stable ${formatRouteRate(stable, route)}`,
+        inlineText`${inlineCode(route)} canary ${formatRouteRate(canary, route)}, stable ${formatRouteRate(stable, route)}`,
     );
 };
 
 /**
  * Describes the routes whose mean latency is clearly higher on the canary, ordered by the total time that users lost.
  */
-const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: number): readonly Inline[] => {
+const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: number): readonly InlineText[] => {
   const computeMeanMs: RouteCounter = (counts, route) =>
-    (unitMs * countIn(counts, SUM, route)) / countIn(counts, REQUESTS, route);
+    (unitMs * getRouteCount(counts, LATENCY_SUM_KEY, route)) / getRouteCount(counts, REQUESTS_KEY, route);
   const formatMs = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
-  return routesIn(canary)
+  return listCountedRoutes(canary)
     .map((route) => ({
       route,
       own: computeMeanMs(canary, route),
       usual: computeMeanMs(stable, route),
-      requests: countIn(canary, REQUESTS, route),
+      requests: getRouteCount(canary, REQUESTS_KEY, route),
     }))
-    .filter(({ route, own, usual }) => route !== '' && own >= MATTERS.factor * usual && own - usual >= MATTERS.ms)
+    .filter(
+      ({ route, own, usual }) =>
+        route !== '' && own >= RELEVANT_SLOWDOWN.factor * usual && own - usual >= RELEVANT_SLOWDOWN.ms,
+    )
     .sort((a, b) => (b.own - b.usual) * b.requests - (a.own - a.usual) * a.requests)
     .map(
-      ({ route, own, usual }) => say`${code(route)} mean latency canary ${formatMs(own)}, stable ${formatMs(usual)}`,
+      ({ route, own, usual }) =>
+        inlineText`${inlineCode(route)} mean latency canary ${formatMs(own)}, stable ${formatMs(usual)}`,
     );
 };
 
-const formatTruncatedRouteList = (routes: readonly Inline[]): Inline => {
-  const overflowNote = routes.length > MAX_ROUTES_SHOWN ? [say`and ${routes.length - MAX_ROUTES_SHOWN} more`] : [];
-  return joined([...routes.slice(0, MAX_ROUTES_SHOWN), ...overflowNote], ' · ');
+const formatTruncatedRouteList = (routes: readonly InlineText[]): InlineText => {
+  const overflowNote =
+    routes.length > MAX_ROUTES_SHOWN ? [inlineText`and ${routes.length - MAX_ROUTES_SHOWN} more`] : [];
+  return joinInlineText([...routes.slice(0, MAX_ROUTES_SHOWN), ...overflowNote], ' · ');
 };
 
 /**
  * Describes the routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or if it
  * is a threshold metric.
  */
-export const affectedRoutes = ({ reason, plan, metrics }: Rollout): Inline | null => {
+export const describeAffectedRoutes = ({ reason, plan, metrics }: Rollout): InlineText | null => {
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
   if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured') return null;
   const { target } = plan;
   const allRoutesText =
     target.routes.length === 0
-      ? code(`service/${target.service ?? target.deployment}`)
-      : joined(routeNames(target).map(code), ', ');
+      ? inlineCode(`service/${target.service ?? target.deployment}`)
+      : joinInlineText(listRouteDisplayNames(target).map(inlineCode), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
-    return say`${allRoutesText}. Requests without a response cannot be broken down by path.`;
+    return inlineText`${allRoutesText}. Requests without a response cannot be broken down by path.`;
   const counts = metrics.find(({ name }) => name === spec.name)?.counts;
-  if (counts === undefined || routesIn(counts.canary).every((route) => route === ''))
-    return say`${allRoutesText}. This metric is not broken down by path.`;
+  if (counts === undefined || listCountedRoutes(counts.canary).every((route) => route === ''))
+    return inlineText`${allRoutesText}. This metric is not broken down by path.`;
   const routes =
     spec.kind === 'latency'
-      ? describeSlowestRoutes(counts, msPerUnit(spec) ?? 0)
+      ? describeSlowestRoutes(counts, getMsPerHistogramUnit(spec) ?? 0)
       : describeWorstRoutes(
           counts,
           reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures,
           0.5,
         );
-  return routes.length === 0 ? say`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
+  return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 
-const buildWorstRoutesLine = (counts: CountsByVersion): Inline | null => {
+const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
   const worst = describeWorstRoutes(counts, countRouteNonSuccesses, 3);
   return worst.length === 0
     ? null
-    : say`${strong(say`Worst routes`)}, by 3xx, 4xx and 5xx: ${formatTruncatedRouteList(worst)}`;
+    : inlineText`${boldText(inlineText`Worst routes`)}, by 3xx, 4xx and 5xx: ${formatTruncatedRouteList(worst)}`;
 };
 
 /**
  * Interpolates a quantile as `histogram_quantile` does. In the first and last bucket only one end is known, so the
  * result is "under" or "over" that bound.
  */
-const formatHistogramQuantile = (counts: Counts, rank: number, unitMs: number): string => {
-  const slowerRequests = (1 - rank) * totalOf(counts, REQUESTS);
-  const bounds = boundsIn(counts).map((bound) => ({
+const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
+  const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
+  const bounds = listCountedLatencyBounds(counts).map((bound) => ({
     bound: bound * unitMs,
-    above: totalOf(counts, slowerThan(bound)),
+    above: sumOverRoutes(counts, toLatencyBoundCountKey(bound)),
   }));
   const index = bounds.findIndex(({ above }) => above <= slowerRequests);
   const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
@@ -169,15 +176,18 @@ const formatHistogramQuantile = (counts: Counts, rank: number, unitMs: number): 
  * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram's
  * unit is unknown.
  */
-export const latencyQuantile = (spec: LatencySpec, counts: Counts, rank: number): string | null => {
-  const unitMs = msPerUnit(spec);
-  return unitMs === null || totalOf(counts, REQUESTS) === 0 ? null : formatHistogramQuantile(counts, rank, unitMs);
+export const formatLatencyQuantile = (spec: LatencySpec, counts: RouteCounts, rank: number): string | null => {
+  const unitMs = getMsPerHistogramUnit(spec);
+  return unitMs === null || sumOverRoutes(counts, REQUESTS_KEY) === 0
+    ? null
+    : formatHistogramQuantile(counts, rank, unitMs);
 };
 
-const computeMeanLatency = (counts: Counts): number => totalOf(counts, SUM) / totalOf(counts, REQUESTS);
+const computeMeanLatency = (counts: RouteCounts): number =>
+  sumOverRoutes(counts, LATENCY_SUM_KEY) / sumOverRoutes(counts, REQUESTS_KEY);
 
-const formatLatencySummary = (counts: Counts, unitMs: number): string => {
-  if (totalOf(counts, REQUESTS) === 0) return 'no requests';
+const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
+  if (sumOverRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
   const mean =
     computeMeanLatency(counts) > 0
       ? `, mean ${formatNumber(Number((computeMeanLatency(counts) * unitMs).toPrecision(2)), 'ms')}`
@@ -189,24 +199,27 @@ const describeLatencyComparison = (
   { phase }: Rollout,
   spec: LatencySpec,
   { latency, counts }: MetricState,
-): readonly (Inline | null)[] => {
-  const unitMs = msPerUnit(spec);
-  if (unitMs === null || counts === undefined || totalOf(counts.canary, REQUESTS) === 0) return [];
+): readonly (InlineText | null)[] => {
+  const unitMs = getMsPerHistogramUnit(spec);
+  if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
   const isFaster =
-    totalOf(canary, REQUESTS) >= MIN_SIGNIFICANT_REQUESTS &&
+    sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
     computeMeanLatency(canary) > 0 &&
-    computeMeanLatency(stable) >= MATTERS.gross * computeMeanLatency(canary) &&
+    computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
   const isSlower =
-    phase === 'promoted' && spec.bound === null && latency !== undefined && meanSlowdown(spec, latency) !== null;
+    phase === 'promoted' &&
+    spec.bound === null &&
+    latency !== undefined &&
+    findReportableSlowdown(spec, latency) !== null;
   return [
-    say`${strong(say`Latency`)}: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
+    inlineText`${boldText(inlineText`Latency`)}: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
     isFaster && phase === 'promoted'
-      ? say`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
+      ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,
     isSlower
-      ? say`⚠️ The canary's mean latency is clearly higher. The histogram cannot tell whether that lasts, or its buckets are too wide to show it.`
+      ? inlineText`⚠️ The canary's mean latency is clearly higher. The histogram cannot tell whether that lasts, or its buckets are too wide to show it.`
       : null,
   ];
 };
@@ -217,12 +230,15 @@ const isRequestCountUnexpected = (served: number, expectedCount: number): boolea
 const formatServedVersusExpected = (served: number, expectedCount: number): string =>
   `${formatCount(served)} requests instead of about ${formatCount(expectedCount)}`;
 
-const warnIfCanaryServedTooFew = ({ plan, reason }: Rollout, { traffic, isPartial }: MetricState): Inline | null => {
+const warnIfCanaryServedTooFew = (
+  { plan, reason }: Rollout,
+  { traffic, isPartial }: MetricState,
+): InlineText | null => {
   if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
     return null;
-  const { answered, due } = answeredAndDue(traffic, plan);
+  const { answered, due } = countServedAndExpectedRequests(traffic, plan);
   return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
-    ? say`⚠️ The canary served ${formatServedVersusExpected(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
+    ? inlineText`⚠️ The canary served ${formatServedVersusExpected(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
     : null;
 };
 
@@ -230,31 +246,34 @@ const warnIfCanaryServedTooFew = ({ plan, reason }: Rollout, { traffic, isPartia
  * Warns if the canary served far more requests than its weight explains. Each route is checked too, because a single
  * client usually calls one route and stands out there.
  */
-const warnIfCanaryServedTooMany = ({ phase }: Rollout, { responses = [], isPartial }: MetricState): Inline | null => {
+const warnIfCanaryServedTooMany = (
+  { phase }: Rollout,
+  { responses = [], isPartial }: MetricState,
+): InlineText | null => {
   if (phase === 'promoted' || isPartial === true) return null;
   const [canary, stable] = [
-    addCounts(responses.map((step) => step.canary)),
-    addCounts(responses.map((step) => step.stable)),
+    addRouteCounts(responses.map((step) => step.canary)),
+    addRouteCounts(responses.map((step) => step.stable)),
   ];
   const due = responses.reduce((sum, step) => sum + step.due, 0);
-  const routeCounts = routesIn(stable)
+  const routeCounts = listCountedRoutes(stable)
     .filter((route) => route !== '')
     .map((route) => ({
-      where: say` on ${code(route)}`,
-      answered: countIn(canary, REQUESTS, route),
-      due: (due * countIn(stable, REQUESTS, route)) / totalOf(stable, REQUESTS),
+      where: inlineText` on ${inlineCode(route)}`,
+      answered: getRouteCount(canary, REQUESTS_KEY, route),
+      due: (due * getRouteCount(stable, REQUESTS_KEY, route)) / sumOverRoutes(stable, REQUESTS_KEY),
     }));
-  const excess = [{ where: say``, answered: totalOf(canary, REQUESTS), due }, ...routeCounts].find(
+  const excess = [{ where: inlineText``, answered: sumOverRoutes(canary, REQUESTS_KEY), due }, ...routeCounts].find(
     (candidate) =>
       isRequestCountUnexpected(candidate.answered, candidate.due) && candidate.answered > 1.25 * candidate.due,
   );
   return excess === undefined
     ? null
-    : say`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
+    : inlineText`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
 /** Reports the responses from the first preset error metric, and the latency from the first latency metric. */
-export const responseSection = (rollout: Rollout): Section | null => {
+export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection | null => {
   if (rollout.finishedAt === null) return null;
   const metricsWithCounts = rollout.plan.metrics.flatMap((spec) => {
     const metric = rollout.metrics.find(({ name }) => name === spec.name);
@@ -279,5 +298,5 @@ export const responseSection = (rollout: Rollout): Section | null => {
         warnIfCanaryServedTooMany(rollout, errorMetric.metric)),
   ].filter((line) => line !== null);
   // This list uses a different bullet from the list above it, because Markdown would otherwise merge the two.
-  return section(null, [lines.map((line) => `* ${toMarkdown(line)}`).join('\n')]);
+  return buildReportSection(null, [lines.map((line) => `* ${inlineTextToMarkdown(line)}`).join('\n')]);
 };

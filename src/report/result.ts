@@ -1,23 +1,23 @@
 import { type Finding, withRuleId } from '../findings/finding.ts';
-import { passedWithoutData } from '../rollout/machine/steps.ts';
-import type { Forecast, Known, MetricForecast, Worse } from '../rollout/model/forecast.ts';
-import type { FirstRelease, Outcome, Status } from '../rollout/model/outcome.ts';
+import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
+import type { Forecast, MetricForecast, MetricPowerAnalysis, RegressionFactor } from '../rollout/model/forecast.ts';
+import type { FirstRelease, ReleaseStatus, RunOutcome } from '../rollout/model/outcome.ts';
 import { REASONS, type Reason } from '../rollout/model/reason.ts';
 import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';
-import { unreachable } from '../util/units.ts';
-import { harmOf } from './harm.ts';
-import { type ResultLoad, resultLoad } from './load.ts';
-import { isoTime } from './numbers.ts';
-import { type ResultRollout, resultRollouts } from './overview.ts';
-import { routeNames, shareOfNew, wasAborted } from './subject.ts';
-import { type ResultWorkflow, resultWorkflows } from './workflows.ts';
+import { assertNever } from '../util/units.ts';
+import { computeCanaryHarm } from './harm.ts';
+import { buildLoadResultOutput, type ResultLoad } from './load.ts';
+import { formatIsoTimestamp } from './numbers.ts';
+import { buildOpenRolloutsOutput, type ResultRollout } from './overview.ts';
+import { getNewVersionTrafficShare, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
+import { buildCheckWorkflowsOutput, type ResultWorkflow } from './workflows.ts';
 
 /**
  * The `result` output. Users parse it, so within one schema version, fields may be added but never changed or removed.
  */
 export interface ResultJson {
   readonly schemaVersion: 1;
-  readonly status: Status;
+  readonly status: ReleaseStatus;
   readonly reasonCode: string;
   readonly reason: string;
   /** The details of the rollout. Null if no rollout was started or planned. */
@@ -77,7 +77,7 @@ interface ResultStep {
   readonly metrics: readonly ResultMetric[];
 }
 
-export const statusOf = (outcome: Outcome): Status => {
+export const getOutcomeStatus = (outcome: RunOutcome): ReleaseStatus => {
   if (outcome.kind === 'first-release') return outcome.status;
   if (outcome.kind !== 'finished') return outcome.kind;
   const { rollout } = outcome;
@@ -85,7 +85,7 @@ export const statusOf = (outcome: Outcome): Status => {
     case 'promoted':
       return 'promoted';
     case 'rolled-back':
-      return wasAborted(rollout) ? 'aborted' : 'rolled-back';
+      return wasRolloutAborted(rollout) ? 'aborted' : 'rolled-back';
     case 'left':
       return 'paused';
     default:
@@ -93,7 +93,7 @@ export const statusOf = (outcome: Outcome): Status => {
   }
 };
 
-export const reasonOf = (outcome: Outcome): Reason => {
+export const getOutcomeReason = (outcome: RunOutcome): Reason => {
   if (outcome.kind !== 'finished') return outcome.reason;
   const { phase, reason } = outcome.rollout;
   if (reason !== null) return reason;
@@ -103,8 +103,8 @@ export const reasonOf = (outcome: Outcome): Reason => {
 };
 
 /** Returns 1 if the workflow step must fail, and otherwise 0. */
-export const exitCode = (outcome: Outcome, failOnRollback: boolean): 0 | 1 => {
-  const status = statusOf(outcome);
+export const getOutcomeExitCode = (outcome: RunOutcome, failOnRollback: boolean): 0 | 1 => {
+  const status = getOutcomeStatus(outcome);
   switch (status) {
     case 'promoted':
     case 'unchanged':
@@ -120,7 +120,7 @@ export const exitCode = (outcome: Outcome, failOnRollback: boolean): 0 | 1 => {
     case 'rejected':
       return 1;
     default:
-      return unreachable(status);
+      return assertNever(status);
   }
 };
 
@@ -137,11 +137,11 @@ const FIRST_RELEASE_FINAL_WEIGHTS = {
 } as const;
 
 /** Returns the share of users on the new version in percent, or null if it is unknown. */
-export const finalWeight = (outcome: Outcome): number | null => {
+export const getFinalWeightPercent = (outcome: RunOutcome): number | null => {
   if (outcome.kind === 'unchanged') return 100;
   if (outcome.kind === 'first-release') return FIRST_RELEASE_FINAL_WEIGHTS[outcome.status];
   if (outcome.kind !== 'finished') return null;
-  const share = shareOfNew(outcome.rollout);
+  const share = getNewVersionTrafficShare(outcome.rollout);
   return share === null ? null : share / 100;
 };
 
@@ -156,11 +156,11 @@ const buildFirstReleaseResult = (
   routes: [],
   fromImages: [],
   toImages: subject.images,
-  startedAt: isoTime(times?.startedAt ?? null),
-  finishedAt: isoTime(times?.finishedAt ?? null),
+  startedAt: formatIsoTimestamp(times?.startedAt ?? null),
+  finishedAt: formatIsoTimestamp(times?.finishedAt ?? null),
 });
 
-const buildRolloutResult = (outcome: Outcome, cluster?: string): ResultJson['rollout'] => {
+const buildRolloutResult = (outcome: RunOutcome, cluster?: string): ResultJson['rollout'] => {
   if (outcome.kind === 'first-release') return buildFirstReleaseResult(outcome, cluster);
   if (outcome.kind !== 'finished' && outcome.kind !== 'planned') return null;
   const plan = outcome.kind === 'finished' ? outcome.rollout.plan : outcome.details.plan;
@@ -171,22 +171,22 @@ const buildRolloutResult = (outcome: Outcome, cluster?: string): ResultJson['rol
     deployment: plan.target.deployment,
     ...(plan.run.cluster === undefined ? {} : { cluster: plan.run.cluster }),
     ...(plan.engine === undefined ? {} : { engine: plan.engine.title }),
-    routes: routeNames(plan.target),
+    routes: listRouteDisplayNames(plan.target),
     fromImages: plan.fromImages.map(({ image }) => image),
     toImages: plan.target.images.map(({ image }) => image),
-    startedAt: isoTime(times.startedAt),
-    finishedAt: isoTime(times.finishedAt),
+    startedAt: formatIsoTimestamp(times.startedAt),
+    finishedAt: formatIsoTimestamp(times.finishedAt),
   };
 };
 
 const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
   weight: step.weight / 100,
-  startedAt: isoTime(step.startedAt),
-  endedAt: isoTime(step.endedAt),
+  startedAt: formatIsoTimestamp(step.startedAt),
+  endedAt: formatIsoTimestamp(step.endedAt),
   verification: step.verification,
   observedShare: step.observedShare === null ? null : step.observedShare / 100,
   verdict: step.verdict,
-  ...(passedWithoutData(rollout, step) && { notAnalysed: true }),
+  ...(hasStepPassedWithoutData(rollout, step) && { notAnalysed: true }),
   metrics: step.metrics.map(
     ({ name, verdict, canary, stable, unit, requests, failures, odds, explanation }): ResultMetric => ({
       name,
@@ -204,7 +204,7 @@ const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
 
 const buildHarmResult = (rollout: Rollout | null): ResultJson['harm'] => {
   if (rollout === null) return { canaryRequests: 0, canaryFailures: 0 };
-  const harm = harmOf(rollout);
+  const harm = computeCanaryHarm(rollout);
   return {
     canaryRequests: harm?.requests ?? null,
     canaryFailures: harm?.failures ?? null,
@@ -213,14 +213,14 @@ const buildHarmResult = (rollout: Rollout | null): ResultJson['harm'] => {
   };
 };
 
-const listOutcomeFindings = (outcome: Outcome): readonly ResultFinding[] => {
+const listOutcomeFindings = (outcome: RunOutcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
     return (outcome.rollout.findings ?? []).map((finding) => ({ severity: 'warning', ...finding }));
   if (outcome.kind === 'accepted') return [];
   return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
 };
 
-const listOutcomeWarnings = (outcome: Outcome): readonly string[] => {
+const listOutcomeWarnings = (outcome: RunOutcome): readonly string[] => {
   const findings = listOutcomeFindings(outcome).filter(({ severity }) => severity === 'warning');
   if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
   // A rollout saves its warnings as they are printed, so the rule ids are stripped here.
@@ -233,12 +233,16 @@ const listOutcomeWarnings = (outcome: Outcome): readonly string[] => {
  * Builds the `result` output. `cluster` is this run's cluster name, which a rollout's saved name overrides.
  * `earlyFindings` are warnings that were logged before the outcome existed.
  */
-export const resultOf = (outcome: Outcome, cluster?: string, earlyFindings: readonly Finding[] = []): ResultJson => {
+export const buildResultOutput = (
+  outcome: RunOutcome,
+  cluster?: string,
+  earlyFindings: readonly Finding[] = [],
+): ResultJson => {
   const rollout = outcome.kind === 'finished' ? outcome.rollout : null;
-  const { code, text } = reasonOf(outcome);
+  const { code, text } = getOutcomeReason(outcome);
   return {
     schemaVersion: 1,
-    status: statusOf(outcome),
+    status: getOutcomeStatus(outcome),
     reasonCode: code,
     reason: text,
     rollout: buildRolloutResult(outcome, cluster),
@@ -251,10 +255,10 @@ export const resultOf = (outcome: Outcome, cluster?: string, earlyFindings: read
       where,
       message,
     })),
-    ...(rollout?.load === undefined ? {} : { load: resultLoad(rollout) }),
-    ...(rollout?.workflows === undefined ? {} : { workflows: resultWorkflows(rollout) }),
+    ...(rollout?.load === undefined ? {} : { load: buildLoadResultOutput(rollout) }),
+    ...(rollout?.workflows === undefined ? {} : { workflows: buildCheckWorkflowsOutput(rollout) }),
     ...(outcome.kind === 'accepted' && REASONS_WITH_ROLLOUT_LIST.has(code)
-      ? { rollouts: resultRollouts(outcome.rollouts) }
+      ? { rollouts: buildOpenRolloutsOutput(outcome.rollouts) }
       : {}),
     ...(outcome.kind === 'planned' ? { foresight: buildForecastResult(outcome.details.foresight) } : {}),
   };
@@ -266,7 +270,7 @@ export const resultOf = (outcome: Outcome, cluster?: string, earlyFindings: read
  */
 const REASONS_WITH_ROLLOUT_LIST: ReadonlySet<string> = new Set(['listed', 'swept', 'sweep-failed']);
 
-export const OUTPUTS = [
+export const OUTPUT_NAMES = [
   'status',
   'reason-code',
   'reason',
@@ -278,37 +282,37 @@ export const OUTPUTS = [
   'result',
 ] as const;
 
-export type Outputs = Readonly<Record<(typeof OUTPUTS)[number], string>>;
+export type ActionOutputs = Readonly<Record<(typeof OUTPUT_NAMES)[number], string>>;
 
 /**
  * A step also counts as completed if the job paused after its full interval. Such a step has not passed yet, because it
  * is analysed again when the rollout resumes.
  */
-const isStepCompleted = ({ verdict, heldMs, intervalMs }: StepRecord, status: Status): boolean =>
+const isStepCompleted = ({ verdict, heldMs, intervalMs }: StepRecord, status: ReleaseStatus): boolean =>
   verdict === 'passed' || (status === 'paused' && verdict === 'running' && heldMs >= intervalMs);
 
 /** Builds all action outputs as strings. An unknown value becomes an empty string. */
-export const outputsOf = (
-  outcome: Outcome,
+export const buildActionOutputs = (
+  outcome: RunOutcome,
   options: {
     readonly commentUrl: string | null;
     readonly reportPath: string | null;
     readonly cluster?: string;
     readonly logged?: readonly Finding[];
   },
-): Outputs => {
-  const { code, text, metric } = reasonOf(outcome);
+): ActionOutputs => {
+  const { code, text, metric } = getOutcomeReason(outcome);
   const steps = outcome.kind === 'finished' ? outcome.rollout.steps : [];
   return {
-    status: statusOf(outcome),
+    status: getOutcomeStatus(outcome),
     'reason-code': code,
     reason: text,
-    'final-weight': String(finalWeight(outcome) ?? ''),
-    'steps-completed': String(steps.filter((step) => isStepCompleted(step, statusOf(outcome))).length),
+    'final-weight': String(getFinalWeightPercent(outcome) ?? ''),
+    'steps-completed': String(steps.filter((step) => isStepCompleted(step, getOutcomeStatus(outcome))).length),
     'failed-metric': metric ?? '',
     'comment-url': options.commentUrl ?? '',
     'report-path': options.reportPath ?? '',
-    result: JSON.stringify(resultOf(outcome, options.cluster, options.logged)),
+    result: JSON.stringify(buildResultOutput(outcome, options.cluster, options.logged)),
   };
 };
 
@@ -326,7 +330,7 @@ interface ResultForecast {
     /** Stable's failure ratio, from 0 to 1. For a latency, this is the share of requests above its first bound. */
     readonly failureRatio: number;
     /** The smallest regression that is detected in 9 of 10 releases before the plan ends. Null if there is none. */
-    readonly seen: { readonly worse: Worse; readonly seconds: number } | null;
+    readonly seen: { readonly worse: RegressionFactor; readonly seconds: number } | null;
     /**
      * The requests and seconds until a release that fails every request is rolled back. Null if it would not be
      * detected.
@@ -347,7 +351,7 @@ const buildForecastResult = (forecast: Forecast | null): ResultForecast | null =
   };
 };
 
-const buildMetricForecastResult = (metric: MetricForecast & Known): ResultForecast['metrics'][number] => {
+const buildMetricForecastResult = (metric: MetricForecast & MetricPowerAnalysis): ResultForecast['metrics'][number] => {
   const { name, dryRun, phi, tolerance, requestsPerSecond, rates, whole, cost } = metric;
   const detection = whole.find(({ isSure, ms }) => isSure && ms !== null);
   return {

@@ -1,34 +1,34 @@
 // Derives the names, versions and traffic share of the release that a report describes.
-import { isMoving, isSameImage } from '../kube/objects/image-name.ts';
-import { groupOf, type ObjectRef } from '../kube/objects/objects.ts';
-import { isOldVersion } from '../rollout/machine/phases/in-place.ts';
-import type { Outcome } from '../rollout/model/outcome.ts';
+import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
+import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
+import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
+import type { RunOutcome } from '../rollout/model/outcome.ts';
 import type { ContainerImage, Plan, PlannedStep, Target } from '../rollout/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { VerificationLevel } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
-import { code, type Inline, say } from './inline.ts';
+import { type InlineText, inlineCode, inlineText } from './inline.ts';
 
 /** The subject of a report, which is either a rollout in progress or the outcome of a run. */
-export type Situation = { readonly kind: 'running'; readonly rollout: Rollout } | Outcome;
+export type ReportSubject = { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
 
-export const rolloutOf = (subject: Situation): Rollout | null =>
+export const findReportedRollout = (subject: ReportSubject): Rollout | null =>
   subject.kind === 'running' || subject.kind === 'finished' ? subject.rollout : null;
 
 /**
  * A rollout or plan keeps the cluster name that it started with. Without one, `configuredName` applies. Returns null if
  * the cluster has no name.
  */
-export const clusterNameOf = (subject: Situation, configuredName: string | null): string | null => {
-  const plan = subject.kind === 'planned' ? subject.details.plan : rolloutOf(subject)?.plan;
+export const resolveReportClusterName = (subject: ReportSubject, configuredName: string | null): string | null => {
+  const plan = subject.kind === 'planned' ? subject.details.plan : findReportedRollout(subject)?.plan;
   return plan === undefined ? configuredName : (plan.run.cluster ?? null);
 };
 
 /** Returns `checkout`, or `checkout in eu-west` if the cluster has a name. */
-export const deploymentIn = (deployment: string, cluster: string | null | undefined): Inline =>
-  cluster == null ? say`${deployment}` : say`${deployment} in ${cluster}`;
+export const formatDeploymentInCluster = (deployment: string, cluster: string | null | undefined): InlineText =>
+  cluster == null ? inlineText`${deployment}` : inlineText`${deployment} in ${cluster}`;
 
 /** Splits an image into its repository name, without registry and path, and its tag or short digest. */
 const splitImageNameAndVersion = (image: string): { readonly name: string; readonly version: string } => {
@@ -38,14 +38,14 @@ const splitImageNameAndVersion = (image: string): { readonly name: string; reado
   const name = colon < 0 ? lastSegment : lastSegment.slice(0, colon);
   const tag = colon < 0 ? '' : lastSegment.slice(colon + 1);
   // A mutable tag does not identify an image, so the digest is added.
-  if (tag !== '' && digest !== '' && isMoving(reference))
+  if (tag !== '' && digest !== '' && hasMovingTag(reference))
     return { name, version: `${tag}@${digest.replace(/^.*:/, '').slice(0, 12)}` };
   if (tag !== '') return { name, version: /^[0-9a-f]{40}$/.test(tag) ? tag.slice(0, 12) : tag };
   return { name, version: digest === '' ? 'latest' : digest.replace(/^(sha256:.{12}).*$/, '$1') };
 };
 
 /** Returns a short label for an image, which is its tag or the start of its digest. */
-export const versionOf = (image: string): string => splitImageNameAndVersion(image).version;
+export const formatShortImageVersion = (image: string): string => splitImageNameAndVersion(image).version;
 
 const listChangedImages = (from: readonly ContainerImage[], to: readonly ContainerImage[]): readonly ContainerImage[] =>
   to.filter((next) => !from.some((old) => old.container === next.container && old.image === next.image));
@@ -54,14 +54,15 @@ const listChangedImages = (from: readonly ContainerImage[], to: readonly Contain
  * Formats the old and new version as inline code. Tags are used if they differ, and otherwise the full image names. A
  * suffix such as `+1` counts further changed containers.
  */
-export const versions = (plan: Plan): { readonly from: Inline; readonly to: Inline } => {
+export const formatOldAndNewVersion = (plan: Plan): { readonly from: InlineText; readonly to: InlineText } => {
   const changedImages = listChangedImages(plan.fromImages, plan.target.images);
   const to = (changedImages.length === 0 ? plan.target.images : changedImages)[0];
-  if (to === undefined) return { from: say`the old version`, to: say`the new version` };
+  if (to === undefined) return { from: inlineText`the old version`, to: inlineText`the new version` };
   const from = plan.fromImages.find((image) => image.container === to.container);
   const moreSuffix = changedImages.length > 1 ? ` +${changedImages.length - 1}` : '';
-  const formatLabel = (image: string): Inline => say`${code(image)}${moreSuffix}`;
-  if (from === undefined) return { from: say`the old version`, to: formatLabel(versionOf(to.image)) };
+  const formatLabel = (image: string): InlineText => inlineText`${inlineCode(image)}${moreSuffix}`;
+  if (from === undefined)
+    return { from: inlineText`the old version`, to: formatLabel(formatShortImageVersion(to.image)) };
   const [before, after] = [splitImageNameAndVersion(from.image), splitImageNameAndVersion(to.image)];
   if (before.version === after.version) return { from: formatLabel(from.image), to: formatLabel(to.image) };
   if (before.name !== after.name) {
@@ -74,11 +75,12 @@ export const versions = (plan: Plan): { readonly from: Inline; readonly to: Inli
  * Formats the version that traffic returns to. This is the old version, or a hotfix that was deployed to stable after a
  * halt.
  */
-export const returnedTo = (rollout: Rollout): Inline => {
+export const formatRollbackTargetVersion = (rollout: Rollout): InlineText => {
   const isChanged = rollout.reason?.code === 'stable-changed';
-  const stable = (rollout.undoes || isChanged) && !isOldStable(rollout) ? rollout.observation?.stable : null;
+  const stable =
+    (rollout.undoes || isChanged) && !isStableStillOnOldVersion(rollout) ? rollout.observation?.stable : null;
   const isHotfix = stable != null && (isChanged || stable.isReleased !== true);
-  return versions(isHotfix ? { ...rollout.plan, fromImages: stable.images } : rollout.plan).from;
+  return formatOldAndNewVersion(isHotfix ? { ...rollout.plan, fromImages: stable.images } : rollout.plan).from;
 };
 
 /** Display names for route kinds whose plain name would be ambiguous or would not be recognised. */
@@ -93,19 +95,19 @@ const getRouteKindLabel = (router: string, ref: ObjectRef): string => {
   // An Ingress is labelled with its controller, because several controllers can split one, each with its own
   // annotations.
   if (ref.kind === 'Ingress') return router;
-  const name = `${ref.kind}.${groupOf(ref)}`;
+  const name = `${ref.kind}.${getApiGroup(ref)}`;
   return Object.hasOwn(ROUTE_KIND_ALIASES, name) ? (ROUTE_KIND_ALIASES[name] ?? '') : ref.kind.toLowerCase();
 };
 
 /**
  * Lists the routes in the notation of the `route` input, such as `httproute/checkout`, `alb/checkout` or `replicas`.
  */
-export const routeNames = ({ router, routes, selectors }: Target): readonly string[] =>
+export const listRouteDisplayNames = ({ router, routes, selectors }: Target): readonly string[] =>
   routes.length === 0 || selectors !== undefined
     ? [router]
     : routes.map((ref) => `${getRouteKindLabel(router, ref)}/${ref.name}`);
 
-export const VERIFICATION_LEVELS: Readonly<Record<VerificationLevel, string>> = {
+export const VERIFICATION_LEVEL_TEXTS: Readonly<Record<VerificationLevel, string>> = {
   V0: 'written to the route',
   V1: 'accepted by the router',
   V2: 'applied by the data plane',
@@ -113,19 +115,19 @@ export const VERIFICATION_LEVELS: Readonly<Record<VerificationLevel, string>> = 
   V4: 'confirmed drained',
 };
 
-export const currentStep = (rollout: Rollout): StepRecord | null => rollout.steps.at(-1) ?? null;
+export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.steps.at(-1) ?? null;
 
-export const metricOf = (step: StepRecord | null, name: string | null): StepMetric | null =>
+export const findStepMetric = (step: StepRecord | null, name: string | null): StepMetric | null =>
   step?.metrics.find((metric) => metric.name === name) ?? null;
 
 /** Returns how long the rollout took, or has taken so far. */
-export const elapsed = (rollout: Rollout, now: Ms): Ms => (rollout.finishedAt ?? now) - rollout.startedAt;
+export const getRolloutElapsedMs = (rollout: Rollout, now: Ms): Ms => (rollout.finishedAt ?? now) - rollout.startedAt;
 
 /**
  * Returns the canary's desired weight if it was verified, and otherwise the weight last read from the route. Returns
  * null if it is unknown.
  */
-export const knownWeight = ({ traffic, observation }: Rollout): BasisPoints | null =>
+export const getLastKnownCanaryWeight = ({ traffic, observation }: Rollout): BasisPoints | null =>
   traffic.verified !== null && traffic.verified.canary === traffic.wanted.canary
     ? traffic.verified.canary
     : (observation?.traffic?.canary ?? null);
@@ -134,38 +136,41 @@ export const knownWeight = ({ traffic, observation }: Rollout): BasisPoints | nu
  * Returns the share of users on the new version, whether the canary or the updated stable serves them. Returns null if
  * it is unknown.
  */
-export const shareOfNew = (rollout: Rollout): BasisPoints | null => {
+export const getNewVersionTrafficShare = (rollout: Rollout): BasisPoints | null => {
   if (rollout.phase === 'promoted') return ALL_TRAFFIC;
   if (rollout.phase === 'rolled-back') return 0;
-  return rollout.committedAt !== null && isNewStable(rollout) ? ALL_TRAFFIC : knownWeight(rollout);
+  return rollout.committedAt !== null && isStableOnNewVersion(rollout)
+    ? ALL_TRAFFIC
+    : getLastKnownCanaryWeight(rollout);
 };
 
 /**
  * True if the return of all traffic to stable was verified, and not just accepted as a write. A weight of 0 that was
  * verified before the first step does not count.
  */
-export const isReturned = ({ phase, stage, traffic, undoes }: Rollout): boolean =>
+export const isTrafficConfirmedOnStable = ({ phase, stage, traffic, undoes }: Rollout): boolean =>
   (undoes && phase === 'rolled-back') ||
   (traffic.wayBackDoneAt !== null &&
     traffic.verified?.canary === 0 &&
     (phase === 'rolled-back' || stage.name !== 'way-back' || stage.verifiedAt !== null));
 
 const WAITS_BY_URGENCY: readonly Wait['kind'][] = ['paused', 'approval', 'no-data', 'evidence'];
-export const mostPressing = (waits: readonly Wait[]): Wait | null =>
+export const findMostUrgentWait = (waits: readonly Wait[]): Wait | null =>
   WAITS_BY_URGENCY.flatMap((kind) => waits.filter((wait) => wait.kind === kind))[0] ?? null;
 
 const ABORT_REASON_CODES: ReadonlySet<string> = new Set(['cancelled', 'aborted-by-user']);
-export const wasAborted = (rollout: Rollout): boolean => ABORT_REASON_CODES.has(rollout.reason?.code ?? '');
+export const wasRolloutAborted = (rollout: Rollout): boolean => ABORT_REASON_CODES.has(rollout.reason?.code ?? '');
 
 /** Returns the time at which a pause expires and the rollout is rolled back. */
-export const holdEnd = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.holdMs;
-export const approvalEnd = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.approval.timeoutMs;
+export const getPauseDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.holdMs;
+export const getApprovalDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.approval.timeoutMs;
 
 /** Returns a text such as `by octocat`, or `as planned` for a pause that comes from the `until` input. */
-export const pausedBy = (by: string): Inline => (/^until\b/.test(by) ? say`as planned (${code(by)})` : say`by ${by}`);
+export const formatPausedBy = (by: string): InlineText =>
+  /^until\b/.test(by) ? inlineText`as planned (${inlineCode(by)})` : inlineText`by ${by}`;
 
 /** Counts the steps that the `promote` command skipped. */
-export const skippedSteps = ({ plan, skipsSteps, steps }: Rollout): number =>
+export const countSkippedSteps = ({ plan, skipsSteps, steps }: Rollout): number =>
   steps.filter(({ verdict }) => verdict === 'skipped').length +
   (skipsSteps ? Math.max(0, plan.steps.length - steps.length) : 0);
 
@@ -183,9 +188,9 @@ const hasExpectedImages = (
  * True if stable was last seen fully rolled out with every analysed image. If the whole pod template is released, the
  * images may be unchanged, so the template must have changed too.
  */
-export const isNewStable = (rollout: Rollout): boolean => {
+export const isStableOnNewVersion = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;
-  const isChanged = plan.target.template === null || !isOldStable(rollout);
+  const isChanged = plan.target.template === null || !isStableStillOnOldVersion(rollout);
   return (
     observation?.stable?.rolledOut === true &&
     isChanged &&
@@ -194,12 +199,13 @@ export const isNewStable = (rollout: Rollout): boolean => {
 };
 
 /** True if stable's pod template was last seen unchanged since the start of the rollout. */
-export const isOldStable = ({ observation, plan }: Rollout): boolean => isOldVersion(plan, observation?.stable);
+export const isStableStillOnOldVersion = ({ observation, plan }: Rollout): boolean =>
+  isStableOnOldVersion(plan, observation?.stable);
 
 /** True if a metric counts slow requests instead of failed ones. */
-export const isLatency = (specs: readonly MetricSpec[], name: string | null): boolean =>
+export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | null): boolean =>
   specs.find((spec) => spec.name === name)?.kind === 'latency';
 
 /** Describes the traffic that a step sends to the canary in addition to its weight: a cohort or mirrored requests. */
-export const extraTrafficText = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
+export const formatCohortOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
   match === true ? ', the cohort' : mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;

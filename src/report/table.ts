@@ -1,21 +1,29 @@
 import { markdownTable } from 'markdown-table';
-import { passedWithoutData } from '../rollout/machine/steps.ts';
+import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
 import type { PlannedStep } from '../rollout/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
 import type { MetricSpec } from '../rollout/model/spec.ts';
-import { formatRatio as percent, formatWeight as share } from '../util/format.ts';
-import { actorName } from './audit.ts';
-import { cut } from './escape.ts';
-import { code, type Inline, joined, NOTHING, say, strong, toMarkdown } from './inline.ts';
-import { heldTime, measured, progress } from './numbers.ts';
-import { extraTrafficText, isLatency, mostPressing } from './subject.ts';
+import { formatRatio, formatWeight } from '../util/format.ts';
+import { formatCommandActor } from './audit.ts';
+import { truncateWithEllipsis } from './escape.ts';
+import {
+  boldText,
+  EMPTY_INLINE_TEXT,
+  type InlineText,
+  inlineCode,
+  inlineText,
+  inlineTextToMarkdown,
+  joinInlineText,
+} from './inline.ts';
+import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
+import { findMostUrgentWait, formatCohortOrMirrorSuffix, isLatencyMetric } from './subject.ts';
 
 /** Only this many metrics fit into the step table of a comment. Further metrics are reported in the details. */
 const MAX_METRIC_COLUMNS = 4;
 const MAX_NAME_LENGTH = 60;
 
 /** Renders the table with one row per step. A step that has not started shows only its weight. */
-export const stepTable = (rollout: Rollout): string => {
+export const renderStepTable = (rollout: Rollout): string => {
   const metrics = rollout.plan.metrics.slice(0, MAX_METRIC_COLUMNS);
   const header = [
     '',
@@ -23,7 +31,9 @@ export const stepTable = (rollout: Rollout): string => {
     'Observed share',
     'Duration',
     ...metrics.map(({ name, kind }) =>
-      toMarkdown(say`${cut(name, MAX_NAME_LENGTH)} (${COLUMN_UNIT_PREFIXES[kind]}canary · stable)`),
+      inlineTextToMarkdown(
+        inlineText`${truncateWithEllipsis(name, MAX_NAME_LENGTH)} (${COLUMN_UNIT_PREFIXES[kind]}canary · stable)`,
+      ),
     ),
     'Verdict',
   ];
@@ -35,7 +45,7 @@ export const stepTable = (rollout: Rollout): string => {
       record === null
         ? buildUpcomingStepCells(rollout, plannedStep, metrics.length)
         : buildStartedStepCells(rollout, record, plannedStep, metrics);
-    return cells.map((cell) => withNonBreakingUnits(toMarkdown(cell)));
+    return cells.map((cell) => withNonBreakingUnits(inlineTextToMarkdown(cell)));
   });
   return markdownTable([header, ...rows], {
     align: ['c', 'r', 'r', 'r', ...metrics.map(() => 'l'), 'l'],
@@ -52,7 +62,8 @@ const COLUMN_UNIT_PREFIXES: Readonly<Record<MetricSpec['kind'], string>> = {
 
 /** True if a step had too little data to analyse, which is not evidence against the version. */
 const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>
-  passedWithoutData(rollout, record) || (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
+  hasStepPassedWithoutData(rollout, record) ||
+  (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
 
 /** A step at weight 0, such as a cohort's step, is not meant to be analysed, so lack of data is not mentioned. */
 const describeUnanalysedStep = ({ weight, verdict }: StepRecord): string =>
@@ -66,10 +77,14 @@ const buildUpcomingStepCells = (
   rollout: Rollout,
   plannedStep: PlannedStep | null,
   metricCount: number,
-): readonly Inline[] => {
-  const icon = rollout.skipsSteps ? say`⏭️` : NOTHING;
-  const verdict = rollout.skipsSteps ? say`skipped` : plannedStep?.approval === true ? say`needs approval` : NOTHING;
-  const emptyCells = Array.from({ length: 2 + metricCount }, () => NOTHING);
+): readonly InlineText[] => {
+  const icon = rollout.skipsSteps ? inlineText`⏭️` : EMPTY_INLINE_TEXT;
+  const verdict = rollout.skipsSteps
+    ? inlineText`skipped`
+    : plannedStep?.approval === true
+      ? inlineText`needs approval`
+      : EMPTY_INLINE_TEXT;
+  const emptyCells = Array.from({ length: 2 + metricCount }, () => EMPTY_INLINE_TEXT);
   return [icon, formatStepWeightCell(plannedStep, null), ...emptyCells, verdict];
 };
 
@@ -78,24 +93,24 @@ const buildStartedStepCells = (
   record: StepRecord,
   plannedStep: PlannedStep | null,
   metrics: readonly MetricSpec[],
-): readonly Inline[] => {
+): readonly InlineText[] => {
   const isRunning = record.verdict === 'running';
   const wait = isRunning ? findCurrentWaitKind(rollout) : null;
   return [
-    say`${isStepUnanalysed(rollout, record) ? '⚪' : getStepVerdictIcon(record, wait)}`,
+    inlineText`${isStepUnanalysed(rollout, record) ? '⚪' : getStepVerdictIcon(record, wait)}`,
     formatStepWeightCell(plannedStep, record),
-    record.observedShare === null ? NOTHING : say`${share(record.observedShare)}`,
+    record.observedShare === null ? EMPTY_INLINE_TEXT : inlineText`${formatWeight(record.observedShare)}`,
     formatStepDurationCell(record),
     ...metrics.map((spec) => formatMetricValuesCell(record.metrics.find(({ name }) => name === spec.name) ?? null)),
     isStepUnanalysed(rollout, record)
-      ? say`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
+      ? inlineText`${describeUnanalysedStep(record)}${formatApproverSuffix(rollout, record, plannedStep)}`
       : formatStepVerdictCell(record, wait, formatApproverSuffix(rollout, record, plannedStep), rollout.plan.metrics),
   ];
 };
 
 /** A rollout without a running job has no waits, and counts as paused. */
 const findCurrentWaitKind = ({ phase, waits }: Rollout): Wait['kind'] | null =>
-  phase === 'left' ? 'paused' : (mostPressing(waits)?.kind ?? null);
+  phase === 'left' ? 'paused' : (findMostUrgentWait(waits)?.kind ?? null);
 
 const getStepVerdictIcon = (record: StepRecord, wait: Wait['kind'] | null): string => {
   switch (record.verdict) {
@@ -112,32 +127,32 @@ const getStepVerdictIcon = (record: StepRecord, wait: Wait['kind'] | null): stri
   }
 };
 
-const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecord | null): Inline => {
+const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecord | null): InlineText => {
   const weight = record?.weight ?? plannedStep?.weight ?? 0;
   const requestedWeight = plannedStep?.asked ?? weight;
   const text =
     requestedWeight === weight
-      ? say`${share(requestedWeight)}${extraTrafficText(plannedStep ?? {})}`
-      : say`${share(requestedWeight)} (as ${share(weight)})`;
-  return record === null || record.verdict === 'passed' ? text : strong(text);
+      ? inlineText`${formatWeight(requestedWeight)}${formatCohortOrMirrorSuffix(plannedStep ?? {})}`
+      : inlineText`${formatWeight(requestedWeight)} (as ${formatWeight(weight)})`;
+  return record === null || record.verdict === 'passed' ? text : boldText(text);
 };
 
-const formatStepDurationCell = (record: StepRecord): Inline => {
-  if (record.verifiedAt === null) return NOTHING;
-  if (record.verdict === 'passed') return say`${heldTime(record.heldMs)}`;
-  return say`${progress(record.heldMs, record.intervalMs)}`;
+const formatStepDurationCell = (record: StepRecord): InlineText => {
+  if (record.verifiedAt === null) return EMPTY_INLINE_TEXT;
+  if (record.verdict === 'passed') return inlineText`${formatHoldDuration(record.heldMs)}`;
+  return inlineText`${formatDurationProgress(record.heldMs, record.intervalMs)}`;
 };
 
-const formatMetricValuesCell = (metric: StepMetric | null): Inline => {
-  if (metric === null || (metric.canary === null && metric.stable === null)) return NOTHING;
-  return say`${armValue(metric, 'canary')} · ${armValue(metric, 'stable')}`;
+const formatMetricValuesCell = (metric: StepMetric | null): InlineText => {
+  if (metric === null || (metric.canary === null && metric.stable === null)) return EMPTY_INLINE_TEXT;
+  return inlineText`${formatVersionMetricValue(metric, 'canary')} · ${formatVersionMetricValue(metric, 'stable')}`;
 };
 
 /** Formats one version's failure ratio, or its measured value with the unit. Returns `–` if there is no value. */
-export const armValue = (metric: StepMetric, version: 'canary' | 'stable'): string => {
+export const formatVersionMetricValue = (metric: StepMetric, version: 'canary' | 'stable'): string => {
   const value = metric[version];
   if (value === null) return '–';
-  return metric.requests === null ? measured(value, metric.unit) : percent(value);
+  return metric.requests === null ? formatMetricValue(value, metric.unit) : formatRatio(value);
 };
 
 /**
@@ -147,53 +162,57 @@ const formatApproverSuffix = (
   { asked }: Rollout,
   { startedAt, endedAt }: StepRecord,
   plannedStep: PlannedStep | null,
-): Inline => {
-  if (plannedStep?.approval !== true) return NOTHING;
+): InlineText => {
+  if (plannedStep?.approval !== true) return EMPTY_INLINE_TEXT;
   const approval = asked.findLast(
     ({ name, refused, at }) => name === 'resume' && refused === null && at >= startedAt && at <= (endedAt ?? at),
   );
-  return approval === undefined ? NOTHING : say`, approved by ${cut(actorName(approval.by), MAX_NAME_LENGTH)}`;
+  return approval === undefined
+    ? EMPTY_INLINE_TEXT
+    : inlineText`, approved by ${truncateWithEllipsis(formatCommandActor(approval.by), MAX_NAME_LENGTH)}`;
 };
 
 const formatStepVerdictCell = (
   record: StepRecord,
   wait: Wait['kind'] | null,
-  approverSuffix: Inline,
+  approverSuffix: InlineText,
   specs: readonly MetricSpec[],
-): Inline => {
-  const listMetricsWithVerdict = (kind: StepMetric['verdict']): Inline | null => {
-    const names = record.metrics.filter(({ verdict }) => verdict === kind).map(({ name }) => code(name));
-    return names.length === 0 ? null : joined(names, ', ');
+): InlineText => {
+  const listMetricsWithVerdict = (kind: StepMetric['verdict']): InlineText | null => {
+    const names = record.metrics.filter(({ verdict }) => verdict === kind).map(({ name }) => inlineCode(name));
+    return names.length === 0 ? null : joinInlineText(names, ', ');
   };
   const failedMetrics = listMetricsWithVerdict('failed');
   switch (record.verdict) {
     case 'failed':
-      return failedMetrics === null ? say`failed` : say`${failedMetrics} ${getStepFailureLabel(specs, record)}`;
+      return failedMetrics === null
+        ? inlineText`failed`
+        : inlineText`${failedMetrics} ${getStepFailureLabel(specs, record)}`;
     case 'aborted':
-      return say`stopped`;
+      return inlineText`stopped`;
     case 'skipped':
-      return say`skipped`;
+      return inlineText`skipped`;
     case 'passed': {
       const ignoredMetrics = listMetricsWithVerdict('ignored');
       return ignoredMetrics === null
-        ? say`passed${approverSuffix}`
-        : say`passed, ${ignoredMetrics} not analysed${approverSuffix}`;
+        ? inlineText`passed${approverSuffix}`
+        : inlineText`passed, ${ignoredMetrics} not analysed${approverSuffix}`;
     }
     case 'running':
-      return wait === null ? describeRunningStep(record) : say`${WAIT_LABELS[wait]}`;
+      return wait === null ? describeRunningStep(record) : inlineText`${WAIT_LABELS[wait]}`;
   }
 };
 
 /** A step that failed only on latency is labelled "too slow", because its requests did succeed. */
 const getStepFailureLabel = (specs: readonly MetricSpec[], { metrics }: StepRecord): string =>
-  metrics.filter(({ verdict }) => verdict === 'failed').every(({ name }) => isLatency(specs, name))
+  metrics.filter(({ verdict }) => verdict === 'failed').every(({ name }) => isLatencyMetric(specs, name))
     ? 'too slow'
     : 'failed';
 
-const describeRunningStep = (record: StepRecord): Inline => {
-  if (record.verifiedAt === null) return say`waiting for the router`;
-  if (record.metrics.some(({ verdict }) => verdict === 'pending')) return say`measuring`;
-  return record.metrics.length === 0 ? say`running` : say`healthy so far`;
+const describeRunningStep = (record: StepRecord): InlineText => {
+  if (record.verifiedAt === null) return inlineText`waiting for the router`;
+  if (record.metrics.some(({ verdict }) => verdict === 'pending')) return inlineText`measuring`;
+  return record.metrics.length === 0 ? inlineText`running` : inlineText`healthy so far`;
 };
 
 const WAIT_LABELS: Readonly<Record<Wait['kind'], string>> = {

@@ -1,84 +1,92 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { conditionOf } from '../kube/objects/conditions.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { findStatusCondition } from '../kube/objects/conditions.ts';
 import {
+  createObjectRef,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type ResourceKind,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../kube/objects/objects.ts';
-import { copiedLabels } from '../kube/objects/tracking.ts';
+import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Cohort, Verification } from '../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
+import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
-import { routeFinding, stickyFinding } from './base/findings.ts';
-import { routeKind } from './base/kinds.ts';
-import { type PreviewRoute, publicAddress } from './base/preview/dialect.ts';
-import { withPreview } from './base/preview/sibling.ts';
-import { complaint } from './base/status.ts';
-import type { Dialect, Route, Rule, Sides } from './base/weighted/dialect.ts';
-import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } from './base/weighted/entries.ts';
-import { type WeightedRouter, weightedRouter } from './base/weighted/router.ts';
-import { hasStable, ofRole } from './base/weighted/rules.ts';
+import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
+import { createRouteKind } from './base/kinds.ts';
+import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/dialect.ts';
+import { withPreviewRoutes } from './base/preview/sibling.ts';
+import { formatControllerMessage } from './base/status.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  createBackendListWriters,
+  parseBackendList,
+  parseRouteRules,
+} from './base/weighted/entries.ts';
+import { createWeightedRouter, type WeightedRouterDefinition } from './base/weighted/router.ts';
+import { hasStableBackend, listBackendsByRole } from './base/weighted/rules.ts';
 
 /**
  * The condition is named `Accepted` since version 2 of the APISIX controller, and `ResourcesAvailable` in earlier
  * versions.
  */
-const findAcceptedCondition = ({ object }: { readonly object: KubeObject }): Fields | null =>
-  conditionOf(object['status'], 'Accepted') ?? conditionOf(object['status'], 'ResourcesAvailable');
+const findAcceptedCondition = ({ object }: { readonly object: KubeObject }): UnknownRecord | null =>
+  findStatusCondition(object['status'], 'Accepted') ?? findStatusCondition(object['status'], 'ResourcesAvailable');
 
 const verifyApisixRouteStatus = (route: {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
 }): Verification | null => {
   const condition = findAcceptedCondition(route);
-  const name = refText(route.ref);
+  const name = formatObjectRef(route.ref);
   // The APISIX controller's status updates can be disabled. The weight is then only known to be written.
   if (condition === null) return { kind: 'reached', rung: 'V0' };
-  if ((countOf(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
+  if ((asCount(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
     return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
   if (condition['status'] === 'True') return null;
   return {
     kind: 'refused',
     code: 'route-not-accepted',
-    reason: `the APISIX controller rejected ${name}: ${complaint(condition)}`,
+    reason: `the APISIX controller rejected ${name}: ${formatControllerMessage(condition)}`,
   };
 };
 
-const listHttpRules = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
+const listHttpRules = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['http']).map(asRecord);
 
-const listBackendsForService = (rule: Fields, service: string): readonly Fields[] =>
-  listOf(rule['backends'])
-    .map(fieldsOf)
+const listBackendsForService = (rule: UnknownRecord, service: string): readonly UnknownRecord[] =>
+  asArray(rule['backends'])
+    .map(asRecord)
     .filter(({ serviceName, weight }) => serviceName === service && weight !== 0);
 
-const getRulePriority = ({ priority }: Fields): number => (typeof priority === 'number' ? priority : 0);
+const getRulePriority = ({ priority }: UnknownRecord): number => (typeof priority === 'number' ? priority : 0);
 
 /** APISIX parses cookies itself, so the match needs no regular expression (apisix/core/ctx.lua). */
-const buildCohortMatchExpression = ({ kind, name, value }: Cohort): Fields => ({
+const buildCohortMatchExpression = ({ kind, name, value }: Cohort): UnknownRecord => ({
   subject: { scope: kind === 'header' ? 'Header' : 'Cookie', name },
   op: 'Equal',
   value,
 });
 
-const buildPreviewRule = (rule: Fields, service: string, cohort: Cohort): Fields => {
+const buildPreviewRule = (rule: UnknownRecord, service: string, cohort: Cohort): UnknownRecord => {
   const { upstreams: _others, ...rest } = rule;
-  const match = fieldsOf(rule['match']);
+  const match = asRecord(rule['match']);
   return {
     ...rest,
     priority: getRulePriority(rule) + 1,
-    match: { ...match, exprs: [...listOf(match['exprs']), buildCohortMatchExpression(cohort)] },
+    match: { ...match, exprs: [...asArray(match['exprs']), buildCohortMatchExpression(cohort)] },
     backends: listBackendsForService(rule, service).map(({ weight: _weight, ...entry }) => entry),
   };
 };
 
-const listMatchValues = (match: Fields, field: string): readonly string[] =>
-  listOf(match[field]).flatMap((value) => textOf(value) ?? []);
+const listMatchValues = (match: UnknownRecord, field: string): readonly string[] =>
+  asArray(match[field]).flatMap((value) => asString(value) ?? []);
 
 /** Returns the part of a path that APISIX uses to look up routes. Everything after the first `*` is matched later. */
 const toPathLookupKey = (path: string): string => path.replace(/\*.*$/s, '*');
@@ -89,8 +97,8 @@ const mayMatchValuesOverlap = (values: readonly string[], otherValues: readonly 
   values.some((text) => otherValues.includes(text)) ||
   [...values, ...otherValues].some((text) => text.startsWith('*'));
 
-const mayMatchSameRequests = (rule: Fields, otherRule: Fields): boolean => {
-  const [a, b] = [fieldsOf(rule['match']), fieldsOf(otherRule['match'])];
+const mayMatchSameRequests = (rule: UnknownRecord, otherRule: UnknownRecord): boolean => {
+  const [a, b] = [asRecord(rule['match']), asRecord(otherRule['match'])];
   const lookupKeys = listMatchValues(b, 'paths').map(toPathLookupKey);
   return (
     listMatchValues(a, 'paths').some((path) => lookupKeys.includes(toPathLookupKey(path))) &&
@@ -103,7 +111,7 @@ const mayMatchSameRequests = (rule: Fields, otherRule: Fields): boolean => {
  * Finds a rule for another backend that the preview rule could outrank. Requests that match both rules would go to the
  * preview. Returns -1 if there is none.
  */
-const findConflictingRuleIndex = (rules: readonly Fields[], service: string): number =>
+const findConflictingRuleIndex = (rules: readonly UnknownRecord[], service: string): number =>
   rules.findIndex(
     (otherRule) =>
       listBackendsForService(otherRule, service).length === 0 &&
@@ -120,7 +128,7 @@ const findConflictingRuleIndex = (rules: readonly Fields[], service: string): nu
  * priority: https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and
  * lua-resty-radixtree 2.9.2 (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f uses.
  */
-const previewRoute: PreviewRoute = {
+const previewRoute: PreviewRouteAdapter = {
   isOf: ({ kind }) => kind === 'ApisixRoute',
   copy: (object, service, cohort) => {
     const rules = listHttpRules(object);
@@ -131,22 +139,25 @@ const previewRoute: PreviewRoute = {
       return problem(
         `spec.http[${conflictIndex}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
       );
-    const { stream: _stream, ...spec } = fieldsOf(object['spec']);
-    const copy = copyOf({ ...spec, http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)) });
-    return ok({ labels: copiedLabels(object), fields: { spec: copy } });
+    const { stream: _stream, ...spec } = asRecord(object['spec']);
+    const copy = cloneJsonWithChanges({
+      ...spec,
+      http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)),
+    });
+    return ok({ labels: buildLabelsForCopy(object), fields: { spec: copy } });
   },
   address: (object, service) => {
     const rule = listHttpRules(object).find((candidate) => listBackendsForService(candidate, service).length > 0);
-    const match = fieldsOf(rule?.['match']);
-    return publicAddress(listOf(match['hosts'])[0], listOf(match['paths'])[0]);
+    const match = asRecord(rule?.['match']);
+    return formatPublicAddress(asArray(match['hosts'])[0], asArray(match['paths'])[0]);
   },
   names: (copy) =>
     listHttpRules(copy).flatMap((rule, ruleIndex) =>
-      listOf(rule['backends']).map(
+      asArray(rule['backends']).map(
         (entry, index) =>
           [
             `/spec/http/${ruleIndex}/backends/${index}/serviceName`,
-            textOf(fieldsOf(entry)['serviceName']) ?? '',
+            asString(asRecord(entry)['serviceName']) ?? '',
           ] as const,
       ),
     ),
@@ -158,7 +169,7 @@ const previewRoute: PreviewRoute = {
 const GROUP = 'apisix.apache.org';
 const API_VERSION = `${GROUP}/v2`;
 
-const APISIX_ROUTE = routeKind(API_VERSION, 'ApisixRoute', 'apisixroutes');
+const APISIX_ROUTE = createRouteKind(API_VERSION, 'ApisixRoute', 'apisixroutes');
 /**
  * An ApisixUpstream configures the scheme, timeouts, retries, health checks and subsets of the Service with the same
  * name.
@@ -168,44 +179,50 @@ const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUp
 /** An APISIX backend without a weight has weight 100 (`DefaultWeight` in api/v2/shared_types.go). */
 const BACKEND_LIST_FORMAT = { weight: 'weight', absent: () => 100 };
 
-const getBackendServicePort = (entry: Fields): Json => countOf(entry['servicePort']) ?? textOf(entry['servicePort']);
+const getBackendServicePort = (entry: UnknownRecord): Json =>
+  asCount(entry['servicePort']) ?? asString(entry['servicePort']);
 
 /** An ApisixRoute's backend is always a Service in the route's own namespace. */
 const createApisixBackendParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
-    const name = textOf(entry['serviceName']);
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
+    const name = asString(entry['serviceName']);
     const port = getBackendServicePort(entry);
     if (name === null) return null;
     return {
-      role: roleOf({ name, namespace }, serviceNames),
+      role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: canonical([port, entry['subset'] ?? null, entry['resolveGranularity'] ?? null]),
-      key: canonical(['Service', name, port, entry['subset'] ?? null]),
+      pair: toCanonicalJson([port, entry['subset'] ?? null, entry['resolveGranularity'] ?? null]),
+      key: toCanonicalJson(['Service', name, port, entry['subset'] ?? null]),
       identity: ['/serviceName', '/servicePort'],
     };
   };
 
 /** An entry in a rule's `upstreams` gets a share of the traffic just like its `backends`. */
-const parseUpstreamBackend = (entry: Fields): Described | null => {
-  const name = textOf(entry['name']);
+const parseUpstreamBackend = (entry: UnknownRecord): BackendDescription | null => {
+  const name = asString(entry['name']);
   return name === null
     ? null
-    : { role: 'foreign', name, pair: '', key: canonical(['ApisixUpstream', name]), identity: ['/name'] };
+    : { role: 'foreign', name, pair: '', key: toCanonicalJson(['ApisixUpstream', name]), identity: ['/name'] };
 };
 
-const parseHttpRule = (fields: Fields, index: number, namespace: string, serviceNames: Sides): Rule | string => {
+const parseHttpRule = (
+  fields: UnknownRecord,
+  index: number,
+  namespace: string,
+  serviceNames: ServiceNames,
+): RouteRule | string => {
   const text = `spec.http[${index}]`;
   const pointer = `/spec/http/${index}`;
-  if (fields['backends'] === undefined && isFields(fields['backend']))
+  if (fields['backends'] === undefined && isRecord(fields['backend']))
     return `${text}.backend is a legacy field without weights. Use the list \`backends\``;
-  const backends = readEntries(
+  const backends = parseBackendList(
     fields['backends'] ?? [],
     `${pointer}/backends`,
     createApisixBackendParser(namespace, serviceNames),
     BACKEND_LIST_FORMAT,
   );
-  const upstreams = readEntries(
+  const upstreams = parseBackendList(
     fields['upstreams'] ?? [],
     `${pointer}/upstreams`,
     parseUpstreamBackend,
@@ -213,16 +230,16 @@ const parseHttpRule = (fields: Fields, index: number, namespace: string, service
   );
   if (backends === null) return `${text}.backends is not a list of Services with integer weights`;
   if (upstreams === null) return `${text}.upstreams is not a list of names with integer weights`;
-  const signature = canonical([fields['name'], fields['match']]);
+  const signature = toCanonicalJson([fields['name'], fields['match']]);
   return { index, text: `${text}.backends`, signature, backends: [...backends, ...upstreams], form: null };
 };
 
-const parseApisixRouteRules: Dialect['rules'] = (object, serviceNames) => {
-  const list = fieldsOf(object['spec'])['http'] ?? [];
+const parseApisixRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const list = asRecord(object['spec'])['http'] ?? [];
   if (!Array.isArray(list)) return problem('spec.http is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return readRules(list, (fields, index) =>
-    isFields(fields) ? parseHttpRule(fields, index, namespace, serviceNames) : `spec.http[${index}] is not a rule`,
+  return parseRouteRules(list, (fields, index) =>
+    isRecord(fields) ? parseHttpRule(fields, index, namespace, serviceNames) : `spec.http[${index}] is not a rule`,
   );
 };
 
@@ -230,16 +247,16 @@ const parseApisixRouteRules: Dialect['rules'] = (object, serviceNames) => {
  * Returns true if a rule in `spec.stream` routes to the Service. Like HTTP backends, stream backends are in the route's
  * own namespace.
  */
-const hasStreamRuleForService = ({ metadata, ...object }: KubeObject, { namespace, service }: Sides): boolean =>
+const hasStreamRuleForService = ({ metadata, ...object }: KubeObject, { namespace, service }: ServiceNames): boolean =>
   (metadata.namespace ?? namespace) === namespace &&
-  listOf(fieldsOf(object['spec'])['stream']).some(
-    (stream) => fieldsOf(fieldsOf(stream)['backend'])['serviceName'] === service,
+  asArray(asRecord(object['spec'])['stream']).some(
+    (stream) => asRecord(asRecord(stream)['backend'])['serviceName'] === service,
   );
 
-const checkStreamRules = (route: Route, serviceNames: Sides): readonly Finding[] => {
+const checkStreamRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   if (!hasStreamRuleForService(route.object, serviceNames)) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-partial-split',
       route,
       ': spec.stream also routes to the Service. Stream rules cannot be split, so their connections stay on stable',
@@ -251,12 +268,12 @@ const checkStreamRules = (route: Route, serviceNames: Sides): readonly Finding[]
  * Rejects a backend that uses a subset. A subset selects stable's pods by label, and the equivalent canary pods cannot
  * be determined.
  */
-const checkBackendSubsets = (route: Route): readonly Finding[] =>
+const checkBackendSubsets = (route: WeightedRoute): readonly Finding[] =>
   route.rules.flatMap((rule) =>
-    ofRole(rule, 'stable').flatMap(({ fields }) =>
-      textOf(fields['subset'])
+    listBackendsByRole(rule, 'stable').flatMap(({ fields }) =>
+      asString(fields['subset'])
         ? [
-            routeFinding(
+            createRouteFinding(
               'apisix-subset',
               route,
               `: ${rule.text} uses a subset of the Service`,
@@ -273,16 +290,16 @@ const checkBackendSubsets = (route: Route): readonly Finding[] =>
  * (internal/adc/translator/apisixroute.go) and https://github.com/apache/apisix at f519a0f (apisix/plugin.lua,
  * merge_service_route).
  */
-const checkTrafficSplitPlugin = (route: Route): readonly Finding[] =>
+const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
   route.rules
-    .filter(hasStable)
+    .filter(hasStableBackend)
     .filter(({ index }) =>
-      listOf(fieldsOf(listOf(fieldsOf(route.object['spec'])['http'])[index])['plugins'])
-        .map(fieldsOf)
+      asArray(asRecord(asArray(asRecord(route.object['spec'])['http'])[index])['plugins'])
+        .map(asRecord)
         .some(({ name, enable }) => name === 'traffic-split' && enable === true),
     )
     .map(({ index }) =>
-      routeFinding(
+      createRouteFinding(
         'apisix-traffic-split-plugin',
         route,
         `: spec.http[${index}].plugins has traffic-split, which overrides all weights. The canary would get no traffic`,
@@ -296,19 +313,21 @@ const checkTrafficSplitPlugin = (route: Route): readonly Finding[] =>
  * (libs/differ/src/differv3.ts, order) and https://github.com/apache/apisix at f519a0f
  * (apisix/plugins/traffic-split.lua, access).
  */
-const buildTransientErrorsFinding = (route: Route): Finding =>
-  routeFinding(
+const buildTransientErrorsFinding = (route: WeightedRoute): Finding =>
+  createRouteFinding(
     'apisix-transient-errors',
     route,
     ": APISIX can return 500 for a few milliseconds when the canary backend is added, for stable's requests too",
     "The ingress controller's `apisix-standalone` provider is not affected.",
   );
 
-const checkApisixRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => {
+const checkApisixRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
   const condition = findAcceptedCondition(route);
   const isRejected = condition !== null && condition['status'] === 'False';
   return [
-    ...(isRejected ? [routeFinding('route-not-accepted', route, ` is not accepted: ${complaint(condition)}`)] : []),
+    ...(isRejected
+      ? [createRouteFinding('route-not-accepted', route, ` is not accepted: ${formatControllerMessage(condition)}`)]
+      : []),
     ...(isRolloutStarted
       ? []
       : [
@@ -321,14 +340,14 @@ const checkApisixRoute: NonNullable<Dialect['check']> = (route, serviceNames, is
 };
 
 const listApisixUpstreamRefs = ({ namespace }: Target, service: string | null | undefined): readonly ObjectRef[] =>
-  service == null ? [] : [objectRef(APISIX_UPSTREAM, namespace, service)];
+  service == null ? [] : [createObjectRef(APISIX_UPSTREAM, namespace, service)];
 
-const getSpec = (object: KubeObject): Fields => fieldsOf(object['spec']);
+const getSpec = (object: KubeObject): UnknownRecord => asRecord(object['spec']);
 
 /** Lists the names of the top-level spec fields that differ between two objects. */
 const listDifferingSpecFields = (upstream: KubeObject, otherUpstream: KubeObject): readonly string[] =>
   [...new Set([...Object.keys(getSpec(upstream)), ...Object.keys(getSpec(otherUpstream))])].filter(
-    (key) => canonical(getSpec(upstream)[key] ?? null) !== canonical(getSpec(otherUpstream)[key] ?? null),
+    (key) => toCanonicalJson(getSpec(upstream)[key] ?? null) !== toCanonicalJson(getSpec(otherUpstream)[key] ?? null),
   );
 
 /**
@@ -336,76 +355,76 @@ const listDifferingSpecFields = (upstream: KubeObject, otherUpstream: KubeObject
  * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua).
  */
 const usesConsistentHashing = (upstream: KubeObject): boolean =>
-  [getSpec(upstream), ...listOf(getSpec(upstream)['portLevelSettings']).map(fieldsOf)].some(
-    ({ loadbalancer }) => fieldsOf(loadbalancer)['type'] === 'chash',
+  [getSpec(upstream), ...asArray(getSpec(upstream)['portLevelSettings']).map(asRecord)].some(
+    ({ loadbalancer }) => asRecord(loadbalancer)['type'] === 'chash',
   );
 
 /**
  * Checks that the canary Service has the same ApisixUpstream settings as stable. Otherwise APISIX would connect to the
  * two versions differently.
  */
-const checkCanaryApisixUpstream: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
+const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
   const [stable] = listApisixUpstreamRefs(target, target.service);
   const [canary] = listApisixUpstreamRefs(target, target.canaryService);
   const [stableUpstream, canaryUpstream] = [stable, canary].map((ref) =>
-    ref === undefined ? null : objectIn(cache, ref),
+    ref === undefined ? null : getCachedObject(cache, ref),
   );
   if (stable === undefined || canary === undefined || stableUpstream == null) return [];
 
   const affinityFindings = usesConsistentHashing(stableUpstream)
-    ? [stickyFinding({ ref: stable }, 'loadbalancer chash')]
+    ? [buildPodAffinityFinding({ ref: stable }, 'loadbalancer chash')]
     : [];
-  if (target.companions.some(({ ref }) => refKey(ref) === refKey(canary))) return affinityFindings;
+  if (target.companions.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary))) return affinityFindings;
   if (canaryUpstream == null)
     return [
-      finding(
+      createFinding(
         'apisix-upstream-mismatch',
-        refText(stable),
-        `${refText(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
-        `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${refText(canary)} with the same spec.`,
+        formatObjectRef(stable),
+        `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
+        `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
         { allow: `${stable.kind}/${stable.name}` },
       ),
       ...affinityFindings,
     ];
   const fields = listDifferingSpecFields(stableUpstream, canaryUpstream);
   if (fields.length === 0) return affinityFindings;
-  const message = `${refText(canary)} differs from ${refText(stable)} in ${fields.slice(0, 5).join(', ')}`;
+  const message = `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${fields.slice(0, 5).join(', ')}`;
   const advice = `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`;
   return [
-    finding('apisix-upstream-mismatch', refText(stable), message, advice, { severity: 'warning' }),
+    createFinding('apisix-upstream-mismatch', formatObjectRef(stable), message, advice, { severity: 'warning' }),
     ...affinityFindings,
   ];
 };
 
 /** The preview pod has its own Service, which also needs an ApisixUpstream if stable has one. */
-const checkPreviewApisixUpstream: NonNullable<WeightedRouter['checkRelated']> = (cache, target) => {
+const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
   const [stable] = listApisixUpstreamRefs(target, target.service);
   const [preview] = listApisixUpstreamRefs(target, target.preview?.own?.service);
-  if (stable === undefined || preview === undefined || objectIn(cache, stable) === null) return [];
-  if (objectIn(cache, preview) !== null) return [];
+  if (stable === undefined || preview === undefined || getCachedObject(cache, stable) === null) return [];
+  if (getCachedObject(cache, preview) !== null) return [];
   return [
-    finding(
+    createFinding(
       'apisix-upstream-mismatch',
-      refText(stable),
-      `${refText(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
-      `Create a permanent ${refText(preview)} with the same spec, or remove \`preview\`.`,
+      formatObjectRef(stable),
+      `${formatObjectRef(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
+      `Create a permanent ${formatObjectRef(preview)} with the same spec, or remove \`preview\`.`,
       { allow: `${stable.kind}/${stable.name}` },
     ),
   ];
 };
 
-const apisixRouteAdapter: Dialect = {
+const apisixRouteAdapter: RouteAdapter = {
   kind: APISIX_ROUTE,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   rules: parseApisixRouteRules,
   leads: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
-  ...namedEntries('serviceName', ({ text }) => text),
+  ...createBackendListWriters('serviceName', ({ text }) => text),
   check: checkApisixRoute,
   status: verifyApisixRouteStatus,
 };
 
-const apisixWeightedRouter = weightedRouter({
+const apisixWeightedRouter = createWeightedRouter({
   name: 'apisix',
   title: 'Apache APISIX: ApisixRoute',
   dialects: [apisixRouteAdapter],
@@ -432,4 +451,4 @@ const apisixWeightedRouter = weightedRouter({
 });
 
 /** The router for Apache APISIX, which sets weights in the ingress controller's ApisixRoutes. */
-export const apisix: TrafficRouter = withPreview(apisixWeightedRouter, [previewRoute]);
+export const apisixRouter: TrafficRouter = withPreviewRoutes(apisixWeightedRouter, [previewRoute]);

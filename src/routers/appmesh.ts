@@ -1,37 +1,37 @@
 import type { Finding } from '../findings/finding.ts';
-import { finding } from '../findings/finding.ts';
-import { conditionOf } from '../kube/objects/conditions.ts';
-import { addAt } from '../kube/objects/json-patch.ts';
+import { createFinding } from '../findings/finding.ts';
+import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { buildAddOperation } from '../kube/objects/json-patch.ts';
 import {
+  createObjectRef,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type ResourceKind,
-  refText,
 } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../util/shape.ts';
+import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { problem } from '../util/units.ts';
-import { routeFinding, splitsConnections } from './base/findings.ts';
-import { routeKind } from './base/kinds.ts';
-import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
+import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
+import { createRouteKind } from './base/kinds.ts';
+import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
 import {
-  addAfter,
-  copyOf,
-  type Described,
-  readEntries,
-  readRules,
-  removeEntry,
-  roleOf,
+  type BackendDescription,
+  buildInsertAfterOperation,
+  buildRemoveBackendOperations,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
 } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
-import { hasStable } from './base/weighted/rules.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
+import { hasStableBackend } from './base/weighted/rules.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
 
-const VIRTUAL_ROUTER = routeKind(API_VERSION, 'VirtualRouter', 'virtualrouters');
+const VIRTUAL_ROUTER = createRouteKind(API_VERSION, 'VirtualRouter', 'virtualrouters');
 const VIRTUAL_NODE: ResourceKind = { apiVersion: API_VERSION, kind: 'VirtualNode', plural: 'virtualnodes' };
 
 /**
@@ -41,18 +41,18 @@ const VIRTUAL_NODE: ResourceKind = { apiVersion: API_VERSION, kind: 'VirtualNode
 const PROTOCOLS = ['httpRoute', 'http2Route', 'grpcRoute', 'tcpRoute'] as const;
 
 const createWeightedTargetParser =
-  (routerNamespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
-    const node = fieldsOf(entry['virtualNodeRef']);
-    const name = textOf(node['name']);
-    const arn = textOf(entry['virtualNodeARN']);
-    const port = countOf(entry['port']);
-    const key = canonical([arn, node['namespace'] ?? routerNamespace, name, port]);
+  (routerNamespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
+    const node = asRecord(entry['virtualNodeRef']);
+    const name = asString(node['name']);
+    const arn = asString(entry['virtualNodeARN']);
+    const port = asCount(entry['port']);
+    const key = toCanonicalJson([arn, node['namespace'] ?? routerNamespace, name, port]);
     if (name === null) return arn === null ? null : { role: 'foreign', name: arn, pair: '', key, identity: [] };
     return {
       // A VirtualNode is assumed to have the same name as its Service. A pod gets its proxy from its VirtualNode when
       // it starts.
-      role: roleOf({ name, namespace: textOf(node['namespace']) ?? routerNamespace }, serviceNames),
+      role: classifyBackendService({ name, namespace: asString(node['namespace']) ?? routerNamespace }, serviceNames),
       name,
       pair: String(port),
       key,
@@ -60,20 +60,20 @@ const createWeightedTargetParser =
     };
   };
 
-const parseVirtualRouterRules: Dialect['rules'] = (object, serviceNames) => {
-  const list = fieldsOf(object['spec'])['routes'] ?? [];
+const parseVirtualRouterRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const list = asRecord(object['spec'])['routes'] ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return readRules(list, (route, index) => {
-    const protocol = PROTOCOLS.find((key) => isFields(fieldsOf(route)[key]));
+  return parseRouteRules(list, (route, index) => {
+    const protocol = PROTOCOLS.find((key) => isRecord(asRecord(route)[key]));
     if (protocol === undefined) return null;
-    const fields = fieldsOf(fieldsOf(route)[protocol]);
+    const fields = asRecord(asRecord(route)[protocol]);
     const text = `spec.routes[${index}].${protocol}`;
-    const targets = fieldsOf(fields['action'])['weightedTargets'];
+    const targets = asRecord(fields['action'])['weightedTargets'];
     const pointer = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
-    const backends = readEntries(targets, pointer, createWeightedTargetParser(namespace, serviceNames));
+    const backends = parseBackendList(targets, pointer, createWeightedTargetParser(namespace, serviceNames));
     if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
-    const signature = canonical([fieldsOf(route)['name'], protocol, fields['match']]);
+    const signature = toCanonicalJson([asRecord(route)['name'], protocol, fields['match']]);
     return { index, text, signature, backends, form: null };
   });
 };
@@ -81,25 +81,25 @@ const parseVirtualRouterRules: Dialect['rules'] = (object, serviceNames) => {
 /**
  * Returns true if the App Mesh controller has synced the current generation to AWS, and the VirtualRouter is active.
  */
-const isSyncedToAws = ({ object }: Route): boolean => {
-  const { observedGeneration } = fieldsOf(object['status']);
-  const activeCondition = conditionOf(object['status'], 'VirtualRouterActive');
+const isSyncedToAws = ({ object }: WeightedRoute): boolean => {
+  const { observedGeneration } = asRecord(object['status']);
+  const activeCondition = findStatusCondition(object['status'], 'VirtualRouterActive');
   return (
-    (countOf(observedGeneration) ?? 0) >= (object.metadata.generation ?? 0) && activeCondition?.['status'] === 'True'
+    (asCount(observedGeneration) ?? 0) >= (object.metadata.generation ?? 0) && activeCondition?.['status'] === 'True'
   );
 };
 
-const verifyVirtualRouterStatus: NonNullable<Dialect['status']> = (route) =>
+const verifyVirtualRouterStatus: NonNullable<RouteAdapter['status']> = (route) =>
   isSyncedToAws(route)
     ? null
-    : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${refText(route.ref)}` };
+    : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${formatObjectRef(route.ref)}` };
 
 /** An App Mesh controller that has not synced the current spec would not sync a weight either. */
-const checkVirtualRouterActive = (route: Route): readonly Finding[] =>
+const checkVirtualRouterActive = (route: WeightedRoute): readonly Finding[] =>
   isSyncedToAws(route)
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'route-not-accepted',
           route,
           ' is not active. The App Mesh controller has not synced its current spec to AWS',
@@ -107,14 +107,14 @@ const checkVirtualRouterActive = (route: Route): readonly Finding[] =>
         ),
       ];
 
-const checkVirtualRouter: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
-  const hasTcpRoute = route.rules.some((rule) => rule.text.includes('.tcpRoute') && hasStable(rule));
+const checkVirtualRouter: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) => {
+  const hasTcpRoute = route.rules.some((rule) => rule.text.includes('.tcpRoute') && hasStableBackend(rule));
   return isRolloutStarted
     ? []
-    : [...checkVirtualRouterActive(route), ...(hasTcpRoute ? [splitsConnections(route)] : [])];
+    : [...checkVirtualRouterActive(route), ...(hasTcpRoute ? [buildSplitsConnectionsFinding(route)] : [])];
 };
 
-const virtualRouterAdapter: Dialect = {
+const virtualRouterAdapter: RouteAdapter = {
   kind: VIRTUAL_ROUTER,
   // App Mesh allows weights from 0 to 100
   // (https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html) and 10 targets in a route
@@ -123,11 +123,13 @@ const virtualRouterAdapter: Dialect = {
   zeroWeightEntry: true,
   rules: parseVirtualRouterRules,
   insert: (_rule, stable, { canary }, { canaryService }) => {
-    const node = copyOf(fieldsOf(stable.fields['virtualNodeRef']), { name: canaryService });
-    return [addAfter(stable, copyOf(stable.fields, { virtualNodeRef: node, weight: canary }))];
+    const node = cloneJsonWithChanges(asRecord(stable.fields['virtualNodeRef']), { name: canaryService });
+    return [
+      buildInsertAfterOperation(stable, cloneJsonWithChanges(stable.fields, { virtualNodeRef: node, weight: canary })),
+    ];
   },
-  remove: removeEntry,
-  rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/virtualNodeRef/name`, service)]),
+  remove: buildRemoveBackendOperations,
+  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/virtualNodeRef/name`, service)]),
   check: checkVirtualRouter,
   status: verifyVirtualRouterStatus,
   fields: ({ text }, { service, canaryService }, isScaled) => {
@@ -138,7 +140,7 @@ const virtualRouterAdapter: Dialect = {
 };
 
 const buildVirtualNodeRef = ({ namespace }: Target, service: string | null): ObjectRef | null =>
-  service === null ? null : objectRef(VIRTUAL_NODE, namespace, service);
+  service === null ? null : createObjectRef(VIRTUAL_NODE, namespace, service);
 
 /**
  * The VirtualNode fields that must match between stable and the canary. They hold TLS, health checks, timeouts and
@@ -152,49 +154,52 @@ const checkVirtualNodeSettings = (
   ref: ObjectRef,
 ): readonly Finding[] => {
   if (stable === null) return [];
-  const [stableSpec, canarySpec] = [fieldsOf(stable['spec']), fieldsOf(canary['spec'])];
+  const [stableSpec, canarySpec] = [asRecord(stable['spec']), asRecord(canary['spec'])];
   const fields = CONNECTION_SETTINGS.filter(
-    (key) => canonical(stableSpec[key] ?? null) !== canonical(canarySpec[key] ?? null),
+    (key) => toCanonicalJson(stableSpec[key] ?? null) !== toCanonicalJson(canarySpec[key] ?? null),
   );
   if (fields.length === 0) return [];
   return [
-    finding(
+    createFinding(
       'appmesh-node-mismatch',
-      refText(ref),
-      `${refText(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
+      formatObjectRef(ref),
+      `${formatObjectRef(ref)} differs from VirtualNode ${stable.metadata.name} in ${fields.join(', ')}`,
       'Use the same settings so that both versions are comparable.',
     ),
   ];
 };
 
-const endOfSupportFinding = finding(
+const endOfSupportFinding = createFinding(
   'router-end-of-life',
   'route',
   'AWS App Mesh reached end of support on 2026-09-30. Weights take effect only while its control plane still responds',
   'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
 );
 
-const checkCanaryVirtualNode: NonNullable<Parameters<typeof weightedRouter>[0]['checkRelated']> = (cache, target) => {
+const checkCanaryVirtualNode: NonNullable<Parameters<typeof createWeightedRouter>[0]['checkRelated']> = (
+  cache,
+  target,
+) => {
   const ref = buildVirtualNodeRef(target, target.canaryService);
-  const node = ref === null ? null : objectIn(cache, ref);
+  const node = ref === null ? null : getCachedObject(cache, ref);
   const stableRef = buildVirtualNodeRef(target, target.service);
   if (ref === null) return [endOfSupportFinding];
   if (node !== null)
     return [
       endOfSupportFinding,
-      ...checkVirtualNodeSettings(stableRef === null ? null : objectIn(cache, stableRef), node, ref),
+      ...checkVirtualNodeSettings(stableRef === null ? null : getCachedObject(cache, stableRef), node, ref),
     ];
-  const missingNodeFinding = finding(
+  const missingNodeFinding = createFinding(
     'appmesh-node-missing',
-    refText(ref),
-    `${refText(ref)} does not exist. Canary pods need it for sidecar injection`,
+    formatObjectRef(ref),
+    `${formatObjectRef(ref)} does not exist. Canary pods need it for sidecar injection`,
     `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${ref.name}.`,
   );
   return [endOfSupportFinding, missingNodeFinding];
 };
 
 /** The router for AWS App Mesh. Each VirtualNode must have the same name as its Service. */
-export const appmesh: TrafficRouter = weightedRouter({
+export const appMeshRouter: TrafficRouter = createWeightedRouter({
   name: 'appmesh',
   title: 'AWS App Mesh (end of support): VirtualRouter',
   dialects: [virtualRouterAdapter],

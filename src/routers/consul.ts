@@ -1,22 +1,28 @@
 import type { Finding } from '../findings/finding.ts';
-import { conditionOf } from '../kube/objects/conditions.ts';
-import { type KubeObject, refText } from '../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { Verification } from '../rollout/model/traffic.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
-import { routeFinding } from './base/findings.ts';
-import type { Unsplit } from './base/kinds.ts';
-import { complaint } from './base/status.ts';
-import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
-import { type Described, type Listing, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
+import { createRouteFinding } from './base/findings.ts';
+import type { UnsplittableKindAdapter } from './base/kinds.ts';
+import { formatControllerMessage } from './base/status.ts';
+import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  type BackendListFormat,
+  classifyBackendService,
+  createBackendListWriters,
+  parseBackendList,
+} from './base/weighted/entries.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
 
 // Source paths in this file's comments refer to control-plane/ in github.com/hashicorp/consul-k8s at a507b1d
 // (2.1.0-dev). Paths under agent/ refer to github.com/hashicorp/consul 1.22.0.
 
 const GROUP = 'consul.hashicorp.com';
-const SERVICE_SPLITTER: RouteKind = {
+const SERVICE_SPLITTER: SupportedRouteKind = {
   apiVersion: `${GROUP}/v1alpha1`,
   kind: 'ServiceSplitter',
   plural: 'servicesplitters',
@@ -29,29 +35,31 @@ const SERVICE_SPLITTER: RouteKind = {
  * Consul's Go types omit empty fields and read missing ones as empty, so the two cases are equivalent
  * (api/v1alpha1/servicesplitter_types.go).
  */
-const asNonEmptyString = (value: unknown): string | null => textOf(value) || null;
+const asNonEmptyString = (value: unknown): string | null => asString(value) || null;
 
 /**
  * Returns the Consul service that a split routes to. It defaults to the name of the object itself (ToConsul, Validate).
  */
-const getSplitServiceName = (entry: Fields, { metadata }: KubeObject): string =>
+const getSplitServiceName = (entry: UnknownRecord, { metadata }: KubeObject): string =>
   asNonEmptyString(entry['service']) ?? metadata.name;
 
 /**
  * Returns true if a split names a partition, or a Consul namespace other than the object's. Consul Enterprise
  * namespaces may mirror Kubernetes namespaces (namespaces/namespaces.go, ConsulNamespace).
  */
-const targetsOtherNamespaceOrPartition = (entry: Fields, namespace: string): boolean =>
+const targetsOtherNamespaceOrPartition = (entry: UnknownRecord, namespace: string): boolean =>
   asNonEmptyString(entry['partition']) !== null || (asNonEmptyString(entry['namespace']) ?? namespace) !== namespace;
 
 const createConsulSplitParser =
-  (object: KubeObject, serviceNames: Sides) =>
-  (entry: Fields): Described => {
+  (object: KubeObject, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription => {
     const namespace = object.metadata.namespace ?? serviceNames.namespace;
     const name = getSplitServiceName(entry, object);
     const scope = [entry['serviceSubset'], entry['namespace'], entry['partition']].map(asNonEmptyString);
     return {
-      role: targetsOtherNamespaceOrPartition(entry, namespace) ? 'foreign' : roleOf({ name, namespace }, serviceNames),
+      role: targetsOtherNamespaceOrPartition(entry, namespace)
+        ? 'foreign'
+        : classifyBackendService({ name, namespace }, serviceNames),
       name,
       pair: '',
       key: [name, ...scope].join('/'),
@@ -63,11 +71,11 @@ const createConsulSplitParser =
  * A Consul split without a weight has weight 0, even if it is the only split. The field is a float32 that is omitted
  * when it is zero.
  */
-const SPLIT_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 0, decimals: 2 };
+const SPLIT_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 0, decimals: 2 };
 
-const parseServiceSplitterRules: Dialect['rules'] = (object, serviceNames) => {
-  const { splits } = fieldsOf(object['spec']);
-  const backends = readEntries(
+const parseServiceSplitterRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const { splits } = asRecord(object['spec']);
+  const backends = parseBackendList(
     splits,
     '/spec/splits',
     createConsulSplitParser(object, serviceNames),
@@ -89,21 +97,21 @@ const PERMANENT_ERROR_REASONS = ['ExternallyManagedConfigError', 'MigrationFaile
  * same reason as a failure to reach Consul, and both are retried at least every five seconds
  * (configentry_controller.go, setupWithManager).
  */
-const verifyServiceSplitterStatus: NonNullable<Dialect['status']> = ({ ref, object }): Verification | null => {
-  const syncedCondition = conditionOf(object['status'], 'Synced') ?? {};
+const verifyServiceSplitterStatus: NonNullable<RouteAdapter['status']> = ({ ref, object }): Verification | null => {
+  const syncedCondition = findStatusCondition(object['status'], 'Synced') ?? {};
   if (syncedCondition['status'] === 'True') return null;
-  const text = complaint(syncedCondition);
-  if (PERMANENT_ERROR_REASONS.includes(textOf(syncedCondition['reason']) ?? ''))
-    return { kind: 'refused', code: 'route-not-accepted', reason: `Consul rejected ${refText(ref)}: ${text}` };
-  return { kind: 'pending', waitingFor: `Consul to accept ${refText(ref)}${text === '' ? '' : ` (${text})`}` };
+  const text = formatControllerMessage(syncedCondition);
+  if (PERMANENT_ERROR_REASONS.includes(asString(syncedCondition['reason']) ?? ''))
+    return { kind: 'refused', code: 'route-not-accepted', reason: `Consul rejected ${formatObjectRef(ref)}: ${text}` };
+  return { kind: 'pending', waitingFor: `Consul to accept ${formatObjectRef(ref)}${text === '' ? '' : ` (${text})`}` };
 };
 
-const checkSplitterSynced = (route: Route): readonly Finding[] => {
-  const syncedCondition = conditionOf(route.object['status'], 'Synced');
+const checkSplitterSynced = (route: WeightedRoute): readonly Finding[] => {
+  const syncedCondition = findStatusCondition(route.object['status'], 'Synced');
   if (syncedCondition?.['status'] === 'True') return [];
-  const text = syncedCondition === null ? '' : complaint(syncedCondition);
+  const text = syncedCondition === null ? '' : formatControllerMessage(syncedCondition);
   return [
-    routeFinding(
+    createRouteFinding(
       'route-not-accepted',
       route,
       ` is not synced with Consul${text === '' ? ': its status has no condition Synced=True' : `: ${text}`}`,
@@ -118,10 +126,10 @@ const MIGRATE_ENTRY_ANNOTATION = `${GROUP}/migrate-entry`;
  * With the `migrate-entry` annotation, Consul accepts only the config that it already has (configentry_controller.go,
  * ReconcileEntry).
  */
-const checkMigrateEntryAnnotation = (route: Route): readonly Finding[] =>
+const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] =>
   route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] === 'true'
     ? [
-        routeFinding(
+        createRouteFinding(
           'consul-migrate-entry',
           route,
           ` has the annotation ${MIGRATE_ENTRY_ANNOTATION}, so Consul ignores changes to it`,
@@ -134,17 +142,17 @@ const checkMigrateEntryAnnotation = (route: Route): readonly Finding[] =>
  * Rejects a stable split with a subset, a partition or another namespace, because a copy of it would not route to the
  * canary correctly.
  */
-const checkStableSplitScope = (route: Route, serviceNames: Sides): readonly Finding[] => {
+const checkStableSplitScope = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
-  return listOf(fieldsOf(route.object['spec'])['splits'])
-    .map(fieldsOf)
+  return asArray(asRecord(route.object['spec'])['splits'])
+    .map(asRecord)
     .flatMap((entry, index): readonly Finding[] => {
       const location = `spec.splits[${index}]`;
       const subset = asNonEmptyString(entry['serviceSubset']);
       if (getSplitServiceName(entry, route.object) !== serviceNames.service) return [];
       if (targetsOtherNamespaceOrPartition(entry, namespace))
         return [
-          routeFinding(
+          createRouteFinding(
             'consul-split-scope',
             route,
             `: ${location} sets a Consul namespace or partition for service ${serviceNames.service}, which may not match Service ${serviceNames.service}`,
@@ -156,7 +164,7 @@ const checkStableSplitScope = (route: Route, serviceNames: Sides): readonly Find
       return subset === null
         ? []
         : [
-            routeFinding(
+            createRouteFinding(
               'consul-split-scope',
               route,
               `: ${location} routes to the subset ${subset} of service ${serviceNames.service}, but service ${serviceNames.canaryService} has no subsets`,
@@ -170,11 +178,11 @@ const checkStableSplitScope = (route: Route, serviceNames: Sides): readonly Find
  * Requests to a Consul service are split only by the ServiceSplitter with the same name
  * (agent/consul/discoverychain/compile.go).
  */
-const checkSplitterNameMatchesService = (route: Route, { service }: Sides): readonly Finding[] =>
+const checkSplitterNameMatchesService = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] =>
   route.ref.name === service
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'route-partial-split',
           route,
           `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`,
@@ -182,7 +190,7 @@ const checkSplitterNameMatchesService = (route: Route, { service }: Sides): read
         ),
       ];
 
-const checkServiceSplitter: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) =>
+const checkServiceSplitter: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) =>
   isRolloutStarted
     ? checkMigrateEntryAnnotation(route)
     : [
@@ -197,13 +205,13 @@ const checkServiceSplitter: NonNullable<Dialect['check']> = (route, serviceNames
  * (api/v1alpha1/servicesplitter_types.go, validate). A service without pods is allowed
  * (agent/consul/discoverychain/compile.go, getResolverNode).
  */
-const serviceSplitter: Dialect = {
+const serviceSplitter: RouteAdapter = {
   kind: SERVICE_SPLITTER,
   limits: { sum: { total: 100, decimals: 2 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
   rules: parseServiceSplitterRules,
-  ...namedEntries('service', ({ text }) => text),
+  ...createBackendListWriters('service', ({ text }) => text),
   check: checkServiceSplitter,
   status: verifyServiceSplitterStatus,
 };
@@ -212,7 +220,7 @@ const serviceSplitter: Dialect = {
  * A ServiceRouter's route passes through its destination's splitter, unless it targets a subset
  * (agent/consul/discoverychain/compile.go).
  */
-const serviceRouter: Unsplit = {
+const serviceRouter: UnsplittableKindAdapter = {
   kind: {
     apiVersion: SERVICE_SPLITTER.apiVersion,
     kind: 'ServiceRouter',
@@ -220,8 +228,8 @@ const serviceRouter: Unsplit = {
     versions: SERVICE_SPLITTER.versions,
   },
   leads: (object, { name }) =>
-    listOf(fieldsOf(object['spec'])['routes'])
-      .map((route) => fieldsOf(fieldsOf(route)['destination']))
+    asArray(asRecord(object['spec'])['routes'])
+      .map((route) => asRecord(asRecord(route)['destination']))
       .some(
         (destination) =>
           asNonEmptyString(destination['serviceSubset']) !== null && getSplitServiceName(destination, object) === name,
@@ -232,7 +240,7 @@ const serviceRouter: Unsplit = {
  * The router for Consul on Kubernetes. The callers' proxies split traffic according to a ServiceSplitter, and the
  * canary is a separate Consul service.
  */
-export const consul: TrafficRouter = weightedRouter({
+export const consulRouter: TrafficRouter = createWeightedRouter({
   name: 'consul',
   title: 'Consul: ServiceSplitter',
   dialects: [serviceSplitter],

@@ -1,48 +1,56 @@
 import type { Finding } from '../findings/finding.ts';
-import { conditionOf } from '../kube/objects/conditions.ts';
-import { addAt, removeAt, testOf } from '../kube/objects/json-patch.ts';
-import { type KubeObject, refText } from '../kube/objects/objects.ts';
+import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../kube/objects/json-patch.ts';
+import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { cohortService } from '../rollout/model/cohort.ts';
-import { cookiePattern } from '../rollout/model/cohort-text.ts';
+import { findCohortService } from '../rollout/model/cohort.ts';
+import { buildCohortCookiePattern } from '../rollout/model/cohort-text.ts';
 import type { Cohort, Verification } from '../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
+import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
-import { routeFinding, splitsConnections, stickyFinding } from './base/findings.ts';
-import { routeKind } from './base/kinds.ts';
-import { firstText, type PreviewRules, publicAddress } from './base/preview/dialect.ts';
+import { buildPodAffinityFinding, buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
+import { createRouteKind } from './base/kinds.ts';
+import { findFirstStringField, formatPublicAddress, type PreviewRulesAdapter } from './base/preview/dialect.ts';
 import { withPreviewRules } from './base/preview/inline-rules.ts';
-import { shortened } from './base/status.ts';
-import type { Backend, Dialect, Route, Rule, Sides } from './base/weighted/dialect.ts';
-import { addAfter, copyOf, type Described, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
-import { hasStable } from './base/weighted/rules.ts';
+import { truncateQuotedText } from './base/status.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  buildInsertAfterOperation,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  createBackendListWriters,
+  parseBackendList,
+} from './base/weighted/entries.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
+import { hasStableBackend } from './base/weighted/rules.ts';
 
 /**
  * Replaces `%CONTOUR_SERVICE_NAME%` in a backend's headers with its Service's name, so that a copy for another Service
  * sends the same headers as stable, above all Host (internal/dag/httpproxy_processor.go at v1.33.8).
  */
-const expandServiceNamePlaceholder = (entry: Fields): Fields =>
-  fieldsOf(JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry['name']))));
+const expandServiceNamePlaceholder = (entry: UnknownRecord): UnknownRecord =>
+  asRecord(JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry['name']))));
 
-const listHttpProxyRoutes = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['routes']).map(fieldsOf);
-const listRouteServices = (route: Fields): readonly Fields[] => listOf(route['services']).map(fieldsOf);
-const listRouteConditions = (route: Fields): readonly Fields[] => listOf(route['conditions']).map(fieldsOf);
-const listHeaderConditions = (route: Fields): readonly Fields[] =>
-  listRouteConditions(route).flatMap(({ header }) => (header === undefined ? [] : [fieldsOf(header)]));
+const listHttpProxyRoutes = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['routes']).map(asRecord);
+const listRouteServices = (route: UnknownRecord): readonly UnknownRecord[] => asArray(route['services']).map(asRecord);
+const listRouteConditions = (route: UnknownRecord): readonly UnknownRecord[] =>
+  asArray(route['conditions']).map(asRecord);
+const listHeaderConditions = (route: UnknownRecord): readonly UnknownRecord[] =>
+  listRouteConditions(route).flatMap(({ header }) => (header === undefined ? [] : [asRecord(header)]));
 
 /**
  * A cookie is matched with `contains` as well as `regex`, because Contour only supports `regex` since 1.26
  * (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore it, and send all users to the preview.
  */
-const buildCohortConditions = (cohort: Cohort): readonly Fields[] => {
+const buildCohortConditions = (cohort: Cohort): readonly UnknownRecord[] => {
   const { kind, name, value } = cohort;
   return kind === 'header'
     ? [{ header: { name, exact: value } }]
     : [
         { header: { name: 'Cookie', contains: `${name}=${value}` } },
-        { header: { name: 'Cookie', regex: cookiePattern(cohort) } },
+        { header: { name: 'Cookie', regex: buildCohortCookiePattern(cohort) } },
       ];
 };
 
@@ -51,28 +59,30 @@ const buildCohortConditions = (cohort: Cohort): readonly Fields[] => {
  * preview Service, which stays in the route even at weight 0.
  */
 const isPreviewRoute = (route: unknown, targetService: string | null, cohort: Cohort | undefined): boolean => {
-  const hasCondition = (expectedCondition: Fields): boolean =>
-    listRouteConditions(fieldsOf(route)).some((condition) => canonical(condition) === canonical(expectedCondition));
+  const hasCondition = (expectedCondition: UnknownRecord): boolean =>
+    listRouteConditions(asRecord(route)).some(
+      (condition) => toCanonicalJson(condition) === toCanonicalJson(expectedCondition),
+    );
   return (
     cohort !== undefined &&
-    listRouteServices(fieldsOf(route)).some(({ name }) => name === targetService) &&
+    listRouteServices(asRecord(route)).some(({ name }) => name === targetService) &&
     buildCohortConditions(cohort).some(hasCondition)
   );
 };
 
 /** Finds stable's backend in a route if it gets traffic. If no backend has a weight, Contour splits traffic evenly. */
-const findActiveStableBackend = (route: Fields, service: string): Fields | null => {
+const findActiveStableBackend = (route: UnknownRecord, service: string): UnknownRecord | null => {
   const backends = listRouteServices(route).filter(({ mirror }) => mirror !== true);
   const isEvenSplit = backends.every(({ weight }) => Number(weight ?? 0) === 0);
   return backends.find(({ name, weight }) => name === service && (isEvenSplit || Number(weight ?? 0) > 0)) ?? null;
 };
 
-const buildPreviewRoute = (route: Fields, entry: Fields, targetService: string, cohort: Cohort): Json =>
-  copyOf({
+const buildPreviewRoute = (route: UnknownRecord, entry: UnknownRecord, targetService: string, cohort: Cohort): Json =>
+  cloneJsonWithChanges({
     ...route,
     conditions: [...listRouteConditions(route), ...buildCohortConditions(cohort)],
     services: [
-      { ...fieldsOf(expandServiceNamePlaceholder(entry)), name: targetService, weight: 1 },
+      { ...asRecord(expandServiceNamePlaceholder(entry)), name: targetService, weight: 1 },
       { ...entry, weight: 0 },
       ...listRouteServices(route).filter(({ mirror }) => mirror === true),
     ],
@@ -82,24 +92,30 @@ const buildPreviewRoute = (route: Fields, entry: Fields, targetService: string, 
  * Among routes with the same path and method, Contour prefers the most header conditions, and then the most query
  * parameters.
  */
-const computeRoutePrecedence = (route: Fields): readonly [place: string, headers: number, parameters: number] => {
-  const isMethodHeader = ({ name }: Fields): boolean => name === ':method';
+const computeRoutePrecedence = (
+  route: UnknownRecord,
+): readonly [place: string, headers: number, parameters: number] => {
+  const isMethodHeader = ({ name }: UnknownRecord): boolean => name === ':method';
   const paths = listRouteConditions(route).flatMap(({ prefix, exact, regex }) =>
-    [prefix, exact, regex].some((value) => textOf(value))
-      ? [[prefix, exact, regex].map((value) => textOf(value) ?? '')]
+    [prefix, exact, regex].some((value) => asString(value))
+      ? [[prefix, exact, regex].map((value) => asString(value) ?? '')]
       : [],
   );
   const path = paths.length === 0 ? [['/', '', '']] : paths;
   const headers = listHeaderConditions(route);
   return [
-    canonical([path, headers.some(isMethodHeader)]),
+    toCanonicalJson([path, headers.some(isMethodHeader)]),
     headers.filter((header) => !isMethodHeader(header)).length,
     listRouteConditions(route).filter(({ queryParameter }) => queryParameter !== undefined).length,
   ];
 };
 
 /** Returns true if a route to another backend takes precedence over this route, but not over its preview copy. */
-const wouldPreviewOverrideRoute = (otherRoute: Fields, route: Fields, addedHeaderCount: number): boolean => {
+const wouldPreviewOverrideRoute = (
+  otherRoute: UnknownRecord,
+  route: UnknownRecord,
+  addedHeaderCount: number,
+): boolean => {
   const [[otherPathKey, otherHeaders, otherParameters], [pathKey, headers, parameters]] = [
     computeRoutePrecedence(otherRoute),
     computeRoutePrecedence(route),
@@ -116,7 +132,7 @@ const wouldPreviewOverrideRoute = (otherRoute: Fields, route: Fields, addedHeade
  * invalid. A route's position in the list does not matter: https://github.com/projectcontour/contour at v1.33.6
  * (internal/sorter/sorter.go, compareRoutesByMethodHeaderQueryParams).
  */
-const previewRules: PreviewRules = {
+const previewRules: PreviewRulesAdapter = {
   // Envoy may receive a route before the cluster that it references, and returns 503 in the meantime
   // (e2e/stack/README.md).
   standsClosedFirst: true,
@@ -128,8 +144,8 @@ const previewRules: PreviewRules = {
     });
     const cohortConditions = buildCohortConditions(cohort);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    const matchesOnCohortHeader = ({ route }: { readonly route: Fields }): boolean =>
-      listHeaderConditions(route).some(({ name }) => textOf(name)?.toLowerCase() === header.toLowerCase());
+    const matchesOnCohortHeader = ({ route }: { readonly route: UnknownRecord }): boolean =>
+      listHeaderConditions(route).some(({ name }) => asString(name)?.toLowerCase() === header.toLowerCase());
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
     if (stableRoutes.some(matchesOnCohortHeader)) return problem(`its rules already match on the header ${header}`);
     const conflictIndex = routes.findIndex(
@@ -143,16 +159,16 @@ const previewRules: PreviewRules = {
       );
     return ok(
       stableRoutes.map(({ route, entry }) =>
-        addAt('/spec/routes/-', buildPreviewRoute(route, entry, targetService, cohort)),
+        buildAddOperation('/spec/routes/-', buildPreviewRoute(route, entry, targetService, cohort)),
       ),
     );
   },
   address: (object, service) => {
     const route = listHttpProxyRoutes(object).find((candidate) => findActiveStableBackend(candidate, service) !== null);
     const paths = listRouteConditions(route ?? {}).flatMap(
-      (condition) => firstText(condition, 'prefix', 'exact') ?? [],
+      (condition) => findFirstStringField(condition, 'prefix', 'exact') ?? [],
     );
-    return publicAddress(fieldsOf(fieldsOf(object['spec'])['virtualhost'])['fqdn'], paths[0]);
+    return formatPublicAddress(asRecord(asRecord(object['spec'])['virtualhost'])['fqdn'], paths[0]);
   },
   rules: (object, service, preview, cohort) =>
     listHttpProxyRoutes(object).flatMap((route, index) => {
@@ -169,10 +185,10 @@ const previewRules: PreviewRules = {
       return [
         {
           service: entries.find(({ weight }) => Number(weight ?? 0) > 0)?.name ?? '',
-          identity: entries.map((entry) => testOf(`${entry.at}/name`, entry.name)),
+          identity: entries.map((entry) => buildTestOperation(`${entry.at}/name`, entry.name)),
           point: (targetService) =>
-            entries.map((entry) => addAt(`${entry.at}/weight`, entry.name === targetService ? 1 : 0)),
-          remove: [removeAt(pointer)],
+            entries.map((entry) => buildAddOperation(`${entry.at}/weight`, entry.name === targetService ? 1 : 0)),
+          remove: [buildRemoveOperation(pointer)],
         },
       ];
     }),
@@ -181,20 +197,20 @@ const previewRules: PreviewRules = {
 
 // The HTTPProxy API reference: https://projectcontour.io/docs/1.33/config/api/
 
-const HTTP_PROXY = routeKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
+const HTTP_PROXY = createRouteKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 
 /** An HTTPProxy can route only to Services in its own namespace. */
 const createHttpProxyBackendParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
-    const name = textOf(entry['name']);
-    const port = countOf(entry['port']);
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
+    const name = asString(entry['name']);
+    const port = asCount(entry['port']);
     if (name === null) return null;
     return {
-      role: roleOf({ name, namespace }, serviceNames),
+      role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: canonical([port, entry['protocol'] ?? null]),
-      key: canonical([name, port]),
+      pair: toCanonicalJson([port, entry['protocol'] ?? null]),
+      key: toCanonicalJson([name, port]),
       identity: ['/name', '/port'],
     };
   };
@@ -208,9 +224,9 @@ const parseHttpProxyBackends = (
   list: unknown,
   pointer: string,
   namespace: string,
-  serviceNames: Sides,
+  serviceNames: ServiceNames,
 ): readonly Backend[] | null => {
-  const entries = readEntries(list, pointer, createHttpProxyBackendParser(namespace, serviceNames), {
+  const entries = parseBackendList(list, pointer, createHttpProxyBackendParser(namespace, serviceNames), {
     weight: 'weight',
     absent: () => 0,
   });
@@ -222,20 +238,26 @@ const parseHttpProxyBackends = (
 const TCP_PROXY_SERVICES_PATH = 'spec.tcpproxy.services';
 const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
 
-const parseHttpProxyRules: Dialect['rules'] = (object, serviceNames) => {
-  const { routes = [], tcpproxy } = fieldsOf(object['spec']);
+const parseHttpProxyRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const { routes = [], tcpproxy } = asRecord(object['spec']);
   if (!Array.isArray(routes)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  const routeRules: Rule[] = [];
+  const routeRules: RouteRule[] = [];
   for (const [index, route] of routes.entries()) {
-    if (isPreviewRoute(route, cohortService(serviceNames), serviceNames.preview?.cohort)) continue;
+    if (isPreviewRoute(route, findCohortService(serviceNames), serviceNames.preview?.cohort)) continue;
     const text = `spec.routes[${index}].services`;
-    const services = isFields(route) ? (route['services'] ?? []) : null;
+    const services = isRecord(route) ? (route['services'] ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
     if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
-    routeRules.push({ index, text, signature: canonical(fieldsOf(route)['conditions'] ?? []), backends, form: null });
+    routeRules.push({
+      index,
+      text,
+      signature: toCanonicalJson(asRecord(route)['conditions'] ?? []),
+      backends,
+      form: null,
+    });
   }
-  if (!isFields(tcpproxy)) return ok(routeRules);
+  if (!isRecord(tcpproxy)) return ok(routeRules);
   const text = TCP_PROXY_SERVICES_PATH;
   const backends = parseHttpProxyBackends(
     tcpproxy['services'] ?? [],
@@ -247,28 +269,29 @@ const parseHttpProxyRules: Dialect['rules'] = (object, serviceNames) => {
   return ok([...routeRules, { index: routes.length, text, signature: 'tcpproxy', backends, form: null }]);
 };
 
-const findValidCondition = ({ object }: Pick<Route, 'object'>): Fields | null => conditionOf(object['status'], 'Valid');
+const findValidCondition = ({ object }: Pick<WeightedRoute, 'object'>): UnknownRecord | null =>
+  findStatusCondition(object['status'], 'Valid');
 
 /** Contour puts error details in the condition's `errors` list, in addition to its message. */
-const formatConditionErrors = (validCondition: Fields): string => {
-  const errors = listOf(validCondition['errors']).map((error) => textOf(fieldsOf(error)['message']));
-  return shortened([textOf(validCondition['message']), ...errors].filter((part) => part).join(': '));
+const formatConditionErrors = (validCondition: UnknownRecord): string => {
+  const errors = asArray(validCondition['errors']).map((error) => asString(asRecord(error)['message']));
+  return truncateQuotedText([asString(validCondition['message']), ...errors].filter((part) => part).join(': '));
 };
 
-const hasOnlyMissingServiceErrors = (validCondition: Fields): boolean => {
-  const errors = listOf(validCondition['errors']).map(fieldsOf);
+const hasOnlyMissingServiceErrors = (validCondition: UnknownRecord): boolean => {
+  const errors = asArray(validCondition['errors']).map(asRecord);
   return errors.length > 0 && errors.every(({ reason }) => reason === 'ServiceUnresolvedReference');
 };
 
 /**
  * Contour's `Valid` condition includes the generation that it refers to, so it can confirm a weight (internal/status).
  */
-const verifyHttpProxyStatus: NonNullable<Dialect['status']> = (route): Verification | null => {
+const verifyHttpProxyStatus: NonNullable<RouteAdapter['status']> = (route): Verification | null => {
   const validCondition = findValidCondition(route);
-  const name = refText(route.ref);
+  const name = formatObjectRef(route.ref);
   if (
     validCondition === null ||
-    (countOf(validCondition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0)
+    (asCount(validCondition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0)
   )
     return { kind: 'pending', waitingFor: `Contour to accept ${name}` };
   if (validCondition['status'] === 'True') return null;
@@ -286,11 +309,11 @@ const verifyHttpProxyStatus: NonNullable<Dialect['status']> = (route): Verificat
   };
 };
 
-const checkHttpProxyAccepted = (route: Route, isRolloutStarted: boolean): readonly Finding[] => {
+const checkHttpProxyAccepted = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
   const validCondition = findValidCondition(route);
   if (validCondition === null)
     return [
-      routeFinding(
+      createRouteFinding(
         'route-not-accepted',
         route,
         ' has no status from Contour. Check that Contour is running and that the ingress class matches',
@@ -298,7 +321,7 @@ const checkHttpProxyAccepted = (route: Route, isRolloutStarted: boolean): readon
     ];
   if (validCondition['status'] === 'True' || (isRolloutStarted && hasOnlyMissingServiceErrors(validCondition)))
     return [];
-  return [routeFinding('route-not-accepted', route, ` is not valid: ${formatConditionErrors(validCondition)}`)];
+  return [createRouteFinding('route-not-accepted', route, ` is not valid: ${formatConditionErrors(validCondition)}`)];
 };
 
 const STICKY_STRATEGIES = ['Cookie', 'RequestHash'];
@@ -307,25 +330,25 @@ const STICKY_STRATEGIES = ['Cookie', 'RequestHash'];
  * Reports a load balancing strategy that pins users to a pod:
  * https://projectcontour.io/docs/1.33/config/request-routing/#load-balancing-strategy
  */
-const checkSessionAffinity = (route: Route, rule: Rule): readonly Finding[] => {
-  const { routes, tcpproxy } = fieldsOf(route.object['spec']);
-  const ruleFields = rule.signature === 'tcpproxy' ? tcpproxy : listOf(routes)[rule.index];
-  const strategy = textOf(fieldsOf(fieldsOf(ruleFields)['loadBalancerPolicy'])['strategy']);
+const checkSessionAffinity = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+  const { routes, tcpproxy } = asRecord(route.object['spec']);
+  const ruleFields = rule.signature === 'tcpproxy' ? tcpproxy : asArray(routes)[rule.index];
+  const strategy = asString(asRecord(asRecord(ruleFields)['loadBalancerPolicy'])['strategy']);
   if (strategy === null || !STICKY_STRATEGIES.includes(strategy)) return [];
-  return [stickyFinding(route, `${rule.text}: loadBalancerPolicy ${strategy}`)];
+  return [buildPodAffinityFinding(route, `${rule.text}: loadBalancerPolicy ${strategy}`)];
 };
 
-const listIncludedProxyNames = (object: Route['object']): readonly string[] => {
-  const { includes, tcpproxy } = fieldsOf(object['spec']);
-  const includeEntries = [...listOf(includes), fieldsOf(tcpproxy)['include'], fieldsOf(tcpproxy)['includes']];
-  return includeEntries.flatMap((include) => textOf(fieldsOf(include)['name']) ?? []).slice(0, 5);
+const listIncludedProxyNames = (object: WeightedRoute['object']): readonly string[] => {
+  const { includes, tcpproxy } = asRecord(object['spec']);
+  const includeEntries = [...asArray(includes), asRecord(tcpproxy)['include'], asRecord(tcpproxy)['includes']];
+  return includeEntries.flatMap((include) => asString(asRecord(include)['name']) ?? []).slice(0, 5);
 };
 
-const checkRouteDelegation = (route: Route): readonly Finding[] => {
+const checkRouteDelegation = (route: WeightedRoute): readonly Finding[] => {
   const names = listIncludedProxyNames(route.object);
   if (names.length === 0) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-delegates',
       route,
       ' only includes other HTTPProxies and does not route to the Service itself',
@@ -334,35 +357,38 @@ const checkRouteDelegation = (route: Route): readonly Finding[] => {
   ];
 };
 
-const checkHttpProxy: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
-  const stableRules = route.rules.filter(hasStable);
+const checkHttpProxy: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) => {
+  const stableRules = route.rules.filter(hasStableBackend);
   return [
     ...checkHttpProxyAccepted(route, isRolloutStarted),
     ...(isRolloutStarted ? [] : stableRules.flatMap((rule) => checkSessionAffinity(route, rule))),
     ...(!isRolloutStarted && stableRules.some(({ text }) => text === TCP_PROXY_SERVICES_PATH)
-      ? [splitsConnections(route)]
+      ? [buildSplitsConnectionsFinding(route)]
       : []),
     ...(isRolloutStarted || stableRules.length > 0 ? [] : checkRouteDelegation(route)),
   ];
 };
 
-const insertCanaryBackend: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }) => [
-  addAfter(stable, copyOf(expandServiceNamePlaceholder(stable.fields), { name: canaryService, weight: canary })),
+const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }) => [
+  buildInsertAfterOperation(
+    stable,
+    cloneJsonWithChanges(expandServiceNamePlaceholder(stable.fields), { name: canaryService, weight: canary }),
+  ),
 ];
 
-const httpProxyAdapter: Dialect = {
+const httpProxyAdapter: RouteAdapter = {
   kind: HTTP_PROXY,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
   rules: parseHttpProxyRules,
-  ...namedEntries('name', ({ text }) => text),
+  ...createBackendListWriters('name', ({ text }) => text),
   insert: insertCanaryBackend,
   check: checkHttpProxy,
   status: verifyHttpProxyStatus,
 };
 
-const contourWeightedRouter = weightedRouter({
+const contourWeightedRouter = createWeightedRouter({
   name: 'contour',
   title: 'Contour: HTTPProxy',
   dialects: [httpProxyAdapter],
@@ -377,4 +403,4 @@ const contourWeightedRouter = weightedRouter({
 });
 
 /** The router for Contour, which sets weights in HTTPProxies. */
-export const contour: TrafficRouter = withPreviewRules(contourWeightedRouter, previewRules);
+export const contourRouter: TrafficRouter = withPreviewRules(contourWeightedRouter, previewRules);

@@ -1,79 +1,79 @@
 import type { Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
-import { hostForService, serviceOfHost } from '../kube/objects/service-host.ts';
-import { copiedLabels } from '../kube/objects/tracking.ts';
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { cookiePattern } from '../rollout/model/cohort-text.ts';
+import { parseServiceHost, replaceServiceInHost } from '../kube/objects/service-host.ts';
+import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { buildCohortCookiePattern } from '../rollout/model/cohort-text.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, textOf } from '../util/shape.ts';
+import { asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
-import { routeFinding, stickyFinding } from './base/findings.ts';
-import type { Unsplit } from './base/kinds.ts';
-import { type PreviewRoute, publicAddress } from './base/preview/dialect.ts';
-import { withPreview } from './base/preview/sibling.ts';
-import type { Main, SiblingDialect } from './base/sibling/dialect.ts';
-import { cameLater, siblingRouter } from './base/sibling/router.ts';
-import { shortened } from './base/status.ts';
-import { copyOf } from './base/weighted/entries.ts';
+import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
+import type { UnsplittableKindAdapter } from './base/kinds.ts';
+import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/dialect.ts';
+import { withPreviewRoutes } from './base/preview/sibling.ts';
+import type { SiblingRouteAdapter, UserRoute } from './base/sibling/dialect.ts';
+import { createSiblingRouter, toRouteChangedWarnings } from './base/sibling/router.ts';
+import { truncateQuotedText } from './base/status.ts';
+import { cloneJsonWithChanges } from './base/weighted/entries.ts';
 
-const getSpec = (object: KubeObject): Fields => fieldsOf(object['spec']);
+const getSpec = (object: KubeObject): UnknownRecord => asRecord(object['spec']);
 
 /**
  * The parts of a Mapping's `service`, such as `https://checkout.shop:443` (irbasemapping.py, normalize_service_name).
  */
-export interface Address {
+export interface MappingServiceAddress {
   readonly scheme: string;
   readonly host: string;
   readonly port: string;
 }
 
 /** Parses a Mapping's `service` field. Returns null if it is not a valid address. */
-const parseMappingServiceAddress = (mapping: Fields): Address | null => {
+const parseMappingServiceAddress = (mapping: UnknownRecord): MappingServiceAddress | null => {
   const [, scheme = '', host = '', port = ''] =
-    /^([a-z][a-z0-9+.-]*:\/\/)?([a-z0-9.-]+)(:\d{1,5})?$/i.exec(textOf(mapping['service']) ?? '') ?? [];
+    /^([a-z][a-z0-9+.-]*:\/\/)?([a-z0-9.-]+)(:\d{1,5})?$/i.exec(asString(mapping['service']) ?? '') ?? [];
   return host === '' ? null : { scheme, host, port };
 };
 
 /** Formats the same address with its host replaced by another Service in the same namespace. */
-const formatAddressForService = ({ scheme, host, port }: Address, service: string): string =>
-  `${scheme}${hostForService(host, service)}${port}`;
+const formatAddressForService = ({ scheme, host, port }: MappingServiceAddress, service: string): string =>
+  `${scheme}${replaceServiceInHost(host, service)}${port}`;
 
 /**
  * Adds the cohort's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
  * safe_regex.
  */
-const withCohortCondition = (spec: Fields, cohort: Cohort): Fields => {
+const withCohortCondition = (spec: UnknownRecord, cohort: Cohort): UnknownRecord => {
   const [field, name, value] =
     cohort.kind === 'header'
       ? ['headers', cohort.name, cohort.value]
-      : ['regex_headers', 'Cookie', cookiePattern(cohort)];
-  return { ...spec, [field]: { ...fieldsOf(spec[field]), [name]: value } };
+      : ['regex_headers', 'Cookie', buildCohortCookiePattern(cohort)];
+  return { ...spec, [field]: { ...asRecord(spec[field]), [name]: value } };
 };
 
-const hasHeaderCondition = ({ headers, regex_headers }: Fields, name: string): boolean =>
+const hasHeaderCondition = ({ headers, regex_headers }: UnknownRecord, name: string): boolean =>
   [headers, regex_headers]
-    .flatMap((conditions) => Object.keys(fieldsOf(conditions)))
+    .flatMap((conditions) => Object.keys(asRecord(conditions)))
     .some((header) => header.toLowerCase() === name.toLowerCase());
 
 const sumConditionLengths = (conditions: unknown, isPattern = false): number =>
-  Object.entries(fieldsOf(conditions)).reduce(
-    (sum, [name, value]) => sum + name.length + (textOf(value) ?? '*').length + (isPattern ? 1 : 0),
+  Object.entries(asRecord(conditions)).reduce(
+    (sum, [name, value]) => sum + name.length + (asString(value) ?? '*').length + (isPattern ? 1 : 0),
     0,
   );
 
-const getMappingHost = ({ hostname, host }: Fields): string => textOf(hostname) ?? textOf(host) ?? '';
+const getMappingHost = ({ hostname, host }: UnknownRecord): string => asString(hostname) ?? asString(host) ?? '';
 
 /**
  * Among Mappings with the same prefix, Emissary prefers the longest header conditions, and then the longest query
  * parameter conditions. Host and method count as headers. https://github.com/emissary-ingress/emissary at v4.1.0
  * (ir/irhttpmapping.py, _route_weight)
  */
-const computeMappingPrecedence = (spec: Fields): readonly [headers: number, parameters: number] => {
-  const [host, method] = [getMappingHost(spec), textOf(spec['method'])];
+const computeMappingPrecedence = (spec: UnknownRecord): readonly [headers: number, parameters: number] => {
+  const [host, method] = [getMappingHost(spec), asString(spec['method'])];
   const exactHeaders = {
     ...(host === '' ? {} : { ':authority': host }),
     ...(method === null ? {} : { ':method': method }),
-    ...fieldsOf(spec['headers']),
+    ...asRecord(spec['headers']),
   };
   return [
     sumConditionLengths(exactHeaders) + sumConditionLengths(spec['regex_headers'], true),
@@ -81,12 +81,12 @@ const computeMappingPrecedence = (spec: Fields): readonly [headers: number, para
   ];
 };
 
-const hasHigherPrecedence = (spec: Fields, otherSpec: Fields): boolean => {
+const hasHigherPrecedence = (spec: UnknownRecord, otherSpec: UnknownRecord): boolean => {
   const [a, b] = [computeMappingPrecedence(spec), computeMappingPrecedence(otherSpec)];
   return a[0] > b[0] || (a[0] === b[0] && a[1] > b[1]);
 };
 
-const mayShareHost = (spec: Fields, otherSpec: Fields): boolean => {
+const mayShareHost = (spec: UnknownRecord, otherSpec: UnknownRecord): boolean => {
   const hosts = [getMappingHost(spec), getMappingHost(otherSpec)];
   return hosts[0] === hosts[1] || hosts.some((host) => host === '' || host.includes('*'));
 };
@@ -95,7 +95,7 @@ const mayShareHost = (spec: Fields, otherSpec: Fields): boolean => {
  * The preview is a copy of the Mapping with an extra header condition:
  * https://www.getambassador.io/docs/emissary/latest/topics/using/headers/headers
  */
-const previewRoute: PreviewRoute = {
+const previewRoute: PreviewRouteAdapter = {
   isOf: ({ kind }) => kind === 'Mapping',
   copy: (object, _service, cohort) => {
     const { weight: _weight, stats_name, ...spec } = getSpec(object);
@@ -103,13 +103,13 @@ const previewRoute: PreviewRoute = {
     if (hasHeaderCondition(spec, header)) return problem(`it already matches on the header ${header}`);
     // The preview needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
-    const copy = copyOf({ ...withCohortCondition(spec, cohort), ...stats });
-    return ok({ labels: copiedLabels(object), fields: { spec: copy } });
+    const copy = cloneJsonWithChanges({ ...withCohortCondition(spec, cohort), ...stats });
+    return ok({ labels: buildLabelsForCopy(object), fields: { spec: copy } });
   },
   address: (object) => {
     const spec = getSpec(object);
     const isPattern = [spec['host_regex'], spec['prefix_regex']].includes(true);
-    return isPattern ? null : publicAddress(getMappingHost(spec), spec['prefix']);
+    return isPattern ? null : formatPublicAddress(getMappingHost(spec), spec['prefix']);
   },
   /** A Mapping with the same prefix and different conditions would lose the requests that also match the preview. */
   cannot: ({ object, siblings }, cohort) => {
@@ -119,7 +119,7 @@ const previewRoute: PreviewRoute = {
       const otherSpec = getSpec(sibling);
       return (
         otherSpec['prefix'] === spec['prefix'] &&
-        (countOf(otherSpec['precedence']) ?? 0) === (countOf(spec['precedence']) ?? 0) &&
+        (asCount(otherSpec['precedence']) ?? 0) === (asCount(spec['precedence']) ?? 0) &&
         otherSpec['shadow'] !== true &&
         mayShareHost(spec, otherSpec) &&
         hasHigherPrecedence(otherSpec, spec) &&
@@ -137,18 +137,18 @@ const previewRoute: PreviewRoute = {
       : [['/spec/service', address.host.split('.')[0] ?? '', (service) => formatAddressForService(address, service)]];
   },
   status: ({ object }) => {
-    const { state, reason } = fieldsOf(object['status']);
+    const { state, reason } = asRecord(object['status']);
     return state === 'Inactive'
       ? {
           kind: 'refused',
           code: 'route-not-accepted',
-          reason: `Emissary rejected the preview Mapping: ${textOf(reason) ?? ''}`,
+          reason: `Emissary rejected the preview Mapping: ${asString(reason) ?? ''}`,
         }
       : null;
   },
 };
 
-const MAPPING: RouteKind = {
+const MAPPING: SupportedRouteKind = {
   apiVersion: 'getambassador.io/v3alpha1',
   kind: 'Mapping',
   plural: 'mappings',
@@ -176,7 +176,7 @@ const MATCH_FIELDS = [
   'precedence',
 ] as const;
 
-const listMatchFieldValues = (spec: Fields): readonly unknown[] => MATCH_FIELDS.map((key) => spec[key] ?? null);
+const listMatchFieldValues = (spec: UnknownRecord): readonly unknown[] => MATCH_FIELDS.map((key) => spec[key] ?? null);
 
 /**
  * Computes the key by which Emissary groups Mappings (irhttpmapping.py, _group_id). It ignores whether host and prefix
@@ -184,32 +184,33 @@ const listMatchFieldValues = (spec: Fields): readonly unknown[] => MATCH_FIELDS.
  */
 const computeMappingGroupKey = (object: KubeObject): string => {
   const spec = getSpec(object);
-  const host = textOf(spec['hostname']) ?? textOf(spec['host']);
+  const host = asString(spec['hostname']) ?? asString(spec['host']);
   const labels = object.metadata.labels ?? {};
-  return canonical([
+  return toCanonicalJson([
     host === '*' ? null : host,
     host === null && Object.keys(labels).length > 0 ? labels : null,
     spec['prefix'],
-    textOf(spec['method']) ?? 'GET',
-    [spec['headers'], spec['regex_headers']].map(fieldsOf),
-    [spec['query_parameters'], spec['regex_query_parameters']].map(fieldsOf),
+    asString(spec['method']) ?? 'GET',
+    [spec['headers'], spec['regex_headers']].map(asRecord),
+    [spec['query_parameters'], spec['regex_query_parameters']].map(asRecord),
     spec['precedence'] ?? 0,
   ]);
 };
 
 /** Returns false for shadow and redirect Mappings, whose Service does not serve responses to users. */
-const isServingMapping = ({ shadow, host_redirect }: Fields): boolean => shadow !== true && host_redirect !== true;
+const isServingMapping = ({ shadow, host_redirect }: UnknownRecord): boolean =>
+  shadow !== true && host_redirect !== true;
 
-const formatHostAndPrefix = ({ hostname, host, prefix }: Fields): string => {
-  return shortened(`${textOf(hostname) ?? textOf(host) ?? '*'}${textOf(prefix) ?? ''}`, 80);
+const formatHostAndPrefix = ({ hostname, host, prefix }: UnknownRecord): string => {
+  return truncateQuotedText(`${asString(hostname) ?? asString(host) ?? '*'}${asString(prefix) ?? ''}`, 80);
 };
 
-const findMappingLocations: SiblingDialect['places'] = (object, namespace, service) => {
+const findMappingLocations: SiblingRouteAdapter['places'] = (object, namespace, service) => {
   const spec = getSpec(object);
   const address = parseMappingServiceAddress(spec);
-  if (textOf(spec['service']) === null || textOf(spec['prefix']) === null)
+  if (asString(spec['service']) === null || asString(spec['prefix']) === null)
     return problem('spec.service or spec.prefix is missing');
-  const serviceHost = address === null ? null : serviceOfHost(address.host, object.metadata.namespace ?? namespace);
+  const serviceHost = address === null ? null : parseServiceHost(address.host, object.metadata.namespace ?? namespace);
   if (
     address === null ||
     !isServingMapping(spec) ||
@@ -220,7 +221,7 @@ const findMappingLocations: SiblingDialect['places'] = (object, namespace, servi
   return ok([
     {
       text: formatHostAndPrefix(spec),
-      signature: canonical([listMatchFieldValues(spec), address.scheme.toLowerCase(), address.port]),
+      signature: toCanonicalJson([listMatchFieldValues(spec), address.scheme.toLowerCase(), address.port]),
     },
   ]);
 };
@@ -244,11 +245,11 @@ const buildCanaryMappingSpec = (object: KubeObject, canaryService: string): Json
 
 const WEIGHT_POINTER = '/spec/weight';
 
-const checkStableMappingUnweighted = (userRoute: Main): readonly Finding[] =>
+const checkStableMappingUnweighted = (userRoute: UserRoute): readonly Finding[] =>
   getSpec(userRoute.object)['weight'] === undefined
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'emissary-mapping-group',
           userRoute,
           " has a weight. Stable's Mapping must be unweighted to get the remaining traffic",
@@ -266,14 +267,14 @@ const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-servi
  * Reports Mapping settings under which the canary would be reached differently from stable, and that its copy cannot
  * correct.
  */
-const checkMappingBackendSettings = (userRoute: Main): readonly Finding[] => {
+const checkMappingBackendSettings = (userRoute: UserRoute): readonly Finding[] => {
   const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getSpec(userRoute.object);
-  const policy = textOf(fieldsOf(load_balancer)['policy']) ?? '';
+  const policy = asString(asRecord(load_balancer)['policy']) ?? '';
   return [
-    ...(BUILT_IN_RESOLVERS.includes(textOf(resolver) ?? 'endpoint')
+    ...(BUILT_IN_RESOLVERS.includes(asString(resolver) ?? 'endpoint')
       ? []
       : [
-          routeFinding(
+          createRouteFinding(
             'emissary-resolver',
             userRoute,
             ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service',
@@ -284,7 +285,7 @@ const checkMappingBackendSettings = (userRoute: Main): readonly Finding[] => {
     // (envoy/v3/v3route.py).
     ...(auto_host_rewrite === true
       ? [
-          routeFinding(
+          createRouteFinding(
             'emissary-host-rewrite',
             userRoute,
             " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header",
@@ -294,7 +295,7 @@ const checkMappingBackendSettings = (userRoute: Main): readonly Finding[] => {
       : []),
     ...(add_linkerd_headers === true
       ? [
-          routeFinding(
+          createRouteFinding(
             'mesh-destination-header',
             userRoute,
             ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable',
@@ -302,19 +303,21 @@ const checkMappingBackendSettings = (userRoute: Main): readonly Finding[] => {
           ),
         ]
       : []),
-    ...(['ring_hash', 'maglev'].includes(policy) ? [stickyFinding(userRoute, `load_balancer ${policy}`)] : []),
+    ...(['ring_hash', 'maglev'].includes(policy)
+      ? [buildPodAffinityFinding(userRoute, `load_balancer ${policy}`)]
+      : []),
   ];
 };
 
-const checkMappingStatusAndSettings = (userRoute: Main): readonly Finding[] => {
-  const { state, reason } = fieldsOf(userRoute.object['status']);
+const checkMappingStatusAndSettings = (userRoute: UserRoute): readonly Finding[] => {
+  const { state, reason } = asRecord(userRoute.object['status']);
   return [
     ...(state === 'Inactive'
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-not-accepted',
             userRoute,
-            ` is inactive${textOf(reason) ? `: ${String(reason).slice(0, 200)}` : ''}`,
+            ` is inactive${asString(reason) ? `: ${String(reason).slice(0, 200)}` : ''}`,
           ),
         ]
       : []),
@@ -326,7 +329,7 @@ const checkMappingStatusAndSettings = (userRoute: Main): readonly Finding[] => {
  * Rejects a second Mapping in stable's group. If a group's weights add up to more than 100, Emissary drops the whole
  * group (irbasemappinggroup.py).
  */
-const checkMappingGroupConflict = (userRoute: Main): readonly Finding[] => {
+const checkMappingGroupConflict = (userRoute: UserRoute): readonly Finding[] => {
   const group = computeMappingGroupKey(userRoute.object);
   const conflictingMapping = userRoute.siblings.find(
     (sibling) => computeMappingGroupKey(sibling) === group && getSpec(sibling)['shadow'] !== true,
@@ -334,7 +337,7 @@ const checkMappingGroupConflict = (userRoute: Main): readonly Finding[] => {
   return conflictingMapping === undefined
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'emissary-mapping-group',
           userRoute,
           ` shares ${formatHostAndPrefix(getSpec(userRoute.object))} with Mapping ${conflictingMapping.metadata.name}, so stable would not get all remaining traffic`,
@@ -348,17 +351,17 @@ const checkMappingGroupConflict = (userRoute: Main): readonly Finding[] => {
  * Weight 0 becomes a runtime fraction of 0, which matches no request (v3route.py).
  * https://www.getambassador.io/docs/emissary/latest/topics/using/canary
  */
-const mappingAdapter: SiblingDialect = {
+const mappingAdapter: SiblingRouteAdapter = {
   kind: MAPPING,
   parts: 100,
   nameLimit: 253,
   readsSiblings: true,
   places: findMappingLocations,
-  backends: (object) => [textOf(getSpec(object)['service']) ?? ''],
+  backends: (object) => [asString(getSpec(object)['service']) ?? ''],
   leads: (object) => (getSpec(object)['weight'] === 0 ? false : null),
   // The labels are copied because Emissary's Hosts select Mappings by label.
   copy: (object, { canaryService }) => ({
-    labels: copiedLabels(object),
+    labels: buildLabelsForCopy(object),
     fields: { spec: buildCanaryMappingSpec(object, canaryService) },
   }),
   // `ambassador_id` selects one of several Emissary installations:
@@ -374,14 +377,14 @@ const mappingAdapter: SiblingDialect = {
   none: 0,
   write: (share) => [[WEIGHT_POINTER, share / 100]],
   read: (object) => {
-    const weight = countOf(getSpec(object)['weight']);
+    const weight = asCount(getSpec(object)['weight']);
     return weight === null ? null : weight * 100;
   },
   field: 'spec.weight',
   check: (userRoute, _target, isRolloutStarted) => {
     const groupFindings = [...checkStableMappingUnweighted(userRoute), ...checkMappingGroupConflict(userRoute)];
     return isRolloutStarted
-      ? cameLater(groupFindings)
+      ? toRouteChangedWarnings(groupFindings)
       : [...groupFindings, ...checkMappingStatusAndSettings(userRoute)];
   },
 };
@@ -390,11 +393,11 @@ const mappingAdapter: SiblingDialect = {
  * A TCPMapping can route to the Service, but the rollout does not split it:
  * https://www.getambassador.io/docs/emissary/latest/topics/using/tcpmappings
  */
-const tcpMapping: Unsplit = {
+const tcpMapping: UnsplittableKindAdapter = {
   kind: { apiVersion: MAPPING.apiVersion, kind: 'TCPMapping', plural: 'tcpmappings', versions: MAPPING.versions },
   leads: (object, { namespace, name }) => {
     const spec = getSpec(object);
-    const serviceHost = serviceOfHost(
+    const serviceHost = parseServiceHost(
       parseMappingServiceAddress(spec)?.host ?? '',
       object.metadata.namespace ?? namespace,
     );
@@ -402,7 +405,7 @@ const tcpMapping: Unsplit = {
   },
 };
 
-const emissarySiblingRouter = siblingRouter({
+const emissarySiblingRouter = createSiblingRouter({
   name: 'emissary',
   title: 'Emissary-ingress: Mapping',
   dialect: mappingAdapter,
@@ -414,4 +417,4 @@ const emissarySiblingRouter = siblingRouter({
 });
 
 /** The router for Emissary-ingress (formerly Ambassador), which adds a second Mapping with a weight. */
-export const emissary: TrafficRouter = withPreview(emissarySiblingRouter, [previewRoute]);
+export const emissaryRouter: TrafficRouter = withPreviewRoutes(emissarySiblingRouter, [previewRoute]);

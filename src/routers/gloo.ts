@@ -1,53 +1,58 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { addAt, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
-import { type KubeObject, refText } from '../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { cookiePattern } from '../rollout/model/cohort-text.ts';
-import type { Cohort, Verification } from '../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
-import { type Json, ok, problem, type Result } from '../util/units.ts';
-import { routeFinding, stickyFinding } from './base/findings.ts';
-import { routeKind } from './base/kinds.ts';
-import { firstText, type PreviewRules, publicAddress } from './base/preview/dialect.ts';
-import { withPreviewRules } from './base/preview/inline-rules.ts';
-import { shortened } from './base/status.ts';
-import type { Backend, Dialect, Route, Sides } from './base/weighted/dialect.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
 import {
-  addAfter,
-  copyOf,
-  type Described,
-  identityTests,
-  type Listing,
-  readEntries,
-  readRules,
-  removeEntry,
-  roleOf,
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../kube/objects/json-patch.ts';
+import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { buildCohortCookiePattern } from '../rollout/model/cohort-text.ts';
+import type { Cohort, Verification } from '../rollout/model/traffic.ts';
+import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { type Json, ok, problem, type Result } from '../util/units.ts';
+import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
+import { createRouteKind } from './base/kinds.ts';
+import { findFirstStringField, formatPublicAddress, type PreviewRulesAdapter } from './base/preview/dialect.ts';
+import { withPreviewRules } from './base/preview/inline-rules.ts';
+import { truncateQuotedText } from './base/status.ts';
+import type { Backend, RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  type BackendListFormat,
+  buildBackendIdentityTests,
+  buildInsertAfterOperation,
+  buildRemoveBackendOperations,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
 } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
 
 /** Describes where a Gloo RouteTable or VirtualService keeps its list of routes. */
 interface GlooKindLayout {
-  readonly kind: RouteKind;
+  readonly kind: SupportedRouteKind;
   /** The field names on the path from `spec` to the list of routes. */
   readonly path: readonly string[];
 }
 
 /** Returns the value of the field that holds the routes. The caller must check that it is a list. */
 const getRoutesField = ({ path }: GlooKindLayout, object: KubeObject): unknown =>
-  path.reduce<unknown>((value, member) => fieldsOf(value)[member], object['spec']) ?? [];
+  path.reduce<unknown>((value, member) => asRecord(value)[member], object['spec']) ?? [];
 
 /**
  * A Gloo destination without a weight gets no traffic (projects/gloo/pkg/translator/route_config.go,
  * setWeightedClusters).
  */
-const DESTINATION_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 0 };
+const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 0 };
 
 /** The Service that a Gloo destination references, with a function that points the destination at another Service. */
 interface DestinationService {
   readonly service: string;
   readonly renamed: (service: string) => Json;
   /** The JSON Pointers to the fields that name the Service, relative to the destination. */
-  readonly identity: Described['identity'];
+  readonly identity: BackendDescription['identity'];
 }
 
 const PORT_NUMBER = /^[0-9]{1,5}$/;
@@ -58,54 +63,58 @@ const PORT_NUMBER = /^[0-9]{1,5}$/;
  * (projects/gloo/pkg/plugins/kubernetes/uds_convert.go).
  */
 const resolveDestinationService = (
-  destination: Fields,
-  { namespace, service, canaryService }: Sides,
+  destination: UnknownRecord,
+  { namespace, service, canaryService }: ServiceNames,
 ): DestinationService | null => {
-  const kube = fieldsOf(destination['kube']);
-  const ref = fieldsOf(kube['ref']);
-  const name = textOf(ref['name']);
+  const kube = asRecord(destination['kube']);
+  const ref = asRecord(kube['ref']);
+  const name = asString(ref['name']);
   if (name !== null) {
     const withService = (otherService: string) =>
-      copyOf(destination, { kube: copyOf(kube, { ref: copyOf(ref, { name: otherService }) }) });
+      cloneJsonWithChanges(destination, {
+        kube: cloneJsonWithChanges(kube, { ref: cloneJsonWithChanges(ref, { name: otherService }) }),
+      });
     return ref['namespace'] === namespace
       ? { service: name, renamed: withService, identity: ['/kube/ref/name'] }
       : null;
   }
-  const upstream = fieldsOf(destination['upstream']);
-  const upstreamName = textOf(upstream['name']) ?? '';
+  const upstream = asRecord(destination['upstream']);
+  const upstreamName = asString(upstream['name']) ?? '';
   for (const serviceName of [service, canaryService]) {
     const prefix = `${namespace}-${serviceName}-`;
     const port = upstreamName.slice(prefix.length);
     if (serviceName === null || !upstreamName.startsWith(prefix) || !PORT_NUMBER.test(port)) continue;
     const withService = (otherService: string) =>
-      copyOf(destination, { upstream: copyOf(upstream, { name: `${namespace}-${otherService}-${port}` }) });
+      cloneJsonWithChanges(destination, {
+        upstream: cloneJsonWithChanges(upstream, { name: `${namespace}-${otherService}-${port}` }),
+      });
     return { service: serviceName, renamed: withService, identity: ['/upstream/name'] };
   }
   return null;
 };
 
 const createGlooDestinationParser =
-  (serviceNames: Sides, pointerPrefix: string) =>
-  (destination: Fields): Described => {
+  (serviceNames: ServiceNames, pointerPrefix: string) =>
+  (destination: UnknownRecord): BackendDescription => {
     const destinationService = resolveDestinationService(destination, serviceNames);
-    const upstream = fieldsOf(destination['upstream']);
+    const upstream = asRecord(destination['upstream']);
     const { kube, upstream: _upstream, ...rest } = destination;
     return {
-      role: roleOf(
+      role: classifyBackendService(
         destinationService === null ? null : { name: destinationService.service, namespace: serviceNames.namespace },
         serviceNames,
       ),
       name:
         destinationService?.service ??
-        textOf(upstream['name']) ??
-        textOf(fieldsOf(fieldsOf(kube)['ref'])['name']) ??
+        asString(upstream['name']) ??
+        asString(asRecord(asRecord(kube)['ref'])['name']) ??
         '?',
-      pair: canonical([
-        isFields(kube) ? ['kube', fieldsOf(kube)['port'] ?? null] : ['upstream', upstream['namespace'] ?? null],
-        /-([0-9]+)$/.exec(textOf(upstream['name']) ?? '')?.[1] ?? null,
+      pair: toCanonicalJson([
+        isRecord(kube) ? ['kube', asRecord(kube)['port'] ?? null] : ['upstream', upstream['namespace'] ?? null],
+        /-([0-9]+)$/.exec(asString(upstream['name']) ?? '')?.[1] ?? null,
         rest,
       ]),
-      key: canonical(destination),
+      key: toCanonicalJson(destination),
       identity: (destinationService?.identity ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
     };
   };
@@ -114,9 +123,9 @@ const createGlooDestinationParser =
 const DESTINATION_FIELD_POINTER = '/destination';
 
 /** Parses a route's `single` destination, which gets all traffic and has no weight field. */
-const parseSingleDestination = (single: Fields, pointer: string, serviceNames: Sides): Backend => {
+const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceNames: ServiceNames): Backend => {
   const { role, name, pair, key, identity: members } = createGlooDestinationParser(serviceNames, '')(single);
-  const identity = identityTests(single, pointer, members);
+  const identity = buildBackendIdentityTests(single, pointer, members);
   const fields = { destination: single };
   return { role, name, pair, key, at: pointer, weightAt: `${pointer}/weight`, weight: 1, written: 1, identity, fields };
 };
@@ -125,14 +134,18 @@ const parseSingleDestination = (single: Fields, pointer: string, serviceNames: S
  * Parses the backends of a route action. Returns an empty list if it has none of its own, and null if the format is
  * unknown.
  */
-const parseRouteActionBackends = (action: Fields, pointer: string, serviceNames: Sides): readonly Backend[] | null => {
+const parseRouteActionBackends = (
+  action: UnknownRecord,
+  pointer: string,
+  serviceNames: ServiceNames,
+): readonly Backend[] | null => {
   const { single, multi } = action;
-  if (isFields(single)) return [parseSingleDestination(single, `${pointer}/single`, serviceNames)];
+  if (isRecord(single)) return [parseSingleDestination(single, `${pointer}/single`, serviceNames)];
   if (multi === undefined) return [];
-  const describeEntry = (entry: Fields): Described =>
-    createGlooDestinationParser(serviceNames, DESTINATION_FIELD_POINTER)(fieldsOf(entry['destination']));
-  return readEntries(
-    fieldsOf(multi)['destinations'],
+  const describeEntry = (entry: UnknownRecord): BackendDescription =>
+    createGlooDestinationParser(serviceNames, DESTINATION_FIELD_POINTER)(asRecord(entry['destination']));
+  return parseBackendList(
+    asRecord(multi)['destinations'],
     `${pointer}/multi/destinations`,
     describeEntry,
     DESTINATION_LIST_FORMAT,
@@ -154,30 +167,30 @@ interface GlooStatus {
 }
 
 /** Lists one status for each Gloo installation that reports on the route. These statuses have no generation. */
-const listGlooStatuses = ({ object }: Pick<Route, 'object'>): readonly GlooStatus[] =>
-  Object.values(fieldsOf(fieldsOf(object['status'])['statuses'])).map((glooStatus) => {
-    const { state, reason } = fieldsOf(glooStatus);
-    const text = shortened(textOf(reason) ?? '');
-    return { state: textOf(state) ?? STATUS_STATES[countOf(state) ?? 0] ?? '?', text };
+const listGlooStatuses = ({ object }: Pick<WeightedRoute, 'object'>): readonly GlooStatus[] =>
+  Object.values(asRecord(asRecord(object['status'])['statuses'])).map((glooStatus) => {
+    const { state, reason } = asRecord(glooStatus);
+    const text = truncateQuotedText(asString(reason) ?? '');
+    return { state: asString(state) ?? STATUS_STATES[asCount(state) ?? 0] ?? '?', text };
   });
 
-const formatGlooStatus = (route: Route, { state, text }: GlooStatus): string =>
-  `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${refText(route.ref)}: ${text}`;
+const formatGlooStatus = (route: WeightedRoute, { state, text }: GlooStatus): string =>
+  `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${formatObjectRef(route.ref)}: ${text}`;
 
 /**
  * An existing Gloo warning also blocks the rollout, because it could not be distinguished from one caused by the
  * canary.
  */
-const buildNotAcceptedFinding = (route: Route, glooStatus: GlooStatus): Finding =>
-  finding(
+const buildNotAcceptedFinding = (route: WeightedRoute, glooStatus: GlooStatus): Finding =>
+  createFinding(
     'route-not-accepted',
-    refText(route.ref),
+    formatObjectRef(route.ref),
     formatGlooStatus(route, glooStatus),
     'Fix the problem that Gloo reports, then retry.',
   );
 
 /** A Gloo warning counts as pending, because it usually means that discovery has not created an Upstream yet. */
-const verifyGlooRouteStatus = (route: Route): Verification | null => {
+const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null => {
   const statuses = listGlooStatuses(route);
   const rejection = statuses.find(({ state }) => state === 'Rejected');
   const warning = statuses.find(({ state }) => state === 'Warning');
@@ -185,72 +198,72 @@ const verifyGlooRouteStatus = (route: Route): Verification | null => {
     return { kind: 'refused', code: 'route-not-accepted', reason: formatGlooStatus(route, rejection) };
   return warning === undefined
     ? null
-    : { kind: 'pending', waitingFor: `Gloo to accept ${refText(route.ref)} (${warning.text})`, taken: true };
+    : { kind: 'pending', waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.text})`, taken: true };
 };
 
-const endOfLifeFinding = finding(
+const endOfLifeFinding = createFinding(
   'router-end-of-life',
   'route',
   'Open source Gloo Gateway reaches end of life on 2026-12-31 and gets no fixes after that',
   'Move the route to the Gateway API with kgateway: docs/routers/gateway-api.md.',
 );
 
-const listActionUpstreamNames = (action: Fields): readonly string[] =>
+const listActionUpstreamNames = (action: UnknownRecord): readonly string[] =>
   [
     action['single'],
-    ...listOf(fieldsOf(action['multi'])['destinations']).map((entry) => fieldsOf(entry)['destination']),
+    ...asArray(asRecord(action['multi'])['destinations']).map((entry) => asRecord(entry)['destination']),
   ]
-    .map((destination) => textOf(fieldsOf(fieldsOf(destination)['upstream'])['name']))
+    .map((destination) => asString(asRecord(asRecord(destination)['upstream'])['name']))
     .filter((name) => name !== null);
 
 /**
  * Describes the routes that may reach stable indirectly, through a delegated RouteTable, an UpstreamGroup or an
  * Upstream. The rollout cannot split those in this object.
  */
-const describeIndirectRoutes = (layout: GlooKindLayout, { object }: Route): readonly string[] =>
-  listOf(getRoutesField(layout, object)).flatMap((route, index) => {
-    const { delegateAction, routeAction } = fieldsOf(route);
+const describeIndirectRoutes = (layout: GlooKindLayout, { object }: WeightedRoute): readonly string[] =>
+  asArray(getRoutesField(layout, object)).flatMap((route, index) => {
+    const { delegateAction, routeAction } = asRecord(route);
     const text = `spec.${layout.path.join('.')}[${index}]`;
-    if (isFields(delegateAction)) return [`${text} delegates to another RouteTable`];
-    if (isFields(fieldsOf(routeAction)['upstreamGroup'])) return [`${text} routes to an UpstreamGroup`];
-    return listActionUpstreamNames(fieldsOf(routeAction)).map(
+    if (isRecord(delegateAction)) return [`${text} delegates to another RouteTable`];
+    if (isRecord(asRecord(routeAction)['upstreamGroup'])) return [`${text} routes to an UpstreamGroup`];
+    return listActionUpstreamNames(asRecord(routeAction)).map(
       (name) => `${text} routes to Upstream ${name.slice(0, MAX_UPSTREAM_NAME_LENGTH)}`,
     );
   });
 
-const checkUpstreamNameLength = (route: Route, serviceNames: Sides): readonly Finding[] =>
+const checkUpstreamNameLength = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
   route.rules.flatMap(({ text, backends }) =>
     backends
       .filter(({ role }) => role === 'stable')
       .flatMap(({ fields }) => {
-        const upstream = fieldsOf(fieldsOf(fields['destination'])['upstream']);
-        const port = /-([0-9]+)$/.exec(textOf(upstream['name']) ?? '')?.[1];
+        const upstream = asRecord(asRecord(fields['destination'])['upstream']);
+        const port = /-([0-9]+)$/.exec(asString(upstream['name']) ?? '')?.[1];
         const name = `${serviceNames.namespace}-${serviceNames.canaryService}-${port}`;
         if (port === undefined || name.length <= MAX_UPSTREAM_NAME_LENGTH) return [];
         const message = `: ${text} uses an Upstream. The discovered Upstream of Service ${serviceNames.canaryService} would get a truncated name that cannot be predicted`;
         const advice = 'Reference the Service directly with `kube: { ref: { name, namespace }, port }`.';
-        return [routeFinding('gloo-upstream-name', route, message, advice)];
+        return [createRouteFinding('gloo-upstream-name', route, message, advice)];
       }),
   );
 
-const getRouteOptions = (layout: GlooKindLayout, { object }: Route, index: number): Fields =>
-  fieldsOf(fieldsOf(listOf(getRoutesField(layout, object))[index])['options']);
+const getRouteOptions = (layout: GlooKindLayout, { object }: WeightedRoute, index: number): UnknownRecord =>
+  asRecord(asRecord(asArray(getRoutesField(layout, object))[index])['options']);
 
 /** Checks the `lbHash` and `subset` settings, which do not work as expected once the canary is a second destination. */
-const checkAffinityAndSubsets = (layout: GlooKindLayout, route: Route): readonly Finding[] =>
+const checkAffinityAndSubsets = (layout: GlooKindLayout, route: WeightedRoute): readonly Finding[] =>
   route.rules.flatMap(({ index, text, backends }) => {
     const stables = backends.filter(({ role }) => role === 'stable');
-    const subset = stables.find(({ fields }) => isFields(fieldsOf(fields['destination'])['subset']));
+    const subset = stables.find(({ fields }) => isRecord(asRecord(fields['destination'])['subset']));
     return [
-      ...(stables.length > 0 && isFields(getRouteOptions(layout, route, index)['lbHash'])
-        ? [stickyFinding(route, `${text}.options.lbHash`)]
+      ...(stables.length > 0 && isRecord(getRouteOptions(layout, route, index)['lbHash'])
+        ? [buildPodAffinityFinding(route, `${text}.options.lbHash`)]
         : []),
       // Gloo rejects a route whose subset is not defined by its Upstream (translator/route_config.go,
       // checkThatSubsetMatchesUpstream).
       ...(subset === undefined
         ? []
         : [
-            routeFinding(
+            createRouteFinding(
               'gloo-subset',
               route,
               `: ${text} routes to a subset of the Service. The canary's Upstream has subsets only if Service annotations define them`,
@@ -261,7 +274,7 @@ const checkAffinityAndSubsets = (layout: GlooKindLayout, route: Route): readonly
   });
 
 const createGlooRouteChecker =
-  (layout: GlooKindLayout): NonNullable<Dialect['check']> =>
+  (layout: GlooKindLayout): NonNullable<RouteAdapter['check']> =>
   (route, serviceNames, isRolloutStarted) => {
     const problemStatus = listGlooStatuses(route).find(
       ({ state }) => state === 'Rejected' || (state === 'Warning' && !isRolloutStarted),
@@ -276,7 +289,7 @@ const createGlooRouteChecker =
       ...statusFindings,
       ...checkUpstreamNameLength(route, serviceNames),
       ...checkAffinityAndSubsets(layout, route),
-      ...indirectRoutes.map((text) => routeFinding('gloo-indirect-destination', route, `: ${text}`, advice)),
+      ...indirectRoutes.map((text) => createRouteFinding('gloo-indirect-destination', route, `: ${text}`, advice)),
     ];
   };
 
@@ -286,15 +299,15 @@ const createGlooRouteChecker =
 const PREVIEW_ROUTE_PREFIX = 'canary-rollout-preview-';
 
 const isPreviewRoute = (route: unknown): boolean =>
-  textOf(fieldsOf(route)['name'])?.startsWith(PREVIEW_ROUTE_PREFIX) === true;
+  asString(asRecord(route)['name'])?.startsWith(PREVIEW_ROUTE_PREFIX) === true;
 
 /** The JSON Pointer to the only destination of a preview route. */
 const PREVIEW_DESTINATION_POINTER = `/routeAction/multi/destinations/0${DESTINATION_FIELD_POINTER}`;
 
-const buildCohortHeaderMatcher = (cohort: Cohort): Fields =>
+const buildCohortHeaderMatcher = (cohort: Cohort): UnknownRecord =>
   cohort.kind === 'header'
     ? { name: cohort.name, value: cohort.value }
-    : { name: 'Cookie', value: cookiePattern(cohort), regex: true };
+    : { name: 'Cookie', value: buildCohortCookiePattern(cohort), regex: true };
 
 interface PreviewServices {
   readonly namespace: string;
@@ -306,7 +319,7 @@ interface PreviewServices {
  * Points a destination at the preview Service, and drops its subset, which belongs to stable's Upstream. Returns null
  * if the destination is for neither of the two Services.
  */
-const pointDestinationAtPreview = (destination: Fields, { namespace, service, to }: PreviewServices): Json => {
+const pointDestinationAtPreview = (destination: UnknownRecord, { namespace, service, to }: PreviewServices): Json => {
   const { subset: _subset, ...withoutSubset } = destination;
   return (
     resolveDestinationService(withoutSubset, { namespace, service, canaryService: to, companions: [] })?.renamed(to) ??
@@ -316,28 +329,31 @@ const pointDestinationAtPreview = (destination: Fields, { namespace, service, to
 
 /** Finds the route's destination that sends traffic to stable. Returns null if there is none. */
 const findActiveStableDestination = (
-  route: Fields,
+  route: UnknownRecord,
   { namespace, service }: Omit<PreviewServices, 'to'>,
-): Fields | null => {
-  const { single, multi } = fieldsOf(route['routeAction']);
-  const entries = isFields(single)
+): UnknownRecord | null => {
+  const { single, multi } = asRecord(route['routeAction']);
+  const entries = isRecord(single)
     ? [{ destination: single, weight: 1 }]
-    : listOf(fieldsOf(multi)['destinations']).map(fieldsOf);
+    : asArray(asRecord(multi)['destinations']).map(asRecord);
   const serviceNames = { namespace, service, canaryService: null, companions: [] };
-  const isActiveStableEntry = (entry: Fields): boolean =>
+  const isActiveStableEntry = (entry: UnknownRecord): boolean =>
     Number(entry['weight'] ?? 0) > 0 &&
-    resolveDestinationService(fieldsOf(entry['destination']), serviceNames)?.service === service;
+    resolveDestinationService(asRecord(entry['destination']), serviceNames)?.service === service;
   return entries.find(isActiveStableEntry) ?? null;
 };
 
 const hasPredictableUpstreamName = (destination: unknown): boolean =>
-  (textOf(fieldsOf(fieldsOf(destination)['upstream'])['name']) ?? '').length <= MAX_UPSTREAM_NAME_LENGTH;
+  (asString(asRecord(asRecord(destination)['upstream'])['name']) ?? '').length <= MAX_UPSTREAM_NAME_LENGTH;
 
 /** Reads the Service that a preview route currently references. */
-const readPreviewRouteService = (route: Fields, namespace: string): ReturnType<typeof resolveDestinationService> => {
-  const [entry] = listOf(fieldsOf(fieldsOf(route['routeAction'])['multi'])['destinations']);
-  const destination = fieldsOf(fieldsOf(entry)['destination']);
-  const upstreamName = textOf(fieldsOf(destination['upstream'])['name']) ?? '';
+const readPreviewRouteService = (
+  route: UnknownRecord,
+  namespace: string,
+): ReturnType<typeof resolveDestinationService> => {
+  const [entry] = asArray(asRecord(asRecord(route['routeAction'])['multi'])['destinations']);
+  const destination = asRecord(asRecord(entry)['destination']);
+  const upstreamName = asString(asRecord(destination['upstream'])['name']) ?? '';
   const service = upstreamName.slice(namespace.length + 1).replace(/-\d+$/, '');
   return resolveDestinationService(destination, { namespace, service, canaryService: null, companions: [] });
 };
@@ -346,44 +362,49 @@ const readPreviewRouteService = (route: Fields, namespace: string): ReturnType<t
  * Builds the preview copy of a route. A Gloo route without matchers has the prefix `/`
  * (projects/gateway/pkg/defaults/matchers.go).
  */
-const buildPreviewRoute = (route: Fields, entry: Fields, names: PreviewServices, cohort: Cohort): Json => {
-  const matchers = listOf(route['matchers']).map(fieldsOf);
-  const destination = pointDestinationAtPreview(fieldsOf(entry['destination']), names);
-  return copyOf({
+const buildPreviewRoute = (
+  route: UnknownRecord,
+  entry: UnknownRecord,
+  names: PreviewServices,
+  cohort: Cohort,
+): Json => {
+  const matchers = asArray(route['matchers']).map(asRecord);
+  const destination = pointDestinationAtPreview(asRecord(entry['destination']), names);
+  return cloneJsonWithChanges({
     ...route,
     name: `${PREVIEW_ROUTE_PREFIX}${names.service}`,
     matchers: (matchers.length === 0 ? [{ prefix: '/' }] : matchers).map((matcher) => ({
       ...matcher,
-      headers: [...listOf(matcher['headers']), buildCohortHeaderMatcher(cohort)],
+      headers: [...asArray(matcher['headers']), buildCohortHeaderMatcher(cohort)],
     })),
     routeAction: { multi: { destinations: [{ ...entry, destination, weight: 1 }] } },
   });
 };
 
-const hasHeaderMatcher = (route: Fields, name: unknown): boolean =>
-  listOf(route['matchers'])
-    .flatMap((matcher) => listOf(fieldsOf(matcher)['headers']))
-    .some((header) => textOf(fieldsOf(header)['name'])?.toLowerCase() === String(name).toLowerCase());
+const hasHeaderMatcher = (route: UnknownRecord, name: unknown): boolean =>
+  asArray(route['matchers'])
+    .flatMap((matcher) => asArray(asRecord(matcher)['headers']))
+    .some((header) => asString(asRecord(header)['name'])?.toLowerCase() === String(name).toLowerCase());
 
 /**
  * Each preview route is inserted ahead of the route that it copies, because Gloo uses the first match. When Gloo merges
  * several RouteTables, it sorts only by path and method. https://github.com/solo-io/gloo at v1.22.1
  * (projects/gateway/pkg/translator/converter.go, visit; projects/gloo/pkg/utils/sort_routes.go)
  */
-const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewRules => {
+const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewRulesAdapter => {
   const locateRouteList = (
     object: KubeObject,
-  ): { readonly path: readonly string[]; readonly routes: readonly Fields[] } => {
+  ): { readonly path: readonly string[]; readonly routes: readonly UnknownRecord[] } => {
     const layout = layouts.find(({ kind }) => kind.kind === object.kind);
     return layout === undefined
       ? { path: [], routes: [] }
-      : { path: ['spec', ...layout.path], routes: listOf(getRoutesField(layout, object)).map(fieldsOf) };
+      : { path: ['spec', ...layout.path], routes: asArray(getRoutesField(layout, object)).map(asRecord) };
   };
   const buildInsertPreviewOperations = (
     object: KubeObject,
     names: PreviewServices,
     cohort: Cohort,
-  ): Result<readonly Operation[], string> => {
+  ): Result<readonly PatchOperation[], string> => {
     const { path, routes } = locateRouteList(object);
     const stableRoutes = routes.flatMap((route, index) => {
       const entry = isPreviewRoute(route) ? null : findActiveStableDestination(route, names);
@@ -395,7 +416,7 @@ const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewR
       return problem(`its rules already match on the header ${name}`);
     if (
       !stableRoutes.every(({ entry }) =>
-        hasPredictableUpstreamName(pointDestinationAtPreview(fieldsOf(entry['destination']), names)),
+        hasPredictableUpstreamName(pointDestinationAtPreview(asRecord(entry['destination']), names)),
       )
     )
       return problem(
@@ -406,7 +427,7 @@ const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewR
       [...stableRoutes]
         .reverse()
         .map(({ route, index, entry }) =>
-          addAt(`/${path.join('/')}/${index}`, buildPreviewRoute(route, entry, names, cohort)),
+          buildAddOperation(`/${path.join('/')}/${index}`, buildPreviewRoute(route, entry, names, cohort)),
         ),
     );
   };
@@ -418,13 +439,13 @@ const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewR
         cohort,
       ),
     address: (object, service) => {
-      const { domains } = fieldsOf(fieldsOf(object['spec'])['virtualHost']);
+      const { domains } = asRecord(asRecord(object['spec'])['virtualHost']);
       const names = { namespace: object.metadata.namespace ?? '', service };
       const route = locateRouteList(object).routes.find(
         (candidate) => !isPreviewRoute(candidate) && findActiveStableDestination(candidate, names) !== null,
       );
-      const matcher = fieldsOf(listOf(route?.['matchers'])[0]);
-      return publicAddress(listOf(domains)[0], firstText(matcher, 'prefix', 'exact'));
+      const matcher = asRecord(asArray(route?.['matchers'])[0]);
+      return formatPublicAddress(asArray(domains)[0], findFirstStringField(matcher, 'prefix', 'exact'));
     },
     rules: (object, service) => {
       const { path, routes } = locateRouteList(object);
@@ -435,12 +456,17 @@ const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewR
         return [
           {
             service: currentService?.service ?? '',
-            identity: [testOf(`${pointer}/name`, `${PREVIEW_ROUTE_PREFIX}${service}`)],
+            identity: [buildTestOperation(`${pointer}/name`, `${PREVIEW_ROUTE_PREFIX}${service}`)],
             point: (targetService) =>
               currentService === null
                 ? []
-                : [addAt(`${pointer}${PREVIEW_DESTINATION_POINTER}`, currentService.renamed(targetService))],
-            remove: [removeAt(pointer)],
+                : [
+                    buildAddOperation(
+                      `${pointer}${PREVIEW_DESTINATION_POINTER}`,
+                      currentService.renamed(targetService),
+                    ),
+                  ],
+            remove: [buildRemoveOperation(pointer)],
           },
         ];
       });
@@ -450,77 +476,82 @@ const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewR
 };
 
 const createGlooRulesParser =
-  (layout: GlooKindLayout): Dialect['rules'] =>
+  (layout: GlooKindLayout): RouteAdapter['rules'] =>
   (object, serviceNames) => {
     const listPath = ['spec', ...layout.path];
     const routes = getRoutesField(layout, object);
     if (!Array.isArray(routes)) return problem(`${listPath.join('.')} is not a list`);
-    return readRules(routes, (route, index) => {
+    return parseRouteRules(routes, (route, index) => {
       if (isPreviewRoute(route)) return null;
       const text = `${listPath.join('.')}[${index}]`;
-      const { routeAction, matchers, name } = fieldsOf(route);
-      const action = fieldsOf(routeAction);
+      const { routeAction, matchers, name } = asRecord(route);
+      const action = asRecord(routeAction);
       const backends = parseRouteActionBackends(action, `/${listPath.join('/')}/${index}/routeAction`, serviceNames);
       if (backends === null)
         return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
-      const form = isFields(action['single']) ? 'single' : null;
-      return { index, text, signature: canonical([name, matchers]), backends, form };
+      const form = isRecord(action['single']) ? 'single' : null;
+      return { index, text, signature: toCanonicalJson([name, matchers]), backends, form };
     });
   };
 
 const buildWeightedDestination = (destination: Json, weight: number): Json => ({ destination, weight });
 
 /** Adds the canary destination to `multi`. A route with a `single` destination is converted to `multi`. */
-const insertCanaryDestination: Dialect['insert'] = (rule, stable, weights, serviceNames) => {
-  const destination = fieldsOf(stable.fields['destination']);
+const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, serviceNames) => {
+  const destination = asRecord(stable.fields['destination']);
   const canaryDestination =
     resolveDestinationService(destination, serviceNames)?.renamed(serviceNames.canaryService ?? '') ?? {};
   if (rule.form === null)
-    return [addAfter(stable, copyOf(stable.fields, { destination: canaryDestination, weight: weights.canary }))];
+    return [
+      buildInsertAfterOperation(
+        stable,
+        cloneJsonWithChanges(stable.fields, { destination: canaryDestination, weight: weights.canary }),
+      ),
+    ];
   const actionPointer = stable.at.slice(0, stable.at.lastIndexOf('/'));
   const destinations = [
-    buildWeightedDestination(copyOf(destination), weights.stable),
+    buildWeightedDestination(cloneJsonWithChanges(destination), weights.stable),
     buildWeightedDestination(canaryDestination, weights.canary),
   ];
-  return [removeAt(stable.at), addAt(`${actionPointer}/multi`, { destinations })];
+  return [buildRemoveOperation(stable.at), buildAddOperation(`${actionPointer}/multi`, { destinations })];
 };
 
 /**
  * Converts `multi` back to `single`. If a destination or options were added during the rollout, the list stays, and
  * stable gets the canary's weight.
  */
-const restoreSingleDestination: NonNullable<Dialect['close']> = ({ backends }) => {
+const restoreSingleDestination: NonNullable<RouteAdapter['close']> = ({ backends }) => {
   const canaries = backends.filter(({ role }) => role === 'canary');
   const [stable, ...others] = backends.filter(({ role }) => role !== 'canary');
   if (stable?.role === 'stable' && others.length === 0 && stable.fields['options'] === undefined) {
     const actionPointer = stable.at.slice(0, stable.at.indexOf('/multi/'));
     return [
-      removeAt(`${actionPointer}/multi`),
-      addAt(`${actionPointer}/single`, copyOf(fieldsOf(stable.fields['destination']))),
+      buildRemoveOperation(`${actionPointer}/multi`),
+      buildAddOperation(`${actionPointer}/single`, cloneJsonWithChanges(asRecord(stable.fields['destination']))),
     ];
   }
   const [first] = backends.filter(({ role }) => role === 'stable');
   if (first === undefined) return null;
   const combinedWeight = canaries.reduce((sum, { weight }) => sum + weight, first.weight);
   return [
-    ...(combinedWeight === first.weight ? [] : [addAt(first.weightAt, combinedWeight)]),
-    ...[...canaries].reverse().map(({ at }) => removeAt(at)),
+    ...(combinedWeight === first.weight ? [] : [buildAddOperation(first.weightAt, combinedWeight)]),
+    ...[...canaries].reverse().map(({ at }) => buildRemoveOperation(at)),
   ];
 };
 
-const pointDestinationAtStable: Dialect['rename'] = ({ at, fields }, serviceNames) => {
+const pointDestinationAtStable: RouteAdapter['rename'] = ({ at, fields }, serviceNames) => {
   const stableDestination =
     serviceNames.service === null
       ? null
-      : resolveDestinationService(fieldsOf(fields['destination']), serviceNames)?.renamed(serviceNames.service);
-  return stableDestination == null ? [] : [addAt(`${at}${DESTINATION_FIELD_POINTER}`, stableDestination)];
+      : resolveDestinationService(asRecord(fields['destination']), serviceNames)?.renamed(serviceNames.service);
+  return stableDestination == null ? [] : [buildAddOperation(`${at}${DESTINATION_FIELD_POINTER}`, stableDestination)];
 };
 
 /**
  * Gloo's WeightedDestination.weight is a uint32. A route whose weights are all 0 breaks the listener:
  * https://docs.solo.io/gloo-edge/latest/reference/api/
  */
-const createGlooRouteAdapter = (layout: GlooKindLayout): Dialect => ({
+const createGlooRouteAdapter = (layout: GlooKindLayout): RouteAdapter => ({
   kind: layout.kind,
   // Envoy rejects a route whose weights add up to more than 4294967295. Dozens of weights at this limit stay below
   // that.
@@ -529,7 +560,7 @@ const createGlooRouteAdapter = (layout: GlooKindLayout): Dialect => ({
   rules: createGlooRulesParser(layout),
   insert: insertCanaryDestination,
   opens: ({ form }) => form !== null,
-  remove: removeEntry,
+  remove: buildRemoveBackendOperations,
   close: restoreSingleDestination,
   rename: pointDestinationAtStable,
   check: createGlooRouteChecker(layout),
@@ -543,14 +574,17 @@ const createGlooRouteAdapter = (layout: GlooKindLayout): Dialect => ({
 
 const API_VERSION = 'gateway.solo.io/v1';
 const KIND_LAYOUTS: readonly GlooKindLayout[] = [
-  { kind: routeKind(API_VERSION, 'RouteTable', 'routetables'), path: ['routes'] },
+  { kind: createRouteKind(API_VERSION, 'RouteTable', 'routetables'), path: ['routes'] },
   {
-    kind: routeKind(API_VERSION, 'VirtualService', 'virtualservices', ['gloovirtualservice', 'gloovirtualservices']),
+    kind: createRouteKind(API_VERSION, 'VirtualService', 'virtualservices', [
+      'gloovirtualservice',
+      'gloovirtualservices',
+    ]),
     path: ['virtualHost', 'routes'],
   },
 ];
 
-const glooWeightedRouter = weightedRouter({
+const glooWeightedRouter = createWeightedRouter({
   name: 'gloo',
   title: 'Gloo Edge: RouteTable and VirtualService of gateway.solo.io',
   dialects: KIND_LAYOUTS.map(createGlooRouteAdapter),
@@ -564,4 +598,4 @@ const glooWeightedRouter = weightedRouter({
 });
 
 /** The router for Gloo Edge, which sets destination weights in RouteTables and VirtualServices. */
-export const gloo: TrafficRouter = withPreviewRules(glooWeightedRouter, createPreviewRulesAdapter(KIND_LAYOUTS));
+export const glooRouter: TrafficRouter = withPreviewRules(glooWeightedRouter, createPreviewRulesAdapter(KIND_LAYOUTS));

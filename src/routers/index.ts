@@ -1,48 +1,48 @@
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { alb } from './alb/alb.ts';
-import { apisix } from './apisix.ts';
-import { appmesh } from './appmesh.ts';
-import { consul } from './consul.ts';
-import { contour } from './contour.ts';
-import { emissary } from './emissary.ts';
-import { f5 } from './f5/f5.ts';
-import { gatewayApi } from './gateway-api/gateway-api.ts';
-import { gloo } from './gloo.ts';
-import { istio } from './istio/istio.ts';
-import { knative } from './knative.ts';
-import { kuma } from './kuma.ts';
-import { nginx } from './nginx/nginx.ts';
-import { openshift } from './openshift.ts';
-import { replicas } from './replicas.ts';
-import { selector } from './selector.ts';
-import { skipper } from './skipper/skipper.ts';
-import { smi } from './smi.ts';
-import { traefik } from './traefik/traefik.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { albRouter } from './alb/alb.ts';
+import { apisixRouter } from './apisix.ts';
+import { appMeshRouter } from './appmesh.ts';
+import { consulRouter } from './consul.ts';
+import { contourRouter } from './contour.ts';
+import { emissaryRouter } from './emissary.ts';
+import { f5Router } from './f5/f5.ts';
+import { gatewayApiRouter } from './gateway-api/gateway-api.ts';
+import { glooRouter } from './gloo.ts';
+import { istioRouter } from './istio/istio.ts';
+import { knativeRouter } from './knative.ts';
+import { kumaRouter } from './kuma.ts';
+import { nginxRouter } from './nginx/nginx.ts';
+import { openshiftRouter } from './openshift.ts';
+import { replicasRouter } from './replicas.ts';
+import { selectorRouter } from './selector.ts';
+import { skipperRouter } from './skipper/skipper.ts';
+import { smiRouter } from './smi.ts';
+import { traefikRouter } from './traefik/traefik.ts';
 
 /** All supported routers. To add a router, write its file and add one line here. */
 export const routers: readonly TrafficRouter[] = [
-  gatewayApi,
-  istio,
-  replicas,
-  selector,
-  alb,
-  nginx,
-  traefik,
-  openshift,
-  f5,
-  contour,
-  skipper,
-  kuma,
-  consul,
-  apisix,
-  emissary,
-  gloo,
-  knative,
-  smi,
-  appmesh,
+  gatewayApiRouter,
+  istioRouter,
+  replicasRouter,
+  selectorRouter,
+  albRouter,
+  nginxRouter,
+  traefikRouter,
+  openshiftRouter,
+  f5Router,
+  contourRouter,
+  skipperRouter,
+  kumaRouter,
+  consulRouter,
+  apisixRouter,
+  emissaryRouter,
+  glooRouter,
+  knativeRouter,
+  smiRouter,
+  appMeshRouter,
 ];
 
 /** The kinds that the `route` input accepts, each with its router, for parsing the configuration and for messages. */
-export const routeKinds: readonly { readonly router: string; readonly kind: RouteKind }[] = routers.flatMap(
+export const routeKinds: readonly { readonly router: string; readonly kind: SupportedRouteKind }[] = routers.flatMap(
   ({ name, kinds }) => kinds.map((kind) => ({ router: name, kind })),
 );

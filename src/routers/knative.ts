@@ -1,41 +1,47 @@
 import type { Finding } from '../findings/finding.ts';
-import { finding } from '../findings/finding.ts';
-import { isTrue } from '../kube/objects/conditions.ts';
-import { type Guard, markOn } from '../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
+import { createFinding } from '../findings/finding.ts';
+import { isConditionTrue } from '../kube/objects/conditions.ts';
+import { type FencingGuard, readFencingToken } from '../kube/objects/fencing-tokens.ts';
 import {
-  conditionNow,
-  type Entry,
-  entriesOf,
-  isSameTemplate,
-  KNATIVE,
-  latestReady,
-  type Places,
-  pinned,
-  placesIn,
-  templateOf,
-  trafficOf,
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../kube/objects/json-patch.ts';
+import {
+  findTrafficEntryIndexes,
+  findUpToDateCondition,
+  getKnativeTemplate,
+  getLatestReadyRevision,
+  isSameKnativeTemplate,
+  KNATIVE_SERVICE_KIND,
+  type KnativeTrafficEntry,
+  parseKnativeTrafficEntries,
+  pinEntryToRevision,
+  readKnativeTraffic,
+  type TrafficEntryIndexes,
 } from '../kube/objects/knative.ts';
 import {
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import { type Verification, weightOnly } from '../rollout/model/traffic.ts';
+import { toWeightOnlyTraffic, type Verification } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
-import { canonical, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { asArray, asRecord, asString, toCanonicalJson } from '../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';
-import { isClaimed, objectFindings, routeFinding } from './base/findings.ts';
-import { kindPermissions } from './base/kinds.ts';
-import { tokenTest } from './base/patches.ts';
+import { checkRouteMetadata, createRouteFinding, isClaimedByRollout } from './base/findings.ts';
+import { listRouteKindPermissions } from './base/kinds.ts';
+import { buildFencingTokenTest } from './base/patches.ts';
 
 const KNATIVE_ROUTE_KIND: TrafficRouter['kinds'][number] = {
-  ...KNATIVE,
+  ...KNATIVE_SERVICE_KIND,
   aliases: ['ksvc', 'kservice'],
   versions: ['v1'],
 };
@@ -43,36 +49,36 @@ const TRAFFIC_POINTER = '/spec/traffic';
 const TOTAL_PERCENT = 100;
 
 /** A Knative Service with its parsed `spec.traffic` entries. */
-interface KnativeRoute extends Places {
+interface KnativeRoute extends TrafficEntryIndexes {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly KnativeTrafficEntry[];
   /** The combined traffic percentage of stable and the canary. */
   readonly total: number;
   /** True if stable's traffic entry follows the latest revision, and the latest ready revision is the canary. */
   readonly isOverrun: boolean;
 }
 
-const findOriginalServingEntry = (original: Json | undefined, ref: ObjectRef): Entry | null =>
-  entriesOf(fieldsOf(original)[refKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
+const findOriginalServingEntry = (original: Json | undefined, ref: ObjectRef): KnativeTrafficEntry | null =>
+  parseKnativeTrafficEntries(asRecord(original)[toCacheKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
 
 const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): Result<KnativeRoute, string> => {
   const [ref] = target.routes;
   if (ref === undefined) return problem('no Knative Service is specified');
-  const object = objectIn(cache, ref);
-  if (object === null) return problem(`${refText(ref)} does not exist`);
-  const entries = trafficOf(object);
+  const object = getCachedObject(cache, ref);
+  if (object === null) return problem(`${formatObjectRef(ref)} does not exist`);
+  const entries = readKnativeTraffic(object);
   if (entries === null)
-    return problem(`${refText(ref)}: spec.traffic is not a list of revisions with integer percentages`);
+    return problem(`${formatObjectRef(ref)}: spec.traffic is not a list of revisions with integer percentages`);
   const tag = findOriginalServingEntry(original, ref)?.tag ?? entries.find(({ percent }) => percent > 0)?.tag ?? '';
-  const indexes = placesIn(entries, target, tag);
+  const indexes = findTrafficEntryIndexes(entries, target, tag);
   const rolloutIndexes = [indexes.stable, indexes.canary];
   const otherPercent = entries.reduce(
     (sum, { percent }, index) => sum + (rolloutIndexes.includes(index) ? 0 : percent),
     0,
   );
   const stableFollowsLatest = entries[indexes.stable]?.revision === '';
-  const isOverrun = stableFollowsLatest && latestReady(object) === target.canaryDeployment;
+  const isOverrun = stableFollowsLatest && getLatestReadyRevision(object) === target.canaryDeployment;
   return ok({ ref, object, entries, ...indexes, total: TOTAL_PERCENT - otherPercent, isOverrun });
 };
 
@@ -81,7 +87,7 @@ const getCanaryPercent = ({ entries, canary, isOverrun, total }: KnativeRoute): 
   isOverrun ? total : (entries[canary]?.percent ?? 0);
 
 const readCanaryShare = (route: KnativeRoute): Result<BasisPoints, string> => {
-  const where = refText(route.ref);
+  const where = formatObjectRef(route.ref);
   if (route.total < TOTAL_PERCENT)
     return problem(`${where}: another revision has ${TOTAL_PERCENT - route.total}% of the traffic`);
   if (route.stable < 0 && getCanaryPercent(route) < TOTAL_PERCENT)
@@ -91,17 +97,17 @@ const readCanaryShare = (route: KnativeRoute): Result<BasisPoints, string> => {
 
 const buildTrafficListPatch = (
   { ref, object }: KnativeRoute,
-  { holder }: Pick<Guard, 'holder'>,
+  { holder }: Pick<FencingGuard, 'holder'>,
   list: readonly Json[],
 ) =>
-  jsonPatch(ref, [
-    testOf('/metadata/uid', object.metadata.uid ?? ''),
-    testOf('/metadata/generation', object.metadata.generation ?? 0),
-    tokenTest(ref, holder),
-    addAt(TRAFFIC_POINTER, list),
+  buildJsonPatchRequest(ref, [
+    buildTestOperation('/metadata/uid', object.metadata.uid ?? ''),
+    buildTestOperation('/metadata/generation', object.metadata.generation ?? 0),
+    buildFencingTokenTest(ref, holder),
+    buildAddOperation(TRAFFIC_POINTER, list),
   ]);
 
-const trafficEntryToJson = ({ fields }: Entry): Json => JSON.parse(JSON.stringify(fields));
+const trafficEntryToJson = ({ fields }: KnativeTrafficEntry): Json => JSON.parse(JSON.stringify(fields));
 
 /** Returns the traffic list with these entries in place of stable's and the canary's. */
 const replaceStableAndCanaryEntries = (
@@ -125,7 +131,7 @@ const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic
   const currentEntry = entries[stable];
   if (total < TOTAL_PERCENT || currentEntry === undefined) {
     const share = readCanaryShare(route.value);
-    return problem(share.ok ? `${refText(route.value.ref)} lost its traffic target for stable` : share.problem);
+    return problem(share.ok ? `${formatObjectRef(route.value.ref)} lost its traffic target for stable` : share.problem);
   }
   const percent = desiredTraffic.canary / 100;
   const isAlreadySet =
@@ -138,26 +144,29 @@ const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic
   // The canary has no entry at 0%, because a revision that is not ready blocks the whole traffic list, whatever its
   // percentage (pkg/reconciler/route/traffic/traffic.go, addRevisionTarget). Stable keeps its entry, so that its
   // revision is not garbage collected.
-  const newEntries = [pinned(currentEntry, name, TOTAL_PERCENT - percent), ...(percent === 0 ? [] : [entry])];
+  const newEntries = [
+    pinEntryToRevision(currentEntry, name, TOTAL_PERCENT - percent),
+    ...(percent === 0 ? [] : [entry]),
+  ];
   return ok([buildTrafficListPatch(route.value, guard, replaceStableAndCanaryEntries(route.value, newEntries))]);
 };
 
-const buildRevisionNameTest = (index: number, name: string): Operation =>
-  testOf(`${TRAFFIC_POINTER}/${index}/revisionName`, name);
+const buildRevisionNameTest = (index: number, name: string): PatchOperation =>
+  buildTestOperation(`${TRAFFIC_POINTER}/${index}/revisionName`, name);
 
 /**
  * Builds the operations that give stable the combined percentage and remove the canary's entry, whatever the weights
  * are when the patch arrives.
  */
-const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: number): readonly Operation[] => {
+const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: number): readonly PatchOperation[] => {
   const { stable, total } = route;
   const { stable: name = '' } = target.succeeds ?? {};
-  const setStablePercent = addAt(`${TRAFFIC_POINTER}/${stable}/percent`, total);
+  const setStablePercent = buildAddOperation(`${TRAFFIC_POINTER}/${stable}/percent`, total);
   return [
     buildRevisionNameTest(stable, name),
     buildRevisionNameTest(canary, target.canaryDeployment),
     setStablePercent,
-    removeAt(`${TRAFFIC_POINTER}/${canary}`),
+    buildRemoveOperation(`${TRAFFIC_POINTER}/${canary}`),
   ];
 };
 
@@ -167,19 +176,21 @@ const planKnativeRollback: TrafficRouter['wayBack'] = (cache, target, guard, ori
   const route = routeResult.value;
   const { entries, stable, canary, total, ref } = route;
   if (canary < 0 && !route.isOverrun) return [];
-  const rollbackTokenTest = tokenTest(ref, guard.wayBack);
+  const rollbackTokenTest = buildFencingTokenTest(ref, guard.wayBack);
   const currentEntry = entries[stable < 0 ? canary : stable];
   if (currentEntry === undefined) return [];
   if (stable >= 0 && canary >= 0 && currentEntry.revision !== '')
-    return [jsonPatch(ref, [rollbackTokenTest, ...buildRollbackOperations(route, target, canary)])];
+    return [buildJsonPatchRequest(ref, [rollbackTokenTest, ...buildRollbackOperations(route, target, canary)])];
   // The entries were edited outside the rollout. The whole list is replaced, provided that it has not changed since it
   // was read.
-  const list = replaceStableAndCanaryEntries(route, [pinned(currentEntry, target.succeeds?.stable ?? '', total)]);
+  const list = replaceStableAndCanaryEntries(route, [
+    pinEntryToRevision(currentEntry, target.succeeds?.stable ?? '', total),
+  ]);
   return [
-    jsonPatch(ref, [
+    buildJsonPatchRequest(ref, [
       rollbackTokenTest,
-      testOf(TRAFFIC_POINTER, entries.map(trafficEntryToJson)),
-      addAt(TRAFFIC_POINTER, list),
+      buildTestOperation(TRAFFIC_POINTER, entries.map(trafficEntryToJson)),
+      buildAddOperation(TRAFFIC_POINTER, list),
     ]),
   ];
 };
@@ -190,7 +201,10 @@ const planDeferredKnativeRollback: TrafficRouter['returns'] = (cache, target, gu
   const { ref, stable, canary } = route.value;
   const canaryIndex = canary < 0 ? stable + 1 : canary;
   return [
-    jsonPatch(ref, [tokenTest(ref, guard.wayBack), ...buildRollbackOperations(route.value, target, canaryIndex)]),
+    buildJsonPatchRequest(ref, [
+      buildFencingTokenTest(ref, guard.wayBack),
+      ...buildRollbackOperations(route.value, target, canaryIndex),
+    ]),
   ];
 };
 
@@ -205,9 +219,10 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
   const route = routeResult.value;
   const { entries, object, total } = route;
   const currentEntry = entries[route.stable < 0 ? route.canary : route.stable];
-  const isPromoted = markOn(object, guard.wayBack) !== guard.wayBack.value && getCanaryPercent(route) > 0;
+  const isPromoted = readFencingToken(object, guard.wayBack) !== guard.wayBack.value && getCanaryPercent(route) > 0;
   const isLatestRejected =
-    latestReady(object) === target.canaryDeployment || isSameTemplate(templateOf(object), target.succeeds?.released);
+    getLatestReadyRevision(object) === target.canaryDeployment ||
+    isSameKnativeTemplate(getKnativeTemplate(object), target.succeeds?.released);
   if (currentEntry === undefined || (currentEntry.revision === '' && route.canary < 0)) return [];
   const originalEntry = findOriginalServingEntry(original, route.ref);
   const name = isPromoted ? target.canaryDeployment : (target.succeeds?.stable ?? '');
@@ -216,19 +231,19 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
     (originalEntry.revision === '' ? isPromoted || !isLatestRejected : originalEntry.revision === name);
   const entry = canUseOriginalEntry
     ? { ...originalEntry.fields, percent: total }
-    : pinned(originalEntry ?? currentEntry, name, total);
+    : pinEntryToRevision(originalEntry ?? currentEntry, name, total);
   const list = replaceStableAndCanaryEntries(route, [entry as Json]);
-  return canonical(list) === canonical(entries.map(trafficEntryToJson))
+  return toCanonicalJson(list) === toCanonicalJson(entries.map(trafficEntryToJson))
     ? []
     : [buildTrafficListPatch(route, guard, list)];
 };
 
 /** Describes each revision that has traffic according to the Service's status, such as `checkout-00007 30%`. */
 const describeServingRevisions = (object: KubeObject): readonly string[] =>
-  listOf(fieldsOf(object['status'])['traffic'])
-    .map(fieldsOf)
+  asArray(asRecord(object['status'])['traffic'])
+    .map(asRecord)
     .filter(({ percent }) => typeof percent === 'number' && percent > 0)
-    .map(({ revisionName, percent }) => `${textOf(revisionName) ?? ''} ${String(percent)}%`);
+    .map(({ revisionName, percent }) => `${asString(revisionName) ?? ''} ${String(percent)}%`);
 
 const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonly Finding[] => {
   const { entries, object } = route;
@@ -236,17 +251,17 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
   const [first] = servingEntries;
   if (servingEntries.length !== 1 || first?.percent !== TOTAL_PERCENT)
     return [
-      routeFinding(
+      createRouteFinding(
         'route-already-split',
         route,
         ` already splits traffic: ${servingEntries.map(({ revision, percent }) => `${revision || 'the latest revision'} has ${percent}%`).join(', ')}`,
         'Send all traffic to one revision first. Targets at 0% and their tags can stay.',
       ),
     ];
-  const name = first.revision === '' ? latestReady(object) : first.revision;
+  const name = first.revision === '' ? getLatestReadyRevision(object) : first.revision;
   if (name !== target.succeeds?.stable)
     return [
-      routeFinding(
+      createRouteFinding(
         'knative-traffic-moving',
         route,
         ` now routes to ${name || 'no ready revision'}, but stable was ${target.succeeds?.stable} when the run started`,
@@ -258,7 +273,7 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
   const servingRevisions = describeServingRevisions(object);
   if (servingRevisions.length > 1)
     return [
-      routeFinding(
+      createRouteFinding(
         'knative-traffic-moving',
         route,
         `: Knative is still shifting traffic (${servingRevisions.join(', ')})`,
@@ -269,7 +284,7 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
   // duplicates.
   if (entries.some((entry) => entry !== first && entry.revision === name && entry.tag === first.tag))
     return [
-      routeFinding(
+      createRouteFinding(
         'knative-duplicate-target',
         route,
         `: spec.traffic lists ${name} twice without a tag`,
@@ -282,12 +297,12 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
 const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
   const route = readKnativeRoute(cache, target);
   if (route.ok) {
-    if (isClaimed(route.value, target)) return objectFindings(route.value);
-    return [...objectFindings(route.value), ...checkTrafficBeforeRollout(route.value, target)];
+    if (isClaimedByRollout(route.value, target)) return checkRouteMetadata(route.value);
+    return [...checkRouteMetadata(route.value), ...checkTrafficBeforeRollout(route.value, target)];
   }
-  const where = target.routes.map(refText).join(', ');
-  const exists = target.routes.some((ref) => objectIn(cache, ref) !== null);
-  return [finding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
+  const where = target.routes.map(formatObjectRef).join(', ');
+  const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
+  return [createFinding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
 };
 
 /**
@@ -304,23 +319,23 @@ const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTra
       `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
     );
   const { object, ref } = route.value;
-  const routesReady = conditionNow(object, 'RoutesReady');
-  if (!isTrue(routesReady)) {
+  const routesReady = findUpToDateCondition(object, 'RoutesReady');
+  if (!isConditionTrue(routesReady)) {
     const details = [routesReady?.['reason'], routesReady?.['message']]
-      .map(textOf)
+      .map(asString)
       .filter((text) => text !== null && text !== '');
     return createPendingVerification(
-      `Knative to apply ${refText(ref)}${details.length === 0 ? '' : ` (${details.join(': ')})`}`,
+      `Knative to apply ${formatObjectRef(ref)}${details.length === 0 ? '' : ` (${details.join(': ')})`}`,
     );
   }
-  const reportedPercent = listOf(fieldsOf(object['status'])['traffic'])
-    .map(fieldsOf)
+  const reportedPercent = asArray(asRecord(object['status'])['traffic'])
+    .map(asRecord)
     .filter(({ revisionName }) => revisionName === target.canaryDeployment)
     .reduce((sum, { percent }) => sum + (typeof percent === 'number' ? percent : 0), 0);
   return reportedPercent * 100 === desiredTraffic.canary
     ? { kind: 'reached', rung: 'V2' }
     : createPendingVerification(
-        `the status of ${refText(ref)} to report ${formatWeight(desiredTraffic.canary)} (currently ${reportedPercent}%)`,
+        `the status of ${formatObjectRef(ref)} to report ${formatWeight(desiredTraffic.canary)} (currently ${reportedPercent}%)`,
       );
 };
 
@@ -328,7 +343,7 @@ const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTra
  * The router for a Knative Service, which splits traffic between its own revisions. It cannot be used for other
  * workloads.
  */
-export const knative: TrafficRouter = {
+export const knativeRouter: TrafficRouter = {
   name: 'knative',
   title: 'Knative Serving: the revisions of a Service',
   kinds: [KNATIVE_ROUTE_KIND],
@@ -345,7 +360,7 @@ export const knative: TrafficRouter = {
     mirror: false,
   },
   writes: ['`spec.traffic`', '`spec.template`, with the new images'],
-  permissions: kindPermissions([KNATIVE_ROUTE_KIND]),
+  permissions: listRouteKindPermissions([KNATIVE_ROUTE_KIND]),
   candidates: () => [],
   leadsTo: () => null,
   reads: ({ routes }) => routes,
@@ -353,14 +368,14 @@ export const knative: TrafficRouter = {
   original: (cache, { routes }) =>
     Object.fromEntries(
       routes.map((ref) => [
-        refKey(ref),
-        JSON.parse(JSON.stringify(fieldsOf(objectIn(cache, ref)?.['spec'])['traffic'] ?? null)),
+        toCacheKey(ref),
+        JSON.parse(JSON.stringify(asRecord(getCachedObject(cache, ref)?.['spec'])['traffic'] ?? null)),
       ]),
     ),
   current: (cache, target, original) => {
     const route = readKnativeRoute(cache, target, original);
     const share = route.ok ? readCanaryShare(route.value) : route;
-    return share.ok ? ok(weightOnly(share.value)) : share;
+    return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
   },
   plan: planKnativeTraffic,
   wayBack: planKnativeRollback,
@@ -368,5 +383,7 @@ export const knative: TrafficRouter = {
   restore: planKnativeTrafficRestore,
   verify: verifyKnativeTraffic,
   fields: (_cache, { routes }) =>
-    Object.fromEntries(routes.map((ref) => [refKey(ref), ['spec.traffic', 'spec.template.spec.containers[].image']])),
+    Object.fromEntries(
+      routes.map((ref) => [toCacheKey(ref), ['spec.traffic', 'spec.template.spec.containers[].image']]),
+    ),
 };

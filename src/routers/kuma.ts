@@ -1,28 +1,34 @@
 import type { Finding } from '../findings/finding.ts';
-import { addAt } from '../kube/objects/json-patch.ts';
+import { buildAddOperation } from '../kube/objects/json-patch.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
-import { copiedLabels } from '../kube/objects/tracking.ts';
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { cookiePattern } from '../rollout/model/cohort-text.ts';
+import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { buildCohortCookiePattern } from '../rollout/model/cohort-text.ts';
 import type { Cohort } from '../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../util/shape.ts';
+import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
-import { routeFinding, splitsConnections } from './base/findings.ts';
-import { routeKind } from './base/kinds.ts';
-import { LOSES, matchesIn, type PreviewRoute, type ServiceName, wouldLose } from './base/preview/dialect.ts';
-import { withPreview } from './base/preview/sibling.ts';
-import type { Dialect, Route, Sides } from './base/weighted/dialect.ts';
+import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
+import { createRouteKind } from './base/kinds.ts';
 import {
-  addAfter,
-  copyOf,
-  type Described,
-  readEntries,
-  readRules,
-  removeEntry,
-  roleOf,
+  listRuleMatches,
+  OVERLAPPING_RULE_REASON,
+  type PreviewRouteAdapter,
+  type ServiceNameField,
+  wouldPreviewOverrideMatch,
+} from './base/preview/dialect.ts';
+import { withPreviewRoutes } from './base/preview/sibling.ts';
+import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  buildInsertAfterOperation,
+  buildRemoveBackendOperations,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
 } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
 
 /**
  * The labels of the MeshService that Kuma generates for a Service: https://kuma.io/docs/latest/networking/meshservice/
@@ -31,10 +37,10 @@ const DISPLAY_NAME_LABEL = 'kuma.io/display-name';
 const NAMESPACE_LABEL = 'k8s.kuma.io/namespace';
 
 /** The Service that a Kuma backendRef references, and how to point that reference at another Service. */
-export interface Named extends ServiceHost {
+export interface KumaServiceReference extends ServiceHost {
   /** Returns the fields to set in order to reference another Service in the same namespace. */
   readonly renamed: (service: string) => readonly (readonly [member: string, value: Json])[];
-  readonly identity: Described['identity'];
+  readonly identity: BackendDescription['identity'];
 }
 
 /**
@@ -47,8 +53,8 @@ const SERVICE_TAG_PATTERN = /^([a-z0-9-]+)_([a-z0-9-]+)_svc_([0-9]+)$/;
  * Resolves a MeshService reference by name and namespace, by tag, or by labels (the only form from Kuma 3.0). Returns
  * null if it does not identify a single Service.
  */
-const resolveMeshServiceRef = (entry: Fields, policyNamespace: string): Named | null => {
-  const name = textOf(entry['name']);
+const resolveMeshServiceRef = (entry: UnknownRecord, policyNamespace: string): KumaServiceReference | null => {
+  const name = asString(entry['name']);
   const labels = entry['labels'];
   if (entry['kind'] !== 'MeshService') return null;
   if (name !== null) {
@@ -61,42 +67,47 @@ const resolveMeshServiceRef = (entry: Fields, policyNamespace: string): Named | 
         identity,
         renamed: (otherService) => [['name', `${otherService}_${namespace}_svc_${port}`]],
       };
-    const serviceNamespace = textOf(entry['namespace']) ?? policyNamespace;
+    const serviceNamespace = asString(entry['namespace']) ?? policyNamespace;
     return { name, namespace: serviceNamespace, identity, renamed: (otherService) => [['name', otherService]] };
   }
-  if (!isFields(labels)) return null;
-  const [service, namespace] = [textOf(labels[DISPLAY_NAME_LABEL]), textOf(labels[NAMESPACE_LABEL])];
+  if (!isRecord(labels)) return null;
+  const [service, namespace] = [asString(labels[DISPLAY_NAME_LABEL]), asString(labels[NAMESPACE_LABEL])];
   if (service === null || namespace === null) return null;
   const fieldsForService = (otherService: string) =>
-    [['labels', copyOf(labels, { [DISPLAY_NAME_LABEL]: otherService })]] as const;
+    [['labels', cloneJsonWithChanges(labels, { [DISPLAY_NAME_LABEL]: otherService })]] as const;
   return { name: service, namespace, identity: ['/labels'], renamed: fieldsForService };
 };
 
 /** Kuma requires header names in lower case (api/common/v1alpha1/header.go, HeaderName). */
-const buildCohortHeaderMatch = (cohort: Cohort): Fields =>
+const buildCohortHeaderMatch = (cohort: Cohort): UnknownRecord =>
   cohort.kind === 'header'
     ? { type: 'Exact', name: cohort.name.toLowerCase(), value: cohort.value }
-    : { type: 'RegularExpression', name: 'cookie', value: cookiePattern(cohort) };
+    : { type: 'RegularExpression', name: 'cookie', value: buildCohortCookiePattern(cohort) };
 
-const listPolicyDestinations = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['to']).map(fieldsOf);
-const listRulesOfDestination = (destination: Fields): readonly Fields[] => listOf(destination['rules']).map(fieldsOf);
-const listBackendRefs = (rule: Fields): readonly Fields[] =>
-  listOf(fieldsOf(rule['default'])['backendRefs']).map(fieldsOf);
-const listHeaderMatches = (match: Fields): readonly unknown[] => listOf(match['headers']);
+const listPolicyDestinations = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['to']).map(asRecord);
+const listRulesOfDestination = (destination: UnknownRecord): readonly UnknownRecord[] =>
+  asArray(destination['rules']).map(asRecord);
+const listBackendRefs = (rule: UnknownRecord): readonly UnknownRecord[] =>
+  asArray(asRecord(rule['default'])['backendRefs']).map(asRecord);
+const listHeaderMatches = (match: UnknownRecord): readonly unknown[] => asArray(match['headers']);
 
-const listActiveRefsToService = (rule: Fields, service: string, namespace: string): readonly Fields[] =>
+const listActiveRefsToService = (rule: UnknownRecord, service: string, namespace: string): readonly UnknownRecord[] =>
   listBackendRefs(rule).filter((entry) => {
     const serviceRef = resolveMeshServiceRef(entry, namespace);
     return serviceRef?.name === service && serviceRef.namespace === namespace && entry['weight'] !== 0;
   });
 
-const buildPreviewRule = (rule: Fields, backendRefs: readonly Fields[], condition: Fields): Fields => ({
+const buildPreviewRule = (
+  rule: UnknownRecord,
+  backendRefs: readonly UnknownRecord[],
+  condition: UnknownRecord,
+): UnknownRecord => ({
   ...rule,
-  matches: listOf(rule['matches'])
-    .map(fieldsOf)
+  matches: asArray(rule['matches'])
+    .map(asRecord)
     .map((match) => ({ ...match, headers: [...listHeaderMatches(match), condition] })),
-  default: { ...fieldsOf(rule['default']), backendRefs: backendRefs.map(({ weight: _weight, ...entry }) => entry) },
+  default: { ...asRecord(rule['default']), backendRefs: backendRefs.map(({ weight: _weight, ...entry }) => entry) },
 });
 
 /** Returns true for a label that Kuma generates itself. Only `kuma.io/mesh` is set by the user. */
@@ -108,30 +119,35 @@ const isKumaGeneratedLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\//.tes
  * https://github.com/kumahq/kuma at v2.14.3 (pkg/plugins/policies/meshhttproute: plugin/v1alpha1/listeners.go,
  * prepareRoutes; api/v1alpha1/compare.go, CompareMatch)
  */
-const previewRoute: PreviewRoute = {
+const previewRoute: PreviewRouteAdapter = {
   isOf: ({ kind }) => kind === 'MeshHTTPRoute',
   copy: (object, service, cohort) => {
     const namespace = object.metadata.namespace ?? '';
     const condition = buildCohortHeaderMatch(cohort);
-    const routesToStable = (rule: Fields): boolean => listActiveRefsToService(rule, service, namespace).length > 0;
+    const routesToStable = (rule: UnknownRecord): boolean =>
+      listActiveRefsToService(rule, service, namespace).length > 0;
     const destinations = listPolicyDestinations(object).filter((destination) =>
       listRulesOfDestination(destination).some(routesToStable),
     );
     if (destinations.length === 0) return problem(`no rule routes to Service ${service}`);
     for (const destination of destinations) {
-      const stableMatches = matchesIn(listRulesOfDestination(destination).filter(routesToStable));
-      const otherMatches = matchesIn(listRulesOfDestination(destination).filter((rule) => !routesToStable(rule)));
+      const stableMatches = listRuleMatches(listRulesOfDestination(destination).filter(routesToStable));
+      const otherMatches = listRuleMatches(listRulesOfDestination(destination).filter((rule) => !routesToStable(rule)));
       if (
         stableMatches.some((match) =>
-          listHeaderMatches(match).some((header) => fieldsOf(header)['name'] === condition['name']),
+          listHeaderMatches(match).some((header) => asRecord(header)['name'] === condition['name']),
         )
       )
         return problem(`its rules already match on the header ${condition['name']}`);
-      if (otherMatches.some((match) => stableMatches.some((stableMatch) => wouldLose(match, stableMatch, false))))
-        return problem(LOSES);
+      if (
+        otherMatches.some((match) =>
+          stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, false)),
+        )
+      )
+        return problem(OVERLAPPING_RULE_REASON);
     }
-    const spec = copyOf({
-      ...fieldsOf(object['spec']),
+    const spec = cloneJsonWithChanges({
+      ...asRecord(object['spec']),
       to: destinations.map((destination) => ({
         ...destination,
         rules: listRulesOfDestination(destination)
@@ -139,13 +155,13 @@ const previewRoute: PreviewRoute = {
           .map((rule) => buildPreviewRule(rule, listActiveRefsToService(rule, service, namespace), condition)),
       })),
     });
-    const labels = Object.entries(copiedLabels(object)).filter(([key]) => !isKumaGeneratedLabel(key));
+    const labels = Object.entries(buildLabelsForCopy(object)).filter(([key]) => !isKumaGeneratedLabel(key));
     return ok({ labels: Object.fromEntries(labels), fields: { spec } });
   },
   names: (copy) =>
     listPolicyDestinations(copy).flatMap((destination, destinationIndex) =>
       listRulesOfDestination(destination).flatMap((rule, ruleIndex) =>
-        listBackendRefs(rule).flatMap((entry, index): readonly ServiceName[] => {
+        listBackendRefs(rule).flatMap((entry, index): readonly ServiceNameField[] => {
           const serviceRef = resolveMeshServiceRef(entry, copy.metadata.namespace ?? '');
           const [field] = serviceRef?.renamed('').map(([name]) => name) ?? [];
           if (serviceRef === null || field === undefined) return [];
@@ -156,25 +172,26 @@ const previewRoute: PreviewRoute = {
     ),
 };
 
-const createKumaRouteKind = (kind: string, plural: string): RouteKind => routeKind('kuma.io/v1alpha1', kind, plural);
+const createKumaRouteKind = (kind: string, plural: string): SupportedRouteKind =>
+  createRouteKind('kuma.io/v1alpha1', kind, plural);
 
 const createKumaBackendRefParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described => {
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription => {
     const { weight: _weight, ...rest } = entry;
     const serviceRef = resolveMeshServiceRef(entry, namespace);
-    const port = countOf(entry['port']);
-    const tag = SERVICE_TAG_PATTERN.exec(textOf(entry['name']) ?? '')?.[3];
+    const port = asCount(entry['port']);
+    const tag = SERVICE_TAG_PATTERN.exec(asString(entry['name']) ?? '')?.[3];
     return {
-      role: roleOf(serviceRef, serviceNames),
-      name: serviceRef?.name ?? textOf(entry['name']) ?? textOf(entry['kind']) ?? '?',
-      pair: canonical([
+      role: classifyBackendService(serviceRef, serviceNames),
+      name: serviceRef?.name ?? asString(entry['name']) ?? asString(entry['kind']) ?? '?',
+      pair: toCanonicalJson([
         port,
         entry['sectionName'] ?? null,
         tag ?? null,
-        { ...fieldsOf(entry['labels']), [DISPLAY_NAME_LABEL]: null },
+        { ...asRecord(entry['labels']), [DISPLAY_NAME_LABEL]: null },
       ]),
-      key: canonical(rest),
+      key: toCanonicalJson(rest),
       identity: [...(serviceRef?.identity ?? []), '/port'],
     };
   };
@@ -182,68 +199,68 @@ const createKumaBackendRefParser =
 interface LocatedRule {
   readonly text: string;
   readonly at: string;
-  readonly to: Fields;
-  readonly rule: Fields;
+  readonly to: UnknownRecord;
+  readonly rule: UnknownRecord;
 }
 
 /** Lists the rules of all destinations in `spec.to`, each with its location. Returns null if the spec is malformed. */
-const listPolicyRulesWithPaths = (spec: Fields): readonly LocatedRule[] | null => {
+const listPolicyRulesWithPaths = (spec: UnknownRecord): readonly LocatedRule[] | null => {
   const { to: list = [] } = spec;
   if (!Array.isArray(list)) return null;
   const locatedRules: LocatedRule[] = [];
   for (const [destinationIndex, destination] of list.entries()) {
-    const rules = fieldsOf(destination)['rules'] ?? [];
+    const rules = asRecord(destination)['rules'] ?? [];
     if (!Array.isArray(rules)) return null;
     for (const [ruleIndex, rule] of rules.entries()) {
       const text = `spec.to[${destinationIndex}].rules[${ruleIndex}]`;
       locatedRules.push({
         text,
         at: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
-        to: fieldsOf(destination),
-        rule: fieldsOf(rule),
+        to: asRecord(destination),
+        rule: asRecord(rule),
       });
     }
   }
   return locatedRules;
 };
 
-const parseKumaRouteRules: Dialect['rules'] = (object, serviceNames) => {
-  const locatedRules = listPolicyRulesWithPaths(fieldsOf(object['spec']));
+const parseKumaRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const locatedRules = listPolicyRulesWithPaths(asRecord(object['spec']));
   if (locatedRules === null) return problem('spec.to is not a list of destinations with a list of rules each');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return readRules(locatedRules, ({ text, at, to, rule }, index) => {
-    const refs = fieldsOf(rule['default'])['backendRefs'] ?? [];
-    const backends = readEntries(
+  return parseRouteRules(locatedRules, ({ text, at, to, rule }, index) => {
+    const refs = asRecord(rule['default'])['backendRefs'] ?? [];
+    const backends = parseBackendList(
       refs,
       `${at}/default/backendRefs`,
       createKumaBackendRefParser(namespace, serviceNames),
     );
     if (backends === null) return `${text}.default.backendRefs is not a list of backends with integer weights`;
-    const signature = canonical([to['targetRef'], to['hostnames'], rule['matches']]);
+    const signature = toCanonicalJson([to['targetRef'], to['hostnames'], rule['matches']]);
     return { index, text, signature, backends, form: null };
   });
 };
 
-const isRedirectRule = (rule: Fields): boolean =>
-  listOf(fieldsOf(rule['default'])['filters']).some((filter) => fieldsOf(filter)['type'] === 'RequestRedirect');
+const isRedirectRule = (rule: UnknownRecord): boolean =>
+  asArray(asRecord(rule['default'])['filters']).some((filter) => asRecord(filter)['type'] === 'RequestRedirect');
 
 /**
  * Lists the rules without backendRefs whose destination is stable. They route to all of its ports, and have no backend
  * to copy for the canary.
  */
-const listImplicitStableRules = (object: KubeObject, serviceNames: Sides): readonly LocatedRule[] =>
-  (listPolicyRulesWithPaths(fieldsOf(object['spec'])) ?? []).filter(({ to, rule }) => {
-    const isEmpty = listOf(fieldsOf(rule['default'])['backendRefs']).length === 0;
+const listImplicitStableRules = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRule[] =>
+  (listPolicyRulesWithPaths(asRecord(object['spec'])) ?? []).filter(({ to, rule }) => {
+    const isEmpty = asArray(asRecord(rule['default'])['backendRefs']).length === 0;
     const serviceRef = resolveMeshServiceRef(
-      fieldsOf(to['targetRef']),
+      asRecord(to['targetRef']),
       object.metadata.namespace ?? serviceNames.namespace,
     );
-    return isEmpty && !isRedirectRule(rule) && roleOf(serviceRef, serviceNames) === 'stable';
+    return isEmpty && !isRedirectRule(rule) && classifyBackendService(serviceRef, serviceNames) === 'stable';
   });
 
-const checkRulesWithoutBackendRefs = ({ object, ref }: Route, serviceNames: Sides): readonly Finding[] =>
+const checkRulesWithoutBackendRefs = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
   listImplicitStableRules(object, serviceNames).map(({ text }) =>
-    routeFinding(
+    createRouteFinding(
       'kuma-no-backend-refs',
       { ref },
       `: ${text} has no backendRefs, so its traffic to Service ${serviceNames.service} cannot be weighted`,
@@ -255,30 +272,33 @@ const checkRulesWithoutBackendRefs = ({ object, ref }: Route, serviceNames: Side
  * Rejects a MeshServiceSubset. Its tags select versions within one Service, so the Service alone does not identify
  * stable's pods.
  */
-const checkMeshServiceSubsets = ({ object, ref }: Route, serviceNames: Sides): readonly Finding[] =>
-  (listPolicyRulesWithPaths(fieldsOf(object['spec'])) ?? []).flatMap(({ text, rule }) => {
-    const isSubset = listOf(fieldsOf(rule['default'])['backendRefs'])
-      .map(fieldsOf)
+const checkMeshServiceSubsets = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
+  (listPolicyRulesWithPaths(asRecord(object['spec'])) ?? []).flatMap(({ text, rule }) => {
+    const isSubset = asArray(asRecord(rule['default'])['backendRefs'])
+      .map(asRecord)
       .some(
         (entry) =>
           entry['kind'] === 'MeshServiceSubset' &&
-          roleOf(resolveMeshServiceRef({ ...entry, kind: 'MeshService' }, ref.namespace), serviceNames) === 'stable',
+          classifyBackendService(
+            resolveMeshServiceRef({ ...entry, kind: 'MeshService' }, ref.namespace),
+            serviceNames,
+          ) === 'stable',
       );
     if (!isSubset) return [];
     const message = `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
     const advice = 'Reference the whole Service with `kind: MeshService`.';
-    return [routeFinding('kuma-subset', { ref }, message, advice)];
+    return [createRouteFinding('kuma-subset', { ref }, message, advice)];
   });
 
-const checkKumaRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => {
+const checkKumaRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
   const { object, ref } = route;
   const { labels = {} } = object.metadata;
-  const { kind = 'Mesh' } = fieldsOf(fieldsOf(object['spec'])['targetRef']);
+  const { kind = 'Mesh' } = asRecord(asRecord(object['spec'])['targetRef']);
   // In a multi-zone mesh, a zone gets copies of global policies and reverts any change to them:
   // https://kuma.io/docs/latest/production/deployment/multi-zone/
   if (labels['kuma.io/origin'] === 'global')
     return [
-      routeFinding(
+      createRouteFinding(
         'route-owned-by-controller',
         route,
         ' is synced from the global control plane (label kuma.io/origin), which would revert any change',
@@ -292,7 +312,7 @@ const checkKumaRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRo
     ...(kind === 'Mesh'
       ? []
       : [
-          routeFinding(
+          createRouteFinding(
             'route-partial-split',
             route,
             ' applies only to some proxies (spec.targetRef). Other callers stay on stable',
@@ -302,14 +322,14 @@ const checkKumaRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRo
     // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
     ...(labels['kuma.io/policy-role'] === 'consumer'
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-partial-split',
             route,
             ' is a consumer policy. Callers in other namespaces stay on stable',
           ),
         ]
       : []),
-    ...(ref.kind === 'MeshTCPRoute' ? [splitsConnections({ ref })] : []),
+    ...(ref.kind === 'MeshTCPRoute' ? [buildSplitsConnectionsFinding({ ref })] : []),
   ];
 };
 
@@ -317,7 +337,7 @@ const checkKumaRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRo
  * Kuma's weights are relative, range from 0 to 4294967295, and default to 1:
  * https://kuma.io/docs/latest/policies/meshhttproute/
  */
-const createKumaRouteAdapter = (kind: RouteKind): Dialect => ({
+const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   // Envoy rejects a route whose weights add up to more than 4294967295. Dozens of weights at this limit stay below
   // that.
@@ -328,14 +348,19 @@ const createKumaRouteAdapter = (kind: RouteKind): Dialect => ({
   insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
     const canaryFields =
       canaryService === null ? [] : (resolveMeshServiceRef(stable.fields, namespace)?.renamed(canaryService) ?? []);
-    return [addAfter(stable, copyOf(stable.fields, { ...Object.fromEntries(canaryFields), weight: canary }))];
+    return [
+      buildInsertAfterOperation(
+        stable,
+        cloneJsonWithChanges(stable.fields, { ...Object.fromEntries(canaryFields), weight: canary }),
+      ),
+    ];
   },
-  remove: removeEntry,
+  remove: buildRemoveBackendOperations,
   rename: ({ at, fields }, { namespace, service }) =>
     service === null
       ? []
       : (resolveMeshServiceRef(fields, namespace)?.renamed(service) ?? []).map(([field, value]) =>
-          addAt(`${at}/${field}`, value),
+          buildAddOperation(`${at}/${field}`, value),
         ),
   check: checkKumaRoute,
   fields: ({ text }, { service, canaryService }, isScaled) => {
@@ -344,7 +369,7 @@ const createKumaRouteAdapter = (kind: RouteKind): Dialect => ({
   },
 });
 
-const kumaWeightedRouter = weightedRouter({
+const kumaWeightedRouter = createWeightedRouter({
   name: 'kuma',
   title: 'Kuma and Kong Mesh: MeshHTTPRoute and MeshTCPRoute',
   dialects: [
@@ -364,4 +389,4 @@ const kumaWeightedRouter = weightedRouter({
  * The router for Kuma and Kong Mesh, which sets weights in their route policies. Kuma generates the canary's
  * MeshService from its Service.
  */
-export const kuma: TrafficRouter = withPreview(kumaWeightedRouter, [previewRoute]);
+export const kumaRouter: TrafficRouter = withPreviewRoutes(kumaWeightedRouter, [previewRoute]);

@@ -1,16 +1,27 @@
-import { type Finding, finding } from '../findings/finding.ts';
-import { conditionOf } from '../kube/objects/conditions.ts';
-import { addAt, type Operation, removeAt, testOf } from '../kube/objects/json-patch.ts';
-import { type KubeObject, refText } from '../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { findStatusCondition } from '../kube/objects/conditions.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../kube/objects/json-patch.ts';
+import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../util/shape.ts';
+import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
-import { routeFinding } from './base/findings.ts';
-import { routeKind } from './base/kinds.ts';
-import { complaint, shortened } from './base/status.ts';
-import type { Backend, Dialect, Route, Rule, Sides } from './base/weighted/dialect.ts';
-import { copyOf, type Described, type Listing, readEntries, roleOf } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
+import { createRouteFinding } from './base/findings.ts';
+import { createRouteKind } from './base/kinds.ts';
+import { formatControllerMessage, truncateQuotedText } from './base/status.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  type BackendListFormat,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+} from './base/weighted/entries.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
 
 const DISABLE_COOKIES_ANNOTATION = 'haproxy.router.openshift.io/disable_cookies';
 const BALANCE_ANNOTATION = 'haproxy.router.openshift.io/balance';
@@ -20,23 +31,27 @@ const BALANCE_ALGORITHMS = ['roundrobin', 'leastconn', 'source', 'random'];
  * Lists the `Admitted` condition from each OpenShift router that reports on the Route. These conditions have no
  * generation.
  */
-const listRouterAdmissions = (route: Route): readonly { readonly router: string; readonly admitted: Fields | null }[] =>
-  listOf(fieldsOf(route.object['status'])['ingress']).map((entry) => {
-    const router = shortened(textOf(fieldsOf(entry)['routerName']) ?? '?');
-    return { router, admitted: conditionOf(entry, 'Admitted') };
+const listRouterAdmissions = (
+  route: WeightedRoute,
+): readonly { readonly router: string; readonly admitted: UnknownRecord | null }[] =>
+  asArray(asRecord(route.object['status'])['ingress']).map((entry) => {
+    const router = truncateQuotedText(asString(asRecord(entry)['routerName']) ?? '?');
+    return { router, admitted: findStatusCondition(entry, 'Admitted') };
   });
 
-const formatNotAdmittedMessage = (route: Route, router: string, admitted: Fields): string => {
-  const detail = complaint(admitted);
-  return `router ${router} has not admitted ${refText(route.ref)}${detail === '' ? '' : `: ${detail}`}`;
+const formatNotAdmittedMessage = (route: WeightedRoute, router: string, admitted: UnknownRecord): string => {
+  const detail = formatControllerMessage(admitted);
+  return `router ${router} has not admitted ${formatObjectRef(route.ref)}${detail === '' ? '' : `: ${detail}`}`;
 };
 
-const checkRouteAdmitted = (route: Route): readonly Finding[] => {
+const checkRouteAdmitted = (route: WeightedRoute): readonly Finding[] => {
   const routers = listRouterAdmissions(route);
   const buildNotAcceptedFinding = (message: string): Finding =>
-    finding('route-not-accepted', refText(route.ref), message);
+    createFinding('route-not-accepted', formatObjectRef(route.ref), message);
   if (routers.length === 0)
-    return [buildNotAcceptedFinding(`no router has admitted ${refText(route.ref)}. Check that a router serves it`)];
+    return [
+      buildNotAcceptedFinding(`no router has admitted ${formatObjectRef(route.ref)}. Check that a router serves it`),
+    ];
   return routers.flatMap(({ router, admitted }) =>
     admitted?.['status'] === 'True'
       ? []
@@ -50,11 +65,14 @@ const checkRouteAdmitted = (route: Route): readonly Finding[] => {
  * https://github.com/openshift/router at 4b401a8: pkg/router/template/router.go (VerifyServiceHostname),
  * images/router/haproxy/conf/haproxy-config.template (verifyhost)
  */
-const checkReencryptCertificate = (route: Route, { service, canaryService }: Sides): readonly Finding[] => {
-  const { termination, destinationCACertificate } = fieldsOf(fieldsOf(route.object['spec'])['tls']);
-  if (termination !== 'reencrypt' || textOf(destinationCACertificate)) return [];
+const checkReencryptCertificate = (
+  route: WeightedRoute,
+  { service, canaryService }: ServiceNames,
+): readonly Finding[] => {
+  const { termination, destinationCACertificate } = asRecord(asRecord(route.object['spec'])['tls']);
+  if (termination !== 'reencrypt' || asString(destinationCACertificate)) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'openshift-reencrypt',
       route,
       `: spec.tls uses reencrypt without a destinationCACertificate, so the router requires each pod's certificate to match its Service. Canary pods have the certificate of ${service} instead of ${canaryService} and would be marked down`,
@@ -69,10 +87,10 @@ const checkReencryptCertificate = (route: Route, { service, canaryService }: Sid
  * (haproxy-config.template). `leastconn` picks the pod with the fewest open connections, and rotates among pods that
  * are tied: https://docs.haproxy.org/2.8/configuration.html#4.2-balance
  */
-const checkLeastconnBalancing = (route: Route): readonly Finding[] => {
+const checkLeastconnBalancing = (route: WeightedRoute): readonly Finding[] => {
   if (route.object.metadata.annotations?.[BALANCE_ANNOTATION] !== 'leastconn') return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'openshift-leastconn',
       route,
       `: with the annotation ${BALANCE_ANNOTATION}: leastconn, idle pods get requests in turn regardless of weight. With 3 stable pods, one canary pod would get 25% instead of 5%`,
@@ -82,10 +100,10 @@ const checkLeastconnBalancing = (route: Route): readonly Finding[] => {
   ];
 };
 
-const isTlsPassthroughRoute = ({ object }: Route): boolean =>
-  fieldsOf(fieldsOf(object['spec'])['tls'])['termination'] === 'passthrough';
+const isTlsPassthroughRoute = ({ object }: WeightedRoute): boolean =>
+  asRecord(asRecord(object['spec'])['tls'])['termination'] === 'passthrough';
 
-const usesSessionCookie = (route: Route): boolean =>
+const usesSessionCookie = (route: WeightedRoute): boolean =>
   !isTlsPassthroughRoute(route) &&
   !['true', 'TRUE'].includes(route.object.metadata.annotations?.[DISABLE_COOKIES_ANNOTATION] ?? '');
 
@@ -97,7 +115,7 @@ const usesSessionCookie = (route: Route): boolean =>
  * Without the annotation, passthrough balances by client IP while only one Service has a weight, and by round robin
  * once there are two (haproxy-config.template, ActiveServiceUnits).
  */
-const checkSourceIpBalancing = (route: Route): readonly Finding[] => {
+const checkSourceIpBalancing = (route: WeightedRoute): readonly Finding[] => {
   const hasSingleActiveBackend =
     route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0).length < 2;
   const balance = route.object.metadata.annotations?.[BALANCE_ANNOTATION] ?? '';
@@ -107,7 +125,7 @@ const checkSourceIpBalancing = (route: Route): readonly Finding[] => {
         ? ''
         : '. Each weight change also moves most clients to a different pod, on stable too';
     return [
-      routeFinding(
+      createRouteFinding(
         'openshift-source-balance',
         route,
         `: the annotation balance: source picks pods by client IP, so with few clients the canary gets far more or less than its weight${podChangeNote}`,
@@ -120,7 +138,7 @@ const checkSourceIpBalancing = (route: Route): readonly Finding[] => {
   return !isTlsPassthroughRoute(route) || !hasSingleActiveBackend || BALANCE_ALGORITHMS.includes(balance)
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'openshift-source-balance',
           route,
           ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too",
@@ -133,11 +151,11 @@ const checkSourceIpBalancing = (route: Route): readonly Finding[] => {
  * OpenShift pins each client to one pod with a cookie, unless cookies are disabled or the Route uses TLS passthrough.
  * https://docs.openshift.com/container-platform/latest/networking/routes/route-configuration.html
  */
-const checkSessionAffinity = (route: Route): readonly Finding[] => {
+const checkSessionAffinity = (route: WeightedRoute): readonly Finding[] => {
   return [
     ...(usesSessionCookie(route)
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-version-affinity',
             route,
             ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights',
@@ -147,7 +165,7 @@ const checkSessionAffinity = (route: Route): readonly Finding[] => {
       : []),
     ...(isTlsPassthroughRoute(route)
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-splits-connections',
             route,
             ': with passthrough, weights apply to connections, not to requests',
@@ -158,7 +176,7 @@ const checkSessionAffinity = (route: Route): readonly Finding[] => {
   ];
 };
 
-const verifyRouteAdmission: NonNullable<Dialect['status']> = (route) => {
+const verifyRouteAdmission: NonNullable<RouteAdapter['status']> = (route) => {
   const rejection = listRouterAdmissions(route).find(({ admitted }) => admitted?.['status'] === 'False');
   if (rejection === undefined) return null;
   return {
@@ -168,7 +186,7 @@ const verifyRouteAdmission: NonNullable<Dialect['status']> = (route) => {
   };
 };
 
-const checkOpenShiftRoute: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => [
+const checkOpenShiftRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => [
   ...checkRouteAdmitted(route),
   ...(isRolloutStarted
     ? []
@@ -181,31 +199,38 @@ const checkOpenShiftRoute: NonNullable<Dialect['check']> = (route, serviceNames,
 ];
 
 /** The alias is `openshiftroute`, because `route` is the name of the input and Knative also has a Route kind. */
-const OPENSHIFT_ROUTE = routeKind('route.openshift.io/v1', 'Route', 'routes', ['openshiftroute', 'openshiftroutes']);
+const OPENSHIFT_ROUTE = createRouteKind('route.openshift.io/v1', 'Route', 'routes', [
+  'openshiftroute',
+  'openshiftroutes',
+]);
 
 /**
  * The OpenShift API defaults an omitted weight to 100:
  * https://docs.openshift.com/container-platform/latest/rest_api/network_apis/route-route-openshift-io-v1.html
  */
-const BACKEND_LIST_FORMAT: Listing = { weight: 'weight', absent: () => 100 };
+const BACKEND_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 100 };
 
 const createOpenShiftBackendParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
-    const name = textOf(entry['name']);
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
+    const name = asString(entry['name']);
     if (name === null) return null;
-    const isService = ['Service', '', null].includes(textOf(entry['kind']));
-    const role = roleOf(isService ? { name, namespace } : null, serviceNames);
+    const isService = ['Service', '', null].includes(asString(entry['kind']));
+    const role = classifyBackendService(isService ? { name, namespace } : null, serviceNames);
     return { role, name, pair: '', key: name, identity: ['/name'] };
   };
 
 const TO_POINTER = '/spec/to';
 const ALTERNATES_POINTER = '/spec/alternateBackends';
 
-const parseRouteBackends = (spec: Fields, namespace: string, serviceNames: Sides): readonly Backend[] | null => {
+const parseRouteBackends = (
+  spec: UnknownRecord,
+  namespace: string,
+  serviceNames: ServiceNames,
+): readonly Backend[] | null => {
   const describeEntry = createOpenShiftBackendParser(namespace, serviceNames);
-  const primaryEntries = readEntries([spec['to']], TO_POINTER, describeEntry, BACKEND_LIST_FORMAT);
-  const alternates = readEntries(
+  const primaryEntries = parseBackendList([spec['to']], TO_POINTER, describeEntry, BACKEND_LIST_FORMAT);
+  const alternates = parseBackendList(
     spec['alternateBackends'] ?? [],
     ALTERNATES_POINTER,
     describeEntry,
@@ -221,14 +246,14 @@ const parseRouteBackends = (spec: Fields, namespace: string, serviceNames: Sides
   return [...primaryBackends, ...alternates];
 };
 
-const parseOpenShiftRouteRules: Dialect['rules'] = (object, serviceNames) => {
-  const spec = fieldsOf(object['spec']);
+const parseOpenShiftRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const spec = asRecord(object['spec']);
   const backends = parseRouteBackends(spec, object.metadata.namespace ?? serviceNames.namespace, serviceNames);
   if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with integer weights');
-  const rule: Rule = {
+  const rule: RouteRule = {
     index: 0,
     text: 'spec',
-    signature: canonical([spec['host'], spec['path']]),
+    signature: toCanonicalJson([spec['host'], spec['path']]),
     backends,
     form: null,
   };
@@ -238,36 +263,39 @@ const parseOpenShiftRouteRules: Dialect['rules'] = (object, serviceNames) => {
   return duplicateName === undefined ? ok([rule]) : problem(`lists Service ${duplicateName} more than once`);
 };
 
-const insertCanaryBackend: Dialect['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
-  const entry = copyOf(stable.fields, { name: canaryService, weight: canary });
-  return Array.isArray(fieldsOf(object['spec'])['alternateBackends'])
-    ? [addAt(`${ALTERNATES_POINTER}/-`, entry)]
-    : [addAt(ALTERNATES_POINTER, [entry])];
+const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
+  const entry = cloneJsonWithChanges(stable.fields, { name: canaryService, weight: canary });
+  return Array.isArray(asRecord(object['spec'])['alternateBackends'])
+    ? [buildAddOperation(`${ALTERNATES_POINTER}/-`, entry)]
+    : [buildAddOperation(ALTERNATES_POINTER, [entry])];
 };
 
 const hasSingleAlternateBackend = (object: KubeObject): boolean =>
-  listOf(fieldsOf(object['spec'])['alternateBackends']).length === 1;
+  asArray(asRecord(object['spec'])['alternateBackends']).length === 1;
 
 /**
  * Removing the last alternate backend also removes the list, because the API server does not keep an empty one. A
  * delayed rollback patch is rejected if an alternate was added since. If the canary was moved to `spec.to`, which
  * cannot be removed, stable replaces it with the combined weight.
  */
-const removeRouteBackend: Dialect['remove'] = ({ backends }, backend, object) => {
+const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, object) => {
   const stable = backends.find(({ role }) => role === 'stable');
   const removeListOperations = hasSingleAlternateBackend(object)
-    ? [testOf(ALTERNATES_POINTER, []), removeAt(ALTERNATES_POINTER)]
+    ? [buildTestOperation(ALTERNATES_POINTER, []), buildRemoveOperation(ALTERNATES_POINTER)]
     : [];
-  const removeAlternateAt = (pointer: string): readonly Operation[] => [removeAt(pointer), ...removeListOperations];
+  const removeAlternateAt = (pointer: string): readonly PatchOperation[] => [
+    buildRemoveOperation(pointer),
+    ...removeListOperations,
+  ];
   if (backend.at !== TO_POINTER) return removeAlternateAt(backend.at);
   if (stable === undefined) return [];
   return [
-    addAt(TO_POINTER, copyOf(stable.fields, { weight: stable.weight + backend.weight })),
+    buildAddOperation(TO_POINTER, cloneJsonWithChanges(stable.fields, { weight: stable.weight + backend.weight })),
     ...removeAlternateAt(stable.at),
   ];
 };
 
-const openshiftRouteAdapter: Dialect = {
+const openshiftRouteAdapter: RouteAdapter = {
   kind: OPENSHIFT_ROUTE,
   limits: { relative: { largest: 256, parts: 100 }, maxBackends: 4 },
   // The canary backend is removed at weight 0, because HAProxy would keep sending it the clients that have its cookie.
@@ -275,7 +303,7 @@ const openshiftRouteAdapter: Dialect = {
   rules: parseOpenShiftRouteRules,
   insert: insertCanaryBackend,
   remove: removeRouteBackend,
-  rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/name`, service)]),
+  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/name`, service)]),
   check: checkOpenShiftRoute,
   status: verifyRouteAdmission,
   fields: ({ backends }, { service, canaryService }, isScaled) => {
@@ -289,7 +317,7 @@ const openshiftRouteAdapter: Dialect = {
 };
 
 /** The router for OpenShift Routes, which are served by OpenShift's HAProxy router. */
-export const openshift: TrafficRouter = weightedRouter({
+export const openshiftRouter: TrafficRouter = createWeightedRouter({
   name: 'openshift',
   title: 'OpenShift Route',
   dialects: [openshiftRouteAdapter],

@@ -1,11 +1,11 @@
 // Lists unsupported routers, and common values of the `route` input that do not name a route.
-import type { RefusedRoute } from '../ports/refused-route.ts';
+import type { UnsupportedRouter } from '../ports/refused-route.ts';
 
 /**
  * The routers that are rejected, each with an alternative. Their `words` must not overlap with a supported router's
  * aliases, which a test enforces.
  */
-export const REFUSED_ROUTES: readonly RefusedRoute[] = [
+export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
   {
     name: 'Open Service Mesh',
     words: ['osm', 'openservicemesh'],
@@ -76,7 +76,7 @@ export const REFUSED_ROUTES: readonly RefusedRoute[] = [
  * Kinds that users mistakenly put in the `route` input, each with advice on what to write instead. A supported router's
  * alias takes precedence over these.
  */
-export const WORDS_INSTEAD: readonly { readonly words: readonly string[]; readonly advice: string }[] = [
+export const MISTAKEN_ROUTE_KINDS: readonly { readonly words: readonly string[]; readonly advice: string }[] = [
   {
     words: ['service', 'services', 'svc'],
     advice:

@@ -1,43 +1,48 @@
 import type { Finding } from '../findings/finding.ts';
-import { asKind } from '../kube/objects/built-in.ts';
-import { type FencingToken, markPath } from '../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
+import { buildFencingTokenPath, type FencingToken } from '../kube/objects/fencing-tokens.ts';
 import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+  type PatchOperation,
+} from '../kube/objects/json-patch.ts';
+import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
   ENDPOINT_SLICE,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
-  refKey,
-  refText,
   SERVICE,
+  toCacheKey,
 } from '../kube/objects/objects.ts';
-import { isUntouched } from '../kube/objects/pair.ts';
+import { isExistingCanaryUnchanged } from '../kube/objects/pair.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import { podShare, podsFor } from '../rollout/model/pod-share.ts';
-import { type Traffic, type Verification, weightOnly } from '../rollout/model/traffic.ts';
-import { kindOf } from '../rollout/model/workload-kind.ts';
+import { computePodShare, countCanaryPodsForWeight } from '../rollout/model/pod-share.ts';
+import { type Traffic, toWeightOnlyTraffic, type Verification } from '../rollout/model/traffic.ts';
+import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
 import { formatWeight } from '../util/format.ts';
-import { countOf, fieldsOf } from '../util/shape.ts';
+import { asCount, asRecord } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
-import { routeFinding } from './base/findings.ts';
+import { createRouteFinding } from './base/findings.ts';
 
 const buildStableDeploymentRef = (target: Target): ObjectRef =>
-  objectRef(DEPLOYMENT, target.namespace, target.deployment);
+  createObjectRef(DEPLOYMENT, target.namespace, target.deployment);
 const buildCanaryDeploymentRef = (target: Target): ObjectRef =>
-  objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment);
+  createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment);
 const buildServiceRef = (target: Target): ObjectRef | null =>
-  target.service === null ? null : objectRef(SERVICE, target.namespace, target.service);
+  target.service === null ? null : createObjectRef(SERVICE, target.namespace, target.service);
 const buildEndpointSlicesRef = (target: Target): ListRef | null =>
   target.service === null
     ? null
-    : listRef(ENDPOINT_SLICE, target.namespace, `kubernetes.io/service-name=${target.service}`);
+    : createListRef(ENDPOINT_SLICE, target.namespace, `kubernetes.io/service-name=${target.service}`);
 
 /**
  * Reads `spec.replicas`, which the API server defaults to 1. Returns null if the Deployment does not exist or the count
@@ -45,8 +50,8 @@ const buildEndpointSlicesRef = (target: Target): ListRef | null =>
  */
 const readDeploymentReplicas = (deployment: KubeObject | null): number | null => {
   if (deployment === null) return null;
-  const replicas = asKind('Deployment', deployment).spec?.replicas;
-  return replicas === undefined ? 1 : countOf(replicas);
+  const replicas = asBuiltInKind('Deployment', deployment).spec?.replicas;
+  return replicas === undefined ? 1 : asCount(replicas);
 };
 
 /**
@@ -54,10 +59,10 @@ const readDeploymentReplicas = (deployment: KubeObject | null): number | null =>
  * yet counts as 0.
  */
 const countDesiredCanaryPods = (target: Target, canary: KubeObject | null): number =>
-  canary === null || isUntouched(target, canary) ? 0 : (readDeploymentReplicas(canary) ?? 0);
+  canary === null || isExistingCanaryUnchanged(target, canary) ? 0 : (readDeploymentReplicas(canary) ?? 0);
 
 const readOriginalStableReplicas = (original: Json | undefined): number =>
-  countOf(fieldsOf(original)['stableReplicas']) ?? 0;
+  asCount(asRecord(original)['stableReplicas']) ?? 0;
 
 /**
  * Returns the number of stable replicas that canary shares are measured against. It is never lower than at the start of
@@ -66,7 +71,7 @@ const readOriginalStableReplicas = (original: Json | undefined): number =>
 const computeBaselineReplicas = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
   Math.max(
     readOriginalStableReplicas(original),
-    readDeploymentReplicas(objectIn(cache, buildStableDeploymentRef(target))) ?? 0,
+    readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
   );
 
 /**
@@ -82,20 +87,20 @@ const computePlannedCanaryShare = (
   if (originalReplicas > 0 && stableReplicas > originalReplicas) {
     const estimatedPods = Math.floor((canaryReplicas * originalReplicas) / stableReplicas);
     for (const pods of [estimatedPods, estimatedPods + 1]) {
-      const share = podShare(pods, originalReplicas);
-      if (podsFor(share, stableReplicas) === canaryReplicas) return share;
+      const share = computePodShare(pods, originalReplicas);
+      if (countCanaryPodsForWeight(share, stableReplicas) === canaryReplicas) return share;
     }
   }
-  return podShare(canaryReplicas, stableReplicas);
+  return computePodShare(canaryReplicas, stableReplicas);
 };
 
 const readCurrentReplicaShare: TrafficRouter['current'] = (cache, target, original) => {
-  const stableReplicas = readDeploymentReplicas(objectIn(cache, buildStableDeploymentRef(target)));
-  if (stableReplicas === null) return problem(`${refText(buildStableDeploymentRef(target))} does not exist`);
+  const stableReplicas = readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target)));
+  if (stableReplicas === null) return problem(`${formatObjectRef(buildStableDeploymentRef(target))} does not exist`);
   return ok(
-    weightOnly(
+    toWeightOnlyTraffic(
       computePlannedCanaryShare(
-        countDesiredCanaryPods(target, objectIn(cache, buildCanaryDeploymentRef(target))),
+        countDesiredCanaryPods(target, getCachedObject(cache, buildCanaryDeploymentRef(target))),
         stableReplicas,
         original,
       ),
@@ -113,11 +118,11 @@ const buildScaleCanaryOperations = (
   target: Target,
   replicas: number,
   token: FencingToken,
-): readonly Operation[] => [
-  testOf(markPath('Deployment', token), token.value),
-  ...(canary.metadata.uid === undefined ? [] : [testOf('/metadata/uid', canary.metadata.uid)]),
-  testOf('/metadata/name', target.canaryDeployment),
-  addAt('/spec/replicas', replicas),
+): readonly PatchOperation[] => [
+  buildTestOperation(buildFencingTokenPath('Deployment', token), token.value),
+  ...(canary.metadata.uid === undefined ? [] : [buildTestOperation('/metadata/uid', canary.metadata.uid)]),
+  buildTestOperation('/metadata/name', target.canaryDeployment),
+  buildAddOperation('/spec/replicas', replicas),
 ];
 
 const planCanaryReplicas: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
@@ -125,19 +130,22 @@ const planCanaryReplicas: TrafficRouter['plan'] = (cache, target, desiredTraffic
   if (unsupportedReason !== null) return problem(unsupportedReason);
   const stableReplicas = computeBaselineReplicas(cache, target, original);
   if (stableReplicas === 0)
-    return problem(`${refText(buildStableDeploymentRef(target))} has no replicas to share traffic with`);
-  const replicas = podsFor(desiredTraffic.canary, stableReplicas);
+    return problem(`${formatObjectRef(buildStableDeploymentRef(target))} has no replicas to share traffic with`);
+  const replicas = countCanaryPodsForWeight(desiredTraffic.canary, stableReplicas);
   if (replicas === null)
     return problem(
       `\`route: replicas\` cannot reach ${formatWeight(desiredTraffic.canary)} because stable keeps all its pods`,
     );
-  const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+  const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
   if (canary === null)
-    return replicas === 0 ? ok([]) : problem(`${refText(buildCanaryDeploymentRef(target))} does not exist`);
+    return replicas === 0 ? ok([]) : problem(`${formatObjectRef(buildCanaryDeploymentRef(target))} does not exist`);
   return countDesiredCanaryPods(target, canary) === replicas
     ? ok([])
     : ok([
-        jsonPatch(buildCanaryDeploymentRef(target), buildScaleCanaryOperations(canary, target, replicas, guard.holder)),
+        buildJsonPatchRequest(
+          buildCanaryDeploymentRef(target),
+          buildScaleCanaryOperations(canary, target, replicas, guard.holder),
+        ),
       ]);
 };
 
@@ -148,7 +156,7 @@ const toPodNamePrefix = (deployment: string): string => `${deployment}-`.slice(0
  * Counts the ready canary pods and other pods in a Service's EndpointSlices. A dual-stack pod appears in two slices,
  * and is counted once.
  */
-export const readyEndpoints = (
+export const countReadyEndpointPods = (
   slices: readonly KubeObject[],
   target: Target,
 ): { readonly canary: number; readonly others: number } => {
@@ -158,7 +166,7 @@ export const readyEndpoints = (
   const isStablePod = (pod: string): boolean =>
     stablePrefix.length > canaryPrefix.length && pod.startsWith(stablePrefix);
   const readyPodNames = slices.flatMap((slice) =>
-    (asKind('EndpointSlice', slice).endpoints ?? [])
+    (asBuiltInKind('EndpointSlice', slice).endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
       .map(({ targetRef }) => targetRef?.name ?? ''),
   );
@@ -174,18 +182,19 @@ const verifyCanaryPodsReady = (
   desiredReplicas: number,
 ): Verification => {
   const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  const status = canary === null ? undefined : asKind('Deployment', canary).status;
+  const status = canary === null ? undefined : asBuiltInKind('Deployment', canary).status;
   if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
     return createPendingVerification(
-      `the Deployment controller to observe the update of ${refText(buildCanaryDeploymentRef(target))}`,
+      `the Deployment controller to observe the update of ${formatObjectRef(buildCanaryDeploymentRef(target))}`,
     );
   const readyReplicas = status?.readyReplicas ?? 0;
   if (readyReplicas !== desiredReplicas)
     return createPendingVerification(`${desiredReplicas} ready canary pods (currently ${readyReplicas})`);
   const slicesRef = buildEndpointSlicesRef(target);
   // If the poll did not read the EndpointSlices, only the Deployment's status confirms the change.
-  if (slicesRef !== null && !cache.lists.has(refKey(slicesRef))) return { kind: 'reached', rung: 'V1' };
-  const endpoints = slicesRef === null ? desiredReplicas : readyEndpoints(listIn(cache, slicesRef), target).canary;
+  if (slicesRef !== null && !cache.lists.has(toCacheKey(slicesRef))) return { kind: 'reached', rung: 'V1' };
+  const endpoints =
+    slicesRef === null ? desiredReplicas : countReadyEndpointPods(getCachedList(cache, slicesRef), target).canary;
   return endpoints === desiredReplicas
     ? { kind: 'reached', rung: 'V2' }
     : createPendingVerification(
@@ -194,14 +203,18 @@ const verifyCanaryPodsReady = (
 };
 
 const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTraffic, original) => {
-  const canary = objectIn(cache, buildCanaryDeploymentRef(target));
-  const desiredReplicas = podsFor(desiredTraffic.canary, computeBaselineReplicas(cache, target, original));
+  const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
+  const desiredReplicas = countCanaryPodsForWeight(
+    desiredTraffic.canary,
+    computeBaselineReplicas(cache, target, original),
+  );
   const replicas = countDesiredCanaryPods(target, canary);
-  if (desiredReplicas === 0 && canary !== null && isUntouched(target, canary)) return { kind: 'reached', rung: 'V2' };
+  if (desiredReplicas === 0 && canary !== null && isExistingCanaryUnchanged(target, canary))
+    return { kind: 'reached', rung: 'V2' };
   return desiredReplicas === null || replicas !== desiredReplicas
     ? {
         kind: 'pending',
-        waitingFor: `${refText(buildCanaryDeploymentRef(target))} to have ${desiredReplicas} replicas (currently ${replicas})`,
+        waitingFor: `${formatObjectRef(buildCanaryDeploymentRef(target))} to have ${desiredReplicas} replicas (currently ${replicas})`,
       }
     : verifyCanaryPodsReady(cache, target, canary, desiredReplicas);
 };
@@ -209,11 +222,11 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
 /** Warns about Service settings that make the canary's share of traffic differ from its share of pods. */
 const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const ref = buildServiceRef(target);
-  const service = ref === null ? null : objectIn(cache, ref);
+  const service = ref === null ? null : getCachedObject(cache, ref);
   if (ref === null || service === null) return [];
-  const spec = asKind('Service', service).spec ?? {};
+  const spec = asBuiltInKind('Service', service).spec ?? {};
   const buildTopologyFinding = (field: string): Finding =>
-    routeFinding(
+    createRouteFinding(
       'replicas-topology',
       { ref },
       " uses topology-aware routing, so the canary's traffic share depends on where its pods run",
@@ -222,7 +235,7 @@ const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readon
   return [
     ...(spec.sessionAffinity === 'ClientIP'
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-version-affinity',
             { ref },
             ' has sessionAffinity ClientIP, so clients stay on the version that served them first',
@@ -233,7 +246,7 @@ const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readon
     ...(typeof spec.trafficDistribution === 'string' ? [buildTopologyFinding('trafficDistribution')] : []),
     ...(spec.publishNotReadyAddresses === true && spec.clusterIP !== 'None'
       ? [
-          routeFinding(
+          createRouteFinding(
             'replicas-not-ready-addresses',
             { ref },
             ' has publishNotReadyAddresses, so canary pods get traffic even when they are not ready',
@@ -246,12 +259,13 @@ const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readon
 
 const checkReplicaSplit: TrafficRouter['check'] = (cache, target) => {
   const ref = buildStableDeploymentRef(target);
-  const stable = objectIn(cache, ref);
+  const stable = getCachedObject(cache, ref);
   const replicas = readDeploymentReplicas(stable);
-  if (stable === null) return [routeFinding('replicas-stable-missing', { ref }, ' does not exist')];
+  if (stable === null) return [createRouteFinding('replicas-stable-missing', { ref }, ' does not exist')];
   if (replicas === null)
-    return [routeFinding('route-unreadable', { ref }, ': spec.replicas is not a valid replica count')];
-  if (replicas === 0) return [routeFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
+    return [createRouteFinding('route-unreadable', { ref }, ': spec.replicas is not a valid replica count')];
+  if (replicas === 0)
+    return [createRouteFinding('replicas-stable-empty', { ref }, ' has no replicas to share traffic with')];
   return checkServiceRoutingSettings(cache, target);
 };
 
@@ -259,7 +273,7 @@ const checkReplicaSplit: TrafficRouter['check'] = (cache, target) => {
  * The router that splits by the ratio of canary pods to stable pods. It divides the connections to a shared Service, or
  * the work that workers without a Service take from a queue.
  */
-export const replicas: TrafficRouter = {
+export const replicasRouter: TrafficRouter = {
   name: 'replicas',
   title: 'Pod count: plain Services, and workers without a Service',
   kinds: [],
@@ -302,30 +316,40 @@ export const replicas: TrafficRouter = {
     ].filter((ref) => ref !== null),
   check: checkReplicaSplit,
   original: (cache, target) => ({
-    stableReplicas: readDeploymentReplicas(objectIn(cache, buildStableDeploymentRef(target))) ?? 0,
+    stableReplicas: readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
   }),
   current: readCurrentReplicaShare,
   plan: planCanaryReplicas,
   wayBack: (cache, target, guard) => {
-    const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+    const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
     return countDesiredCanaryPods(target, canary) === 0 || canary === null
       ? []
-      : [jsonPatch(buildCanaryDeploymentRef(target), buildScaleCanaryOperations(canary, target, 0, guard.wayBack))];
+      : [
+          buildJsonPatchRequest(
+            buildCanaryDeploymentRef(target),
+            buildScaleCanaryOperations(canary, target, 0, guard.wayBack),
+          ),
+        ];
   },
   returns: (cache, target, guard) => {
-    const canary = objectIn(cache, buildCanaryDeploymentRef(target));
+    const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
     return canary === null
       ? []
-      : [jsonPatch(buildCanaryDeploymentRef(target), buildScaleCanaryOperations(canary, target, 0, guard.wayBack))];
+      : [
+          buildJsonPatchRequest(
+            buildCanaryDeploymentRef(target),
+            buildScaleCanaryOperations(canary, target, 0, guard.wayBack),
+          ),
+        ];
   },
   restore: () => [],
   verify: verifyCanaryReplicas,
   fields: (_cache, target) => ({
-    [refKey(buildCanaryDeploymentRef(target))]: [
+    [toCacheKey(buildCanaryDeploymentRef(target))]: [
       'spec.replicas',
       // The user's existing canary Deployment gets the new image in the same patch that takes its old pods out of the
       // Service.
-      ...(kindOf(target).canary !== 'borrowed' ? [] : ['spec.template.spec.containers[].image']),
+      ...(getWorkloadKind(target).canary !== 'borrowed' ? [] : ['spec.template.spec.containers[].image']),
     ],
   }),
 };

@@ -3,43 +3,51 @@
 // The Service is never without endpoints. One patch changes all selector keys, and the EndpointSlice controller swaps
 // the old endpoints for the new ones in one update (kubernetes/endpointslice@daa4d01, reconciler.go, `finalize`).
 import type { Finding } from '../findings/finding.ts';
-import { asKind } from '../kube/objects/built-in.ts';
+import { asBuiltInKind } from '../kube/objects/built-in.ts';
 import type { FencingToken } from '../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, pointerPart, removeAt, testOf } from '../kube/objects/json-patch.ts';
 import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestOperation,
+  escapePointerSegment,
+  type PatchOperation,
+} from '../kube/objects/json-patch.ts';
+import {
+  createListRef,
+  createObjectRef,
   ENDPOINT_SLICE,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
-  type Request,
-  refKey,
-  refText,
   SERVICE,
+  toCacheKey,
+  type WriteRequest,
 } from '../kube/objects/objects.ts';
-import { type Labels, serviceSelector } from '../kube/objects/selecting.ts';
+import { getServiceSelector, type Labels } from '../kube/objects/selecting.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
-import { type Verification, weightOnly } from '../rollout/model/traffic.ts';
-import { canonical } from '../util/shape.ts';
-import { ALL_TRAFFIC, type Arm, ok, problem, type Result } from '../util/units.ts';
-import { objectFindings, routeFinding } from './base/findings.ts';
-import { tokenTest } from './base/patches.ts';
-import { readyEndpoints } from './replicas.ts';
+import { toWeightOnlyTraffic, type Verification } from '../rollout/model/traffic.ts';
+import { toCanonicalJson } from '../util/shape.ts';
+import { ALL_TRAFFIC, ok, problem, type Result, type VersionRole } from '../util/units.ts';
+import { checkRouteMetadata, createRouteFinding } from './base/findings.ts';
+import { buildFencingTokenTest } from './base/patches.ts';
+import { countReadyEndpointPods } from './replicas.ts';
 
-const buildServiceRef = ({ namespace, service }: Target): ObjectRef => objectRef(SERVICE, namespace, service ?? '');
+const buildServiceRef = ({ namespace, service }: Target): ObjectRef =>
+  createObjectRef(SERVICE, namespace, service ?? '');
 const buildEndpointSlicesRef = ({ namespace, service }: Target): ListRef =>
-  listRef(ENDPOINT_SLICE, namespace, `kubernetes.io/service-name=${service ?? ''}`);
+  createListRef(ENDPOINT_SLICE, namespace, `kubernetes.io/service-name=${service ?? ''}`);
 
-const getVersionSelector = ({ selectors }: Target, version: Arm): Labels => selectors?.[version] ?? {};
+const getVersionSelector = ({ selectors }: Target, version: VersionRole): Labels => selectors?.[version] ?? {};
 
 const readServiceSelector = (cache: ObjectCache, target: Target): Labels | null => {
-  const service = objectIn(cache, buildServiceRef(target));
-  return service && (serviceSelector(service)?.matchLabels ?? null);
+  const service = getCachedObject(cache, buildServiceRef(target));
+  return service && (getServiceSelector(service)?.matchLabels ?? null);
 };
 
 /** Lists the label keys in which stable's and the canary's selectors differ. No other selector key is ever written. */
@@ -52,24 +60,26 @@ const listDifferingSelectorKeys = (target: Target): readonly string[] => {
  * A selector key is added before it is removed, which makes the JSON Patch repeatable. Removing an absent key would be
  * an error.
  */
-const buildSelectorSwitchOperations = (target: Target, version: Arm): readonly Operation[] =>
+const buildSelectorSwitchOperations = (target: Target, version: VersionRole): readonly PatchOperation[] =>
   listDifferingSelectorKeys(target).flatMap((key) => {
-    const [path, value] = [`/spec/selector/${pointerPart(key)}`, getVersionSelector(target, version)[key]];
-    return value === undefined ? [addAt(path, ''), removeAt(path)] : [addAt(path, value)];
+    const [path, value] = [`/spec/selector/${escapePointerSegment(key)}`, getVersionSelector(target, version)[key]];
+    return value === undefined
+      ? [buildAddOperation(path, ''), buildRemoveOperation(path)]
+      : [buildAddOperation(path, value)];
   });
 
-const readSelectedVersion = (cache: ObjectCache, target: Target): Result<Arm, string> => {
+const readSelectedVersion = (cache: ObjectCache, target: Target): Result<VersionRole, string> => {
   const [ref, currentSelector] = [buildServiceRef(target), readServiceSelector(cache, target)];
-  if (objectIn(cache, ref) === null) return problem(`${refText(ref)} does not exist`);
-  if (currentSelector === null) return problem(`${refText(ref)} has no selector`);
-  if (canonical(currentSelector) === canonical(getVersionSelector(target, 'canary'))) return ok('canary');
+  if (getCachedObject(cache, ref) === null) return problem(`${formatObjectRef(ref)} does not exist`);
+  if (currentSelector === null) return problem(`${formatObjectRef(ref)} has no selector`);
+  if (toCanonicalJson(currentSelector) === toCanonicalJson(getVersionSelector(target, 'canary'))) return ok('canary');
   // Only the keys that differ between the versions are compared, so that an outside edit to another key does not block
   // a rollback.
   return listDifferingSelectorKeys(target).every(
     (key) => currentSelector[key] === getVersionSelector(target, 'stable')[key],
   )
     ? ok('stable')
-    : problem(`the selector of ${refText(ref)} is neither stable's nor the canary's`);
+    : problem(`the selector of ${formatObjectRef(ref)} is neither stable's nor the canary's`);
 };
 
 const planSelectorSwitch: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard) => {
@@ -86,20 +96,20 @@ const planSelectorSwitch: TrafficRouter['plan'] = (cache, target, desiredTraffic
   if (selectedVersion.value === desiredVersion) return ok([]);
   const expectedSelector = getVersionSelector(target, selectedVersion.value);
   // If a selector key was added or changed outside the rollout, the switched selector might match no pod.
-  if (canonical(readServiceSelector(cache, target)) !== canonical(expectedSelector))
-    return problem(`the selector of ${refText(ref)} was changed after the pre-flight checks`);
+  if (toCanonicalJson(readServiceSelector(cache, target)) !== toCanonicalJson(expectedSelector))
+    return problem(`the selector of ${formatObjectRef(ref)} was changed after the pre-flight checks`);
   // A Service has no generation, so the selector itself is tested.
   const guards = [
-    tokenTest(ref, guard.holder),
-    testOf('/metadata/uid', objectIn(cache, ref)?.metadata.uid ?? ''),
-    testOf('/spec/selector', expectedSelector),
+    buildFencingTokenTest(ref, guard.holder),
+    buildTestOperation('/metadata/uid', getCachedObject(cache, ref)?.metadata.uid ?? ''),
+    buildTestOperation('/spec/selector', expectedSelector),
   ];
-  return ok([jsonPatch(ref, [...guards, ...buildSelectorSwitchOperations(target, desiredVersion)])]);
+  return ok([buildJsonPatchRequest(ref, [...guards, ...buildSelectorSwitchOperations(target, desiredVersion)])]);
 };
 
-const buildSwitchToStablePatch = (target: Target, token: FencingToken): Request =>
-  jsonPatch(buildServiceRef(target), [
-    tokenTest(buildServiceRef(target), token),
+const buildSwitchToStablePatch = (target: Target, token: FencingToken): WriteRequest =>
+  buildJsonPatchRequest(buildServiceRef(target), [
+    buildFencingTokenTest(buildServiceRef(target), token),
     ...buildSelectorSwitchOperations(target, 'stable'),
   ]);
 
@@ -123,7 +133,7 @@ const verifySelectorSwitch: TrafficRouter['verify'] = (cache, target, desiredTra
   ];
   if (!selectedVersion.ok || selectedVersion.value !== desiredVersion)
     return createPendingVerification(`Service ${target.service} to select the ${desiredVersion} pods`);
-  const { canary, others } = readyEndpoints(listIn(cache, buildEndpointSlicesRef(target)), target);
+  const { canary, others } = countReadyEndpointPods(getCachedList(cache, buildEndpointSlicesRef(target)), target);
   const isDone = desiredVersion === 'stable' ? canary === 0 : canary > 0 && others === 0;
   return isDone
     ? { kind: 'reached', rung: 'V1' }
@@ -145,9 +155,9 @@ const POD_IP_TARGET_ANNOTATIONS: readonly (readonly [annotation: string, value: 
 
 /** Warns about Service settings that keep clients from following a selector switch immediately. */
 const checkDelayedSwitchSettings = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
-  const spec = asKind('Service', service).spec ?? {};
+  const spec = asBuiltInKind('Service', service).spec ?? {};
   const buildDelayedSwitchFinding = (text: string, advice: string): Finding =>
-    routeFinding('selector-switch-delayed', { ref }, text, advice);
+    createRouteFinding('selector-switch-delayed', { ref }, text, advice);
   const localPolicies = (['externalTrafficPolicy', 'internalTrafficPolicy'] as const).filter(
     (key) => spec[key] === 'Local',
   );
@@ -182,17 +192,18 @@ const checkDelayedSwitchSettings = (ref: ObjectRef, service: KubeObject): readon
 
 const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
   const ref = buildServiceRef(target);
-  const object = objectIn(cache, ref);
-  if (object === null) return [routeFinding('route-missing', { ref }, ' does not exist')];
-  if (serviceSelector(object) === null) return [routeFinding('route-unreadable', { ref }, ' has no spec.selector')];
-  const overlapFinding = routeFinding(
+  const object = getCachedObject(cache, ref);
+  if (object === null) return [createRouteFinding('route-missing', { ref }, ' does not exist')];
+  if (getServiceSelector(object) === null)
+    return [createRouteFinding('route-unreadable', { ref }, ' has no spec.selector')];
+  const overlapFinding = createRouteFinding(
     'selector-overlap',
     { ref },
     ' selects the pods of both versions, so its selector cannot switch between them',
     "Add a label to its selector that only stable's pods have.",
   );
   return [
-    ...objectFindings({ ref, object }),
+    ...checkRouteMetadata({ ref, object }),
     ...(listDifferingSelectorKeys(target).length === 0 ? [overlapFinding] : []),
     ...checkDelayedSwitchSettings(ref, object),
   ];
@@ -202,7 +213,7 @@ const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
  * The blue-green router, whose only route is the Service itself. The target holds both selectors, so the watchdog's
  * patch can be built at any weight.
  */
-export const selector: TrafficRouter = {
+export const selectorRouter: TrafficRouter = {
   name: 'selector',
   title: "Blue-green: the Service's selector",
   kinds: [],
@@ -235,7 +246,9 @@ export const selector: TrafficRouter = {
   original: () => null,
   current: (cache, target) => {
     const selectedVersion = readSelectedVersion(cache, target);
-    return selectedVersion.ok ? ok(weightOnly(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0)) : selectedVersion;
+    return selectedVersion.ok
+      ? ok(toWeightOnlyTraffic(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0))
+      : selectedVersion;
   },
   plan: planSelectorSwitch,
   wayBack: (cache, target, guard) =>
@@ -246,5 +259,5 @@ export const selector: TrafficRouter = {
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],
   verify: verifySelectorSwitch,
   // `spec.selector` is an atomic map, so field managers and GitOps tools own either all of it or none.
-  fields: (_cache, target) => ({ [refKey(buildServiceRef(target))]: ['spec.selector'] }),
+  fields: (_cache, target) => ({ [toCacheKey(buildServiceRef(target))]: ['spec.selector'] }),
 };

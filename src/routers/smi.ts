@@ -1,13 +1,19 @@
-import type { RouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { canonical, type Fields, fieldsOf, textOf } from '../util/shape.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
-import { routeFinding } from './base/findings.ts';
-import type { Dialect, Rule, Sides } from './base/weighted/dialect.ts';
-import { type Described, NONE_IF_ABSENT, namedEntries, readEntries, roleOf } from './base/weighted/entries.ts';
-import { weightedRouter } from './base/weighted/router.ts';
+import { createRouteFinding } from './base/findings.ts';
+import type { RouteAdapter, RouteRule, ServiceNames } from './base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  classifyBackendService,
+  createBackendListWriters,
+  DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
+  parseBackendList,
+} from './base/weighted/entries.ts';
+import { createWeightedRouter } from './base/weighted/router.ts';
 
 /** TrafficSplit v1alpha1 is not supported, because it writes weights as quantities such as `500m`. */
-const TRAFFIC_SPLIT: RouteKind = {
+const TRAFFIC_SPLIT: SupportedRouteKind = {
   apiVersion: 'split.smi-spec.io/v1alpha4',
   kind: 'TrafficSplit',
   plural: 'trafficsplits',
@@ -17,34 +23,46 @@ const TRAFFIC_SPLIT: RouteKind = {
 
 /** A TrafficSplit's backends are Services in its own namespace. */
 const createTrafficSplitBackendParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
-    const name = textOf(entry['service']);
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
+    const name = asString(entry['service']);
     if (name === null) return null;
-    return { role: roleOf({ name, namespace }, serviceNames), name, pair: '', key: name, identity: ['/service'] };
+    return {
+      role: classifyBackendService({ name, namespace }, serviceNames),
+      name,
+      pair: '',
+      key: name,
+      identity: ['/service'],
+    };
   };
 
-const parseTrafficSplitRules: Dialect['rules'] = (object, serviceNames) => {
-  const { service, matches, backends: list } = fieldsOf(object['spec']);
+const parseTrafficSplitRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const { service, matches, backends: list } = asRecord(object['spec']);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  const backends = readEntries(
+  const backends = parseBackendList(
     list ?? [],
     '/spec/backends',
     createTrafficSplitBackendParser(namespace, serviceNames),
-    NONE_IF_ABSENT,
+    DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
   );
   if (backends === null) return problem('spec.backends is not a list of Services with integer weights');
   if (backends.filter(({ role }) => role === 'stable').length > 1)
     return problem(`spec.backends lists Service ${serviceNames.service} more than once`);
-  const rule: Rule = { index: 0, text: 'spec', signature: canonical([service, matches]), backends, form: null };
+  const rule: RouteRule = {
+    index: 0,
+    text: 'spec',
+    signature: toCanonicalJson([service, matches]),
+    backends,
+    form: null,
+  };
   return ok([rule]);
 };
 
-const checkTrafficSplit: NonNullable<Dialect['check']> = (route, { service }, isRolloutStarted) => {
-  const { service: rootService, matches } = fieldsOf(route.object['spec']);
+const checkTrafficSplit: NonNullable<RouteAdapter['check']> = (route, { service }, isRolloutStarted) => {
+  const { service: rootService, matches } = asRecord(route.object['spec']);
   if (isRolloutStarted) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'router-end-of-life',
       route,
       ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension',
@@ -52,7 +70,7 @@ const checkTrafficSplit: NonNullable<Dialect['check']> = (route, { service }, is
     ),
     ...(rootService === service
       ? [
-          routeFinding(
+          createRouteFinding(
             'smi-root-is-backend',
             route,
             `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`,
@@ -62,7 +80,7 @@ const checkTrafficSplit: NonNullable<Dialect['check']> = (route, { service }, is
       : []),
     ...(Array.isArray(matches) && matches.length > 0
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-partial-split',
             route,
             ': only requests selected by its `matches` are split',
@@ -77,13 +95,13 @@ const checkTrafficSplit: NonNullable<Dialect['check']> = (route, { service }, is
  * TrafficSplit weights are relative integers. The specification does not define what happens if all of them are 0.
  * https://github.com/servicemeshinterface/smi-spec/blob/main/apis/traffic-split/v1alpha4/traffic-split.md
  */
-const trafficSplitAdapter: Dialect = {
+const trafficSplitAdapter: RouteAdapter = {
   kind: TRAFFIC_SPLIT,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
   rules: parseTrafficSplitRules,
-  ...namedEntries('service', () => 'spec.backends'),
+  ...createBackendListWriters('service', () => 'spec.backends'),
   check: checkTrafficSplit,
 };
 
@@ -91,7 +109,7 @@ const trafficSplitAdapter: Dialect = {
  * The router for SMI TrafficSplits. It works where an SMI mesh still runs, and warns that the specification is
  * archived.
  */
-export const smi: TrafficRouter = weightedRouter({
+export const smiRouter: TrafficRouter = createWeightedRouter({
   name: 'smi',
   title: 'SMI TrafficSplit (archived)',
   dialects: [trafficSplitAdapter],

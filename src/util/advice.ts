@@ -1,5 +1,5 @@
 /** The advice of a finding, split into a sentence and a snippet to paste. Either part may be empty. */
-export interface Advice {
+export interface AdviceParts {
   readonly text: string;
   readonly toPaste: string;
 }
@@ -10,7 +10,7 @@ const INTRO_SENTENCE_PATTERN = /^[A-Za-z][^:\s]* [^\n]*:$/;
 /**
  * Splits advice into text and snippet. Multi-line advice is a snippet to paste, except for an introductory first line.
  */
-export const adviceParts = (advice: string): Advice => {
+export const splitAdvice = (advice: string): AdviceParts => {
   const trimmed = advice.trim();
   const firstLineEnd = trimmed.indexOf('\n');
   if (firstLineEnd === -1) return { text: trimmed, toPaste: '' };

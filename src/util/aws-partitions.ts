@@ -12,7 +12,7 @@ const PARTITIONS: readonly (readonly [prefix: string, domain: string, dualStack:
 ];
 
 /** Returns the standard and the dual-stack DNS suffix of an AWS region's endpoints. */
-export const awsDomains = (region: string): readonly [usual: string, dualStack: string] => {
+export const getAwsEndpointDomains = (region: string): readonly [usual: string, dualStack: string] => {
   const [, domain = 'amazonaws.com', dualStack = 'api.aws'] =
     PARTITIONS.find(([prefix]) => region.startsWith(prefix)) ?? [];
   return [domain, dualStack];

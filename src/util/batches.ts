@@ -4,7 +4,7 @@ const BATCH_SIZE = 8;
  * Maps the items in concurrent batches, and keeps their order. No further batch starts once `shouldStop` is true for a
  * result.
  */
-export const inBatches = async <Item, Value>(
+export const mapInBatches = async <Item, Value>(
   items: readonly Item[],
   mapItem: (item: Item) => Promise<Value>,
   shouldStop: (value: Value) => boolean = () => false,

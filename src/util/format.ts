@@ -49,7 +49,7 @@ const formatBytes = (bytes: number): string => {
 };
 
 /** Formats an amount of a Kubernetes resource, such as `1.5 CPU`, `512 MiB`, `4 pods` or `2 nvidia.com/gpu`. */
-export const formatAmount = (resource: string, amount: number): string => {
+export const formatResourceAmount = (resource: string, amount: number): string => {
   if (resource === 'cpu') return `${formatThreeDigits(amount)} CPU`;
   if (/^(memory|ephemeral-storage|hugepages-.*)$/.test(resource)) return formatBytes(amount);
   return resource === 'pods'
@@ -58,4 +58,4 @@ export const formatAmount = (resource: string, amount: number): string => {
 };
 
 /** Returns the message of a thrown value, whether or not it is an `Error`. */
-export const errorText = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,5 +1,5 @@
-import { nearest } from './nearest.ts';
-import { fieldsOf, listOf } from './shape.ts';
+import { findClosestName } from './nearest.ts';
+import { asArray, asRecord } from './shape.ts';
 import { ok, problem, type Result } from './units.ts';
 
 type PathStep = { readonly key: string } | { readonly index: number } | { readonly field: string; readonly is: string };
@@ -46,9 +46,9 @@ const scalarToString = (value: unknown): string | null =>
   ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : null;
 
 const applyPathStep = (value: unknown, step: PathStep): readonly unknown[] => {
-  if ('key' in step) return Object.hasOwn(fieldsOf(value), step.key) ? [fieldsOf(value)[step.key]] : [];
-  if ('index' in step) return [listOf(value).at(step.index)].filter((element) => element !== undefined);
-  return listOf(value).filter((item) => scalarToString(fieldsOf(item)[step.field]) === step.is);
+  if ('key' in step) return Object.hasOwn(asRecord(value), step.key) ? [asRecord(value)[step.key]] : [];
+  if ('index' in step) return [asArray(value).at(step.index)].filter((element) => element !== undefined);
+  return asArray(value).filter((item) => scalarToString(asRecord(item)[step.field]) === step.is);
 };
 
 /**
@@ -62,7 +62,7 @@ const toMetricValue = (value: unknown, equals: string | null): number => {
 };
 
 /** Returns one number for each value that the JSONPath selects. */
-export const numbersAt = (content: unknown, { steps, equals }: JsonPath): readonly number[] =>
+export const readNumbersAtPath = (content: unknown, { steps, equals }: JsonPath): readonly number[] =>
   steps
     .reduce<readonly unknown[]>((values, step) => values.flatMap((value) => applyPathStep(value, step)), [content])
     .map((value) => toMetricValue(value, equals));
@@ -70,10 +70,10 @@ export const numbersAt = (content: unknown, { steps, equals }: JsonPath): readon
 const MAX_KEYS_TO_COMPARE = 1_000;
 
 /** Suggests the key that was probably meant when a JSONPath selects nothing. Returns null if no key is similar. */
-export const meantKey = (content: unknown, [step, ...rest]: JsonPath['steps']): string | null => {
+export const suggestJsonKey = (content: unknown, [step, ...rest]: JsonPath['steps']): string | null => {
   if (step === undefined) return null;
   const [next] = applyPathStep(content, step);
-  if (next !== undefined) return meantKey(next, rest);
-  const keys = Object.keys(fieldsOf(content)).filter((key) => /^[\w.-]{1,60}$/.test(key));
-  return 'key' in step ? nearest(step.key, keys.slice(0, MAX_KEYS_TO_COMPARE)) : null;
+  if (next !== undefined) return suggestJsonKey(next, rest);
+  const keys = Object.keys(asRecord(content)).filter((key) => /^[\w.-]{1,60}$/.test(key));
+  return 'key' in step ? findClosestName(step.key, keys.slice(0, MAX_KEYS_TO_COMPARE)) : null;
 };

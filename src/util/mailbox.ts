@@ -4,7 +4,7 @@ export interface Mailbox<Message> {
   next(): Promise<Message>;
 }
 
-export const mailbox = <Message>(): Mailbox<Message> => {
+export const createMailbox = <Message>(): Mailbox<Message> => {
   const messages: Message[] = [];
   let resolvePending: ((message: Message) => void) | null = null;
   return {

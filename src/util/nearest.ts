@@ -6,7 +6,7 @@ const MAX_NAME_LENGTH = 253;
  * Finds the known name that a misspelled name was probably meant to be. Returns null if none is close enough for a
  * typo.
  */
-export const nearest = (name: string, knownNames: readonly string[]): string | null => {
+export const findClosestName = (name: string, knownNames: readonly string[]): string | null => {
   if (name.length > MAX_NAME_LENGTH) return null;
   const lowerCaseName = name.toLowerCase();
   const [best] = knownNames
@@ -22,7 +22,7 @@ const sortLetters = (word: string): string => [...word.toLowerCase()].sort().joi
 const MAX_LISTED_NAMES = 10;
 
 /** Formats names for a message: sorted, and cut off after the first ten. */
-export const someOf = (names: readonly string[]): string => {
+export const formatNameList = (names: readonly string[]): string => {
   const sorted = [...names].sort();
   return sorted.length <= MAX_LISTED_NAMES ? sorted.join(', ') : `${sorted.slice(0, MAX_LISTED_NAMES).join(', ')}, …`;
 };
@@ -31,15 +31,15 @@ export const someOf = (names: readonly string[]): string => {
  * Formats a hint such as `Did you mean "shop"? The cluster has: default, shop.` Returns `emptyMessage` if there are no
  * known names.
  */
-export const suggestion = (
+export const formatNameSuggestion = (
   name: string,
   knownNames: readonly string[],
   location: string,
   emptyMessage: string,
 ): string => {
   if (knownNames.length === 0) return emptyMessage;
-  const closestName = nearest(name, knownNames);
-  const listing = `${location} has: ${someOf(knownNames)}.`;
+  const closestName = findClosestName(name, knownNames);
+  const listing = `${location} has: ${formatNameList(knownNames)}.`;
   if (closestName === null) return listing;
   return knownNames.length === 1 ? `Did you mean "${closestName}"?` : `Did you mean "${closestName}"? ${listing}`;
 };

@@ -6,7 +6,7 @@ const PERCENT_ENCODED_CHARACTER =
  * Decodes percent-encoding leniently. Invalid sequences stay unchanged, because users often leave a literal `%`
  * unencoded.
  */
-export const percentDecoded = (text: string): string =>
+export const decodePercentEncoding = (text: string): string =>
   text.replace(PERCENT_ENCODED_CHARACTER, (encoded) => {
     try {
       return decodeURIComponent(encoded);

@@ -4,7 +4,7 @@ const MAX_PATH_LENGTH = 500;
  * True if a URL path, including its query, cannot escape the pod that it is sent to. The request is proxied by the API
  * server, so a plain or escaped `..` could read any object that the runner has permission to read.
  */
-export const isPodPath = (path: string): boolean =>
+export const isSafePodProxyPath = (path: string): boolean =>
   path.length <= MAX_PATH_LENGTH &&
   /^\/[\w.~!$&'()*+,;=:@%/?-]*$/.test(path) &&
   !/%(?:2f|5c)/i.test(path) &&

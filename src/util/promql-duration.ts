@@ -15,7 +15,7 @@ const MS_PER_UNIT: Readonly<Record<string, Ms>> = {
 };
 
 /** Parses a plain PromQL duration such as `1h30m` into milliseconds. Returns null for any other text. */
-export const promqlDurationMs = (text: string): Ms | null => {
+export const parsePromqlDuration = (text: string): Ms | null => {
   const parts = [...text.matchAll(/(\d+)(ms|[smhdwy])/g)];
   if (parts.map(([part]) => part).join('') !== text) return null;
   return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (MS_PER_UNIT[unit] ?? 0), 0);

@@ -12,16 +12,16 @@ const MASK = '***';
  * messages may quote part of a value, truncate it or change its case. Each word of a header such as `Bearer abc` also
  * counts as a secret.
  */
-export const redactor = (secrets: readonly string[]): ((text: string) => string) => {
+export const createSecretRedactor = (secrets: readonly string[]): ((text: string) => string) => {
   const parts = secrets.flatMap((secret) => [secret, ...secret.trim().split(/\s+/)]);
   const candidates = [...new Set(parts)].filter((part) => part.length >= MIN_SECRET_LENGTH && !AUTH_SCHEMES.has(part));
   const shortSecrets = candidates.filter((part) => part.length < FRAGMENT_LENGTH).sort((a, b) => b.length - a.length);
-  const redactFragments = pieceRedactor(candidates);
+  const redactFragments = createSecretFragmentRedactor(candidates);
   return (text) => shortSecrets.reduce((rest, secret) => rest.replaceAll(secret, MASK), redactFragments(text));
 };
 
 /** Creates a redactor that masks only long secrets and their fragments. A short secret may be a common word. */
-export const pieceRedactor = (secrets: readonly string[]): ((text: string) => string) => {
+export const createSecretFragmentRedactor = (secrets: readonly string[]): ((text: string) => string) => {
   const fragments = new Set(secrets.flatMap((secret) => listSecretFragments(toAsciiLowerCase(secret))));
   return (text) => (fragments.size === 0 ? text : maskSecretFragments(text, fragments));
 };

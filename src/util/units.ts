@@ -13,7 +13,7 @@ export type BasisPoints = number;
 export const ALL_TRAFFIC: BasisPoints = 10_000;
 
 /** Identifies one of the two versions in a rollout. */
-export type Arm = 'stable' | 'canary';
+export type VersionRole = 'stable' | 'canary';
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
@@ -29,6 +29,6 @@ export const ok = <Value>(value: Value): { ok: true; value: Value } => ({ ok: tr
 export const problem = <Problem>(reason: Problem): { ok: false; problem: Problem } => ({ ok: false, problem: reason });
 
 /** Call this in the `default` of an exhaustive switch, so that the compiler reports any missing case. */
-export const unreachable = (value: never): never => {
+export const assertNever = (value: never): never => {
   throw new Error(`unreachable: ${JSON.stringify(value)}`);
 };

@@ -1,63 +1,86 @@
 // Helpers for building API requests and progress results, shared by all workload stages.
 
-import { type Guard, markPath } from '../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, testOf } from '../kube/objects/json-patch.ts';
-import { deleteRequest, isHeld } from '../kube/objects/managed.ts';
+import { buildFencingTokenPath, type FencingGuard } from '../kube/objects/fencing-tokens.ts';
 import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+  type PatchOperation,
+} from '../kube/objects/json-patch.ts';
+import { buildDeleteRequest, isOwnedByThisRun } from '../kube/objects/managed.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  type Request,
-  refText,
+  type WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { Progress } from '../rollout/model/rollout.ts';
+import type { StageProgress } from '../rollout/model/rollout.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import type { Container, Deployment } from './deployment/read/shape.ts';
+import type { ContainerEntry, Deployment } from './deployment/read/shape.ts';
 
-export type Requests = Result<readonly Request[], string>;
+export type PlannedRequests = Result<readonly WriteRequest[], string>;
 
-export const notOurs = (ref: ObjectRef): Requests =>
-  problem(`${refText(ref)} is not locked by this run, so it was not changed.`);
+export const buildNotLockedError = (ref: ObjectRef): PlannedRequests =>
+  problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed.`);
 
 /**
  * Deletes an object only if it carries this run's fencing token. The request's preconditions come from the read that
  * showed the token.
  */
-export const planRemoval = (
+export const planObjectDeletion = (
   cache: ObjectCache,
   ref: ObjectRef,
-  guard: Guard,
+  guard: FencingGuard,
   propagationPolicy: 'Foreground' | 'Background',
-): Requests => {
-  const object = objectIn(cache, ref);
+): PlannedRequests => {
+  const object = getCachedObject(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  return isHeld(object, guard) ? ok([deleteRequest(ref, object, propagationPolicy)]) : notOurs(ref);
+  return isOwnedByThisRun(object, guard)
+    ? ok([buildDeleteRequest(ref, object, propagationPolicy)])
+    : buildNotLockedError(ref);
 };
 
 /** Concatenates the planned requests, or returns the first error. */
-export const allOf = <Item>(results: readonly Result<readonly Item[], string>[]): Result<readonly Item[], string> =>
+export const combinePlannedRequests = <Item>(
+  results: readonly Result<readonly Item[], string>[],
+): Result<readonly Item[], string> =>
   results.find((result) => !result.ok) ?? ok(results.flatMap((result) => (result.ok ? result.value : [])));
 
 /**
  * Builds a JSON patch that applies only to the object with this UID, and only while it has this run's fencing token.
  */
-export const guarded = (object: KubeObject, ref: ObjectRef, guard: Guard, operations: readonly Operation[]): Request =>
-  jsonPatch(ref, [
-    testOf('/metadata/uid', object.metadata.uid ?? ''),
-    testOf(markPath(ref.kind, guard.holder), guard.holder.value),
+export const buildFencedPatch = (
+  object: KubeObject,
+  ref: ObjectRef,
+  guard: FencingGuard,
+  operations: readonly PatchOperation[],
+): WriteRequest =>
+  buildJsonPatchRequest(ref, [
+    buildTestOperation('/metadata/uid', object.metadata.uid ?? ''),
+    buildTestOperation(buildFencingTokenPath(ref.kind, guard.holder), guard.holder.value),
     ...operations,
   ]);
 
-export const setImage = ({ list, index, name, image }: Container, newImage: string): readonly Operation[] => {
+export const buildSetImageOperations = (
+  { list, index, name, image }: ContainerEntry,
+  newImage: string,
+): readonly PatchOperation[] => {
   const path = `/spec/template/spec/${list}/${index}`;
   return image === newImage
     ? []
-    : [testOf(`${path}/name`, name), testOf(`${path}/image`, image), addAt(`${path}/image`, newImage)];
+    : [
+        buildTestOperation(`${path}/name`, name),
+        buildTestOperation(`${path}/image`, image),
+        buildAddOperation(`${path}/image`, newImage),
+      ];
 };
 
-export const setReplicas = ({ replicas }: Deployment, newReplicas: number): readonly Operation[] =>
-  replicas === newReplicas ? [] : [testOf('/spec/replicas', replicas), addAt('/spec/replicas', newReplicas)];
+export const buildSetReplicasOperations = ({ replicas }: Deployment, newReplicas: number): readonly PatchOperation[] =>
+  replicas === newReplicas
+    ? []
+    : [buildTestOperation('/spec/replicas', replicas), buildAddOperation('/spec/replicas', newReplicas)];
 
-export const DONE: Progress = { kind: 'done' };
-export const pending = (waitingFor: string): Progress => ({ kind: 'pending', waitingFor });
+export const PROGRESS_DONE: StageProgress = { kind: 'done' };
+export const createPendingProgress = (waitingFor: string): StageProgress => ({ kind: 'pending', waitingFor });

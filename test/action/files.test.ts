@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { writeOutputs } from '../../src/action/runner/outputs.ts';
-import { loadRun, saveRun } from '../../src/action/runner/state.ts';
-import { outputsOf } from '../../src/report/result.ts';
+import { loadSavedRun, saveRunForPostStep } from '../../src/action/runner/state.ts';
+import { buildActionOutputs } from '../../src/report/result.ts';
 import { rolledBack } from '../fakes/stories.ts';
 
 const NAMES = ['GITHUB_OUTPUT', 'GITHUB_STATE', 'STATE_rollout'];
@@ -32,7 +32,7 @@ describe('the runner’s files', () => {
     const path = emptyFile();
     process.env['GITHUB_OUTPUT'] = path;
     const reason = { code: 'metric-failed', text: 'a\nstatus=promoted\nstatus<<x\n', metric: 'e|`r' } as const;
-    const outputs = outputsOf(
+    const outputs = buildActionOutputs(
       { kind: 'finished', rollout: { ...rolledBack, reason } },
       { commentUrl: null, reportPath: null },
     );
@@ -52,17 +52,17 @@ describe('the runner’s files', () => {
       finished: false,
     };
 
-    saveRun(state);
+    saveRunForPostStep(state);
     process.env['STATE_rollout'] = parsed(path)['rollout'] ?? '';
 
-    expect(loadRun()).toEqual(state);
+    expect(loadSavedRun()).toEqual(state);
   });
 
   test('that hold nothing, or nonsense, mean that there is nothing to do', () => {
-    expect(loadRun()).toBeNull();
+    expect(loadSavedRun()).toBeNull();
     process.env['STATE_rollout'] = '{"target":{}';
-    expect(loadRun()).toBeNull();
+    expect(loadSavedRun()).toBeNull();
     process.env['STATE_rollout'] = '{"target":{"namespace":"shop"},"rolloutId":"r","holder":"h"}';
-    expect(loadRun()).toBeNull();
+    expect(loadSavedRun()).toBeNull();
   });
 });

@@ -2,8 +2,8 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { configureAgain } from '../../src/action/step-inputs.ts';
-import { askedIn, configure } from '../../src/frontend/configure.ts';
+import { readConfigForPostStep } from '../../src/action/step-inputs.ts';
+import { getParsedSpec, loadConfiguration } from '../../src/frontend/configure.ts';
 import type { Invocation } from '../../src/frontend/invocation.ts';
 
 const processWith = (values: Readonly<Record<string, string>>): Invocation =>
@@ -22,13 +22,16 @@ const INPUTS = {
 };
 
 test('the post step can finish a rollout whose manifest is gone from the workspace by then', () => {
-  expect(askedIn(configure(processWith(INPUTS)))).toBeNull();
-  expect(askedIn(configureAgain(processWith(INPUTS)))).toMatchObject({ deployment: 'checkout', namespace: 'shop' });
+  expect(getParsedSpec(loadConfiguration(processWith(INPUTS)))).toBeNull();
+  expect(getParsedSpec(readConfigForPostStep(processWith(INPUTS)))).toMatchObject({
+    deployment: 'checkout',
+    namespace: 'shop',
+  });
 });
 
 test('what main could read is read as main did', () => {
   const { manifest: _manifest, ...inputs } = INPUTS;
-  const spec = askedIn(configureAgain(processWith({ ...inputs, image: 'checkout:2' })));
+  const spec = getParsedSpec(readConfigForPostStep(processWith({ ...inputs, image: 'checkout:2' })));
 
   expect(spec).toMatchObject({ images: [{ image: 'checkout:2' }] });
 });

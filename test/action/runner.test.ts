@@ -3,17 +3,17 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { annotate } from '../../src/action/runner/annotations.ts';
-import { scanInputs } from '../../src/action/runner/inputs.ts';
-import { attempt, createLog, outliveReaders } from '../../src/action/runner/log.ts';
-import { onCancel } from '../../src/action/runner/signals.ts';
-import { readInputs } from '../../src/action/runner/toolkit.ts';
-import { command, neutralised } from '../../src/action/runner/workflow-commands.ts';
-import { atInput, findingAt } from '../../src/findings/position.ts';
-import { readContext } from '../../src/github/context.ts';
-import { latestOnly } from '../../src/github/latest-only.ts';
-import { createSummaryReporter, podLogsIn } from '../../src/github/reporters.ts';
-import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import { printOutcomeAnnotations } from '../../src/action/runner/annotations.ts';
+import { readInputsFromEnvironment } from '../../src/action/runner/inputs.ts';
+import { createActionLog, ignoreStreamErrors, tryWriteRunnerFile } from '../../src/action/runner/log.ts';
+import { onCancelSignal } from '../../src/action/runner/signals.ts';
+import { readActionInputs } from '../../src/action/runner/toolkit.ts';
+import { formatWorkflowCommand, toSafeLogLine } from '../../src/action/runner/workflow-commands.ts';
+import { createConfigFinding, getInputPosition } from '../../src/findings/position.ts';
+import { readRunContext } from '../../src/github/context.ts';
+import { createCoalescingWriter } from '../../src/github/latest-only.ts';
+import { createJobSummaryReporter, resolvePodLogsMode } from '../../src/github/reporters.ts';
+import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, STORIES } from '../fakes/stories.ts';
 import { aContext } from '../github/server.ts';
@@ -25,7 +25,7 @@ afterEach(() => {
 const contextOf = (payload: unknown, environment: Record<string, string> = {}) => {
   const path = join(mkdtempSync(join(tmpdir(), 'event-')), 'event.json');
   writeFileSync(path, JSON.stringify(payload));
-  return readContext({
+  return readRunContext({
     GITHUB_EVENT_PATH: path,
     GITHUB_REPOSITORY: 'acme/shop',
     GITHUB_SHA: 'merge',
@@ -39,7 +39,7 @@ const contextOf = (payload: unknown, environment: Record<string, string> = {}) =
 test('a reader of the output that goes away ends nothing', () => {
   const output = new EventEmitter();
 
-  outliveReaders([output]);
+  ignoreStreamErrors([output]);
 
   expect(() => output.emit('error', new Error('write EPIPE'))).not.toThrow();
 });
@@ -47,7 +47,7 @@ test('a reader of the output that goes away ends nothing', () => {
 test("a runner's file that cannot be written is a warning", () => {
   const warnings: string[] = [];
 
-  attempt({ warning: (text) => warnings.push(text) }, 'outputs', () => {
+  tryWriteRunnerFile({ warning: (text) => warnings.push(text) }, 'outputs', () => {
     throw new Error('ENOSPC');
   });
 
@@ -64,12 +64,15 @@ describe('inputs', () => {
     for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
 
     // The first bundle masks what it finds, so it must find what the toolkit does.
-    expect(scanInputs({ ...environment, input_image: 'a', PATH: '/bin' }, names)).toEqual({ values, unknown: [] });
-    expect(readInputs(names)).toEqual(values);
+    expect(readInputsFromEnvironment({ ...environment, input_image: 'a', PATH: '/bin' }, names)).toEqual({
+      values,
+      unknown: [],
+    });
+    expect(readActionInputs(names)).toEqual(values);
   });
 
   test('that the action does not have are found', () => {
-    expect(scanInputs({ INPUT_WEIGHT: '5' }, ['weights']).unknown).toEqual(['weight']);
+    expect(readInputsFromEnvironment({ INPUT_WEIGHT: '5' }, ['weights']).unknown).toEqual(['weight']);
   });
 });
 
@@ -109,7 +112,7 @@ describe('the event', () => {
 
   test('of a push is the pushed commit, and a broken event file is no event', () => {
     expect(contextOf({})).toMatchObject({ sha: 'merge', pullRequest: null, isPrivate: null });
-    expect(readContext({ GITHUB_EVENT_PATH: '/does/not/exist' })).toMatchObject({ sha: null, repository: null });
+    expect(readRunContext({ GITHUB_EVENT_PATH: '/does/not/exist' })).toMatchObject({ sha: null, repository: null });
   });
 
   test('of a merge queue is about the pull request that its branch names', () => {
@@ -162,17 +165,17 @@ describe('the event', () => {
   });
 
   test('of a public or unknown repository keeps pod logs to itself', () => {
-    expect(podLogsIn('auto', aContext({ isPrivate: true }))).toBe('summary');
-    expect(podLogsIn('auto', aContext({ isPrivate: false }))).toBe('off');
-    expect(podLogsIn('auto', aContext({ isPrivate: null }))).toBe('off');
-    expect(podLogsIn('comment', aContext({ isPrivate: false }))).toBe('comment');
+    expect(resolvePodLogsMode('auto', aContext({ isPrivate: true }))).toBe('summary');
+    expect(resolvePodLogsMode('auto', aContext({ isPrivate: false }))).toBe('off');
+    expect(resolvePodLogsMode('auto', aContext({ isPrivate: null }))).toBe('off');
+    expect(resolvePodLogsMode('comment', aContext({ isPrivate: false }))).toBe('comment');
   });
 });
 
 describe('the log', () => {
-  const logged = (act: (log: ReturnType<typeof createLog>) => void): readonly string[] => {
+  const logged = (act: (log: ReturnType<typeof createActionLog>) => void): readonly string[] => {
     const lines: string[] = [];
-    act(createLog((line) => lines.push(line)));
+    act(createActionLog((line) => lines.push(line)));
     return lines;
   };
   const entry = (group: string, text: string) => ({ at: at('10:02:05'), group, level: 'info' as const, text });
@@ -198,10 +201,10 @@ describe('the log', () => {
   });
 
   test('lets no text act as a workflow command', () => {
-    expect(neutralised('  ::error::x')).toBe('  : :error::x');
-    expect(neutralised('a ##[error]x')).toBe('a # #[error]x');
-    expect(neutralised('a\r::error::x')).toBe('a ::error::x');
-    expect(neutralised('10:02:05  x')).toBe('10:02:05  x');
+    expect(toSafeLogLine('  ::error::x')).toBe('  : :error::x');
+    expect(toSafeLogLine('a ##[error]x')).toBe('a # #[error]x');
+    expect(toSafeLogLine('a\r::error::x')).toBe('a ::error::x');
+    expect(toSafeLogLine('10:02:05  x')).toBe('10:02:05  x');
     expect(logged((log) => log.headline('::set-output name=a::b'))).toEqual([': :set-output name=a::b']);
     expect(logged((log) => log.entry(entry('g\n::error::x', 'b')))[0]).toBe('::group::g ::error::x');
   });
@@ -232,14 +235,14 @@ describe('the log', () => {
 });
 
 describe('annotations', () => {
-  const annotated = (outcome: Outcome, fails = true): readonly string[] => {
+  const annotated = (outcome: RunOutcome, fails = true): readonly string[] => {
     const lines: string[] = [];
-    annotate(outcome, { now: at('10:20:00'), fails }, (line) => lines.push(line));
+    printOutcomeAnnotations(outcome, { now: at('10:20:00'), fails }, (line) => lines.push(line));
     return lines;
   };
 
   test('stand at their place in the config file; those of inputs have the name as title; the log has it too', () => {
-    const lines = annotated(STORIES['rejected-by-config']?.situation as Outcome);
+    const lines = annotated(STORIES['rejected-by-config']?.situation as RunOutcome);
 
     expect(lines[0]).toBe(
       '::error title=weights::weights: `10, 5`: weights must rise; did you mean `5, 10`? [invalid-steps]',
@@ -250,7 +253,7 @@ describe('annotations', () => {
   });
 
   test('are at most ten, the last saying how many more there are', () => {
-    const issue = findingAt('invalid-steps', atInput('a'), 'm');
+    const issue = createConfigFinding('invalid-steps', getInputPosition('a'), 'm');
     const reason = { code: 'invalid-config', text: 't', metric: null } as const;
     const issues = Array.from({ length: 30 }, () => issue);
     const lines = annotated({ kind: 'rejected', reason, findings: issues, subject: null });
@@ -260,11 +263,13 @@ describe('annotations', () => {
   });
 
   test('are escaped', () => {
-    expect(command('error', 'a%\n::b', { title: 'x:y,z\r' })).toBe('::error title=x%3Ay%2Cz%0D::a%25%0A::b');
+    expect(formatWorkflowCommand('error', 'a%\n::b', { title: 'x:y,z\r' })).toBe(
+      '::error title=x%3Ay%2Cz%0D::a%25%0A::b',
+    );
   });
 
   test('of a rejection without issues or findings is the reason', () => {
-    expect(annotated(STORIES['lock-held']?.situation as Outcome)).toEqual([
+    expect(annotated(STORIES['lock-held']?.situation as RunOutcome)).toEqual([
       '::error::another rollout has held the lock since 10:01 UTC (run 811). Wait for that run, or set `lock-wait`',
     ]);
   });
@@ -286,7 +291,7 @@ describe('annotations', () => {
   });
 
   test('tell of a rollback too, as a warning where it does not fail the job', () => {
-    const rolledBack = STORIES['rolled-back-counted']?.situation as Outcome;
+    const rolledBack = STORIES['rolled-back-counted']?.situation as RunOutcome;
 
     expect(annotated(rolledBack)).toEqual([
       expect.stringMatching(
@@ -304,7 +309,7 @@ describe('the job summary', () => {
     const summaryPath = join(folder, 'summary.md');
     writeFileSync(summaryPath, '');
     vi.stubEnv('GITHUB_STEP_SUMMARY', summaryPath);
-    const reporter = createSummaryReporter({
+    const reporter = createJobSummaryReporter({
       context: aContext({ summaryPath, temporary: folder }),
       podLines: false,
       now: () => 0,
@@ -322,7 +327,7 @@ describe('the job summary', () => {
   test('that cannot be written is one warning', async () => {
     const warnings: string[] = [];
     vi.stubEnv('GITHUB_STEP_SUMMARY', '/does/not/exist/summary.md');
-    const reporter = createSummaryReporter({
+    const reporter = createJobSummaryReporter({
       context: aContext({ summaryPath: '/does/not/exist/summary.md' }),
       podLines: false,
       now: () => 0,
@@ -339,7 +344,7 @@ describe('the job summary', () => {
 describe('the small parts', () => {
   test('a write that throws does not stop later ones', async () => {
     const written: number[] = [];
-    const submit = latestOnly<number>(async (value) => {
+    const submit = createCoalescingWriter<number>(async (value) => {
       if (value === 1) throw new Error('no');
       written.push(value);
     });
@@ -353,7 +358,7 @@ describe('the small parts', () => {
   test('a signal reaches the handler until it stops listening', () => {
     const heard: string[] = [];
     const before = process.listenerCount('SIGHUP');
-    const stop = onCancel((signal) => heard.push(signal));
+    const stop = onCancelSignal((signal) => heard.push(signal));
     process.emit('SIGHUP', 'SIGHUP');
     stop();
 

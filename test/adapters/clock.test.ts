@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { clockOf } from '../../src/adapters/clock.ts';
+import { createMonotonicClock } from '../../src/adapters/clock.ts';
 
 test('time goes on when the wall clock is put back by minutes', async () => {
   let steady = 1_000_000;
   let wall = 1_000_000;
-  const clock = clockOf(
+  const clock = createMonotonicClock(
     () => wall,
     () => steady,
   );
@@ -15,7 +15,7 @@ test('time goes on when the wall clock is put back by minutes', async () => {
 });
 
 test('time follows a wall clock that was put forward, as after a sleep of the machine', () => {
-  const clock = clockOf(
+  const clock = createMonotonicClock(
     () => 2_000_000,
     () => 1_000_000.7,
   );

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createTools } from '../../src/adapters/tools.ts';
+import { createLocalTools } from '../../src/adapters/tools.ts';
 import type { Tools } from '../../src/ports/application.ts';
 
 const toolsWith = (files: Readonly<Record<string, string>>): Tools & { readonly root: string } => {
@@ -16,7 +16,7 @@ const toolsWith = (files: Readonly<Record<string, string>>): Tools & { readonly 
   const environment = { PATH: join(root, 'bin'), HELM_KUBETOKEN: 'other', KUBECONFIG: 'other' };
   return {
     root,
-    ...createTools({
+    ...createLocalTools({
       workspace: join(root, 'repo'),
       temporary: join(root, 'temp'),
       environment,

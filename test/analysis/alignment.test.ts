@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { align } from '../../src/analysis/alignment.ts';
+import { alignReadingsByTime } from '../../src/analysis/alignment.ts';
 import type { OpenReading } from '../../src/rollout/model/metric.ts';
 
 const reading = (pod: string, from: number, requests: number, failures = 0): OpenReading => ({
@@ -8,7 +8,7 @@ const reading = (pod: string, from: number, requests: number, failures = 0): Ope
 });
 
 const aligned = (canary: readonly OpenReading[], stable: readonly OpenReading[], targets = 1) =>
-  align(canary, { subject: canary, reference: stable, targets, scrapeMs: 30_000 });
+  alignReadingsByTime(canary, { subject: canary, reference: stable, targets, scrapeMs: 30_000 });
 
 describe('a reading of the canary', () => {
   const canary = [reading('c', 40, 100, 10)];

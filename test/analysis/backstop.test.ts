@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { costOfTotalFailure } from '../../src/analysis/forecast.ts';
+import { estimateTotalFailureCost } from '../../src/analysis/forecast.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import type { CountedSpec } from '../../src/rollout/model/spec.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { deserialise, serialise } from '../../src/rollout/state/saved-rollout.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { deserialiseRollout, serialiseRollout } from '../../src/rollout/state/saved-rollout.ts';
 import { cases } from '../many.ts';
 import { baking, evidenceOf, fold, inStep, metricOf } from '../rollout/folding.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
@@ -71,7 +71,7 @@ describe('whatever was estimated', () => {
         fc.constantFrom(0, 0.004, 0.2, 0.5),
         ({ learns: _, ...calibration }, failureRatio) => {
           const profile = { spec: ERRORS, calibration, requestsPerSecond: 12, rates: [{ bound: null, failureRatio }] };
-          const forecast = costOfTotalFailure(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
+          const forecast = estimateTotalFailureCost(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
 
           expect(forecast).toBeLessThanOrEqual(25);
           expect(Math.abs(forecast - countUntilRollback(calibration, 1, failureRatio))).toBeLessThanOrEqual(1);
@@ -134,7 +134,7 @@ describe('the backstop', () => {
 
   test("compares with stable's earlier counts when the canary has all traffic", () => {
     const healthy = inStep(fold(begin(BLUNTED), 2, { canary: [0, 50], stable: [4, 950] }), 1);
-    const alone = { ...healthy, traffic: { ...healthy.traffic, wanted: weightOnly(10_000) } };
+    const alone = { ...healthy, traffic: { ...healthy.traffic, wanted: toWeightOnlyTraffic(10_000) } };
 
     expect(metricOf(fold(alone, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind).toBe('failed');
   });
@@ -145,7 +145,7 @@ describe('the backstop', () => {
     const starts = [{ difference: { weight: 3.8, sum: 3.8 } }];
 
     expect(evidenceOf(rollout).starts).toMatchObject(starts);
-    expect(deserialise(serialise(rollout, { id: 'run', runUrl: null }), place)).toMatchObject({
+    expect(deserialiseRollout(serialiseRollout(rollout, { id: 'run', runUrl: null }), place)).toMatchObject({
       rollout: { metrics: [{ streams: [{ evidence: { starts } }] }] },
     });
   });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { randomStream } from '../../sandbox/random.ts';
-import { againstBaseline, scrapedOnce } from '../../src/analysis/baseline.ts';
-import { oddsOf } from '../../src/analysis/evidence.ts';
-import { NOTHING, newStream } from '../../src/analysis/metric-state.ts';
-import type { Stream, Tally } from '../../src/rollout/model/rollout.ts';
+import { compareWithStableBaseline, withoutDuplicateScrapes } from '../../src/analysis/baseline.ts';
+import { computeEvidenceScore } from '../../src/analysis/evidence.ts';
+import { createEvidenceStream, NO_REQUEST_COUNTS } from '../../src/analysis/metric-state.ts';
+import type { EvidenceStream, RequestCounts } from '../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../src/rollout/model/sample.ts';
 import { targetOf } from '../routers/routes.ts';
 
@@ -27,11 +27,11 @@ describe('canary pods behind a switched Service', () => {
   test.each(['service', 'kubernetes_name'])('are counted once if both Services are scraped (label %s)', (label) => {
     const twice = sampleOf(via('checkout', label), via('checkout-canary', label));
 
-    expect(scrapedOnce(target, twice)).toEqual(sampleOf(via('checkout-canary', label)));
+    expect(withoutDuplicateScrapes(target, twice)).toEqual(sampleOf(via('checkout-canary', label)));
   });
 
   test('keep the series of the only Service that is scraped', () => {
-    expect(scrapedOnce(target, sampleOf(via('checkout')))).toEqual(sampleOf(via('checkout')));
+    expect(withoutDuplicateScrapes(target, sampleOf(via('checkout')))).toEqual(sampleOf(via('checkout')));
   });
 });
 
@@ -39,13 +39,20 @@ describe("the test against stable's baseline", () => {
   const ROLLBACK_ODDS = 30;
 
   /** The highest evidence score over the polls. */
-  const highest = (baseline: Tally, polls: readonly Tally[], phi = 1): number => {
+  const highest = (baseline: RequestCounts, polls: readonly RequestCounts[], phi = 1): number => {
     const settings = { steps: 2, tolerance: 1.1, phi, ceiling: null, floor: null };
-    let stream: Stream = { ...newStream(null), total: { stable: baseline, canary: NOTHING } };
+    let stream: EvidenceStream = {
+      ...createEvidenceStream(null),
+      total: { stable: baseline, canary: NO_REQUEST_COUNTS },
+    };
     const scores = polls.map((subject) => {
-      const evidence = againstBaseline(stream, { step: 1, subject, reference: NOTHING, frozen: null }, settings);
+      const evidence = compareWithStableBaseline(
+        stream,
+        { step: 1, subject, reference: NO_REQUEST_COUNTS, frozen: null },
+        settings,
+      );
       stream = { ...stream, evidence };
-      return oddsOf(evidence, settings);
+      return computeEvidenceScore(evidence, settings);
     });
     return Math.max(...scores);
   };
@@ -58,7 +65,7 @@ describe("the test against stable's baseline", () => {
 
   test.each([0.002, 0.05])('rolls back at most 1 in 30 good versions at an error rate of %f, over 40 polls', (rate) => {
     const random = randomStream(38);
-    const drawn = (requests: number): Tally => ({
+    const drawn = (requests: number): RequestCounts => ({
       requests,
       failures: Array.from({ length: requests }, random).filter((luck) => luck < rate).length,
     });

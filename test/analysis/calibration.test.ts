@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { calibrate, partsOf } from '../../src/analysis/calibration.ts';
+import { calibrateMetric, computeMetricWeights } from '../../src/analysis/calibration.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';
 import type { BucketSeries, Sample } from '../../src/rollout/model/sample.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../src/rollout/model/spec.ts';
@@ -32,7 +32,7 @@ const TRAFFIC = [
 ] as const;
 
 const byTraffic = (some: Omit<Past, 'seed' | 'rate' | 'base'>): readonly (readonly Omit<Calibration, 'part'>[])[] =>
-  TRAFFIC.map((traffic) => SEEDS.map((seed) => calibrate(ERRORS, countersOf({ seed, ...traffic, ...some }), 1)));
+  TRAFFIC.map((traffic) => SEEDS.map((seed) => calibrateMetric(ERRORS, countersOf({ seed, ...traffic, ...some }), 1)));
 
 const middle = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? Number.NaN;
@@ -79,20 +79,20 @@ describe('phi', () => {
         : sample;
 
     const [calm, clumps, incident] = [{}, { clump: 3 }, { incident: 8 }].map(
-      (trouble) => calibrate(ERRORS, countersOf({ ...past, ...trouble }), 1).phi,
+      (trouble) => calibrateMetric(ERRORS, countersOf({ ...past, ...trouble }), 1).phi,
     );
 
     expect(calm).toBe(1);
     expect(clumps).toBeGreaterThan(2.3);
     expect(incident).toBe(1);
-    expect(calibrate(ERRORS, nameless(countersOf({ ...past, pods: 3, incident: 8 })), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, nameless(countersOf({ ...past, pods: 3, incident: 8 })), 1).phi).toBe(1);
   });
 
   test('sees clumps through scrapes that are longer than its blocks', () => {
     const past = { seed: 3, pods: 4, rate: 200, base: 0.01, scrapeMs: 15_000 };
 
-    expect(calibrate(ERRORS, countersOf(past), 1).phi).toBe(1);
-    expect(calibrate(ERRORS, countersOf({ ...past, clump: 4 }), 1).phi).toBeGreaterThan(3);
+    expect(calibrateMetric(ERRORS, countersOf(past), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, countersOf({ ...past, clump: 4 }), 1).phi).toBeGreaterThan(3);
   });
 
   test('is 1 with single failures, but not where a handful came at once in one of three pods', () => {
@@ -112,9 +112,9 @@ describe('phi', () => {
       };
     };
 
-    expect(calibrate(ERRORS, lone(), 1).phi).toBe(1);
-    expect(calibrate(ERRORS, lone([0, 9, 1], [1, 50, 1], [0, 80, 1], [2, 120, 1]), 1).phi).toBe(1);
-    expect(calibrate(ERRORS, lone([0, 9, 5], [2, 80, 5]), 1).phi).toBeGreaterThan(4);
+    expect(calibrateMetric(ERRORS, lone(), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, lone([0, 9, 1], [1, 50, 1], [0, 80, 1], [2, 120, 1]), 1).phi).toBe(1);
+    expect(calibrateMetric(ERRORS, lone([0, 9, 5], [2, 80, 5]), 1).phi).toBeGreaterThan(4);
   });
 });
 
@@ -131,7 +131,7 @@ describe('the tolerance', () => {
     // Standard deviation of the factors.
     const deviation = 0.284;
 
-    const [one, five] = [1, 5].map((pods) => calibrate(ERRORS, history, pods));
+    const [one, five] = [1, 5].map((pods) => calibrateMetric(ERRORS, history, pods));
 
     expect(one?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 + 1 / 10), 1);
     expect(five?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 / 5 + 1 / 10), 1);
@@ -142,7 +142,7 @@ describe('the tolerance', () => {
     const factors = [1, 1, 1, 40, 1, 1, 1, 1];
     const history = countersOf({ seed: 1, pods: 8, rate: 400, base: 0.01, factors });
 
-    expect(calibrate(ERRORS, history, 1).tolerance).toBe(2);
+    expect(calibrateMetric(ERRORS, history, 1).tolerance).toBe(2);
   });
 });
 
@@ -162,29 +162,29 @@ describe('bounds of a latency', () => {
   };
 
   test('are at most six that some of stable’s requests exceed, over the whole range', () => {
-    expect(calibrate(LATENCY, bucketsOf(past, slower), 1).bounds).toEqual([0.05, 0.1, 0.25, 0.5, 1, 2.5]);
-    expect(calibrate(LATENCY, bucketsOf(past, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds).toEqual([0.5]);
+    expect(calibrateMetric(LATENCY, bucketsOf(past, slower), 1).bounds).toEqual([0.05, 0.1, 0.25, 0.5, 1, 2.5]);
+    expect(calibrateMetric(LATENCY, bucketsOf(past, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds).toEqual([0.5]);
   });
 
   test('are the metric’s own alone, where it has one', () => {
     const history = bucketsOf(past, slower);
 
-    expect(calibrate({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5]);
-    expect(calibrate({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5]);
+    expect(calibrateMetric({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5]);
   });
 
   test('leave out those that the same requests exceed', () => {
     const history = bucketsOf(past, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
 
-    expect(calibrate(LATENCY, history, 1).bounds).toEqual([0.1, 0.2, 1]);
+    expect(calibrateMetric(LATENCY, history, 1).bounds).toEqual([0.1, 0.2, 1]);
   });
 
   test('have the lowest that stable keeps beside an own one that it always exceeds', () => {
     const history = bucketsOf(past, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
 
-    expect(calibrate({ ...LATENCY, bound: 0.1 }, history, 1).bounds).toEqual([0.1, 0.25]);
-    expect(calibrate({ ...LATENCY, bound: 0.1 }, null, 1, history).bounds).toEqual([0.1, 0.25]);
-    expect(calibrate({ ...LATENCY, bound: 1 }, history, 1).bounds).toEqual([1]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, history, 1).bounds).toEqual([0.1, 0.25]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, null, 1, history).bounds).toEqual([0.1, 0.25]);
+    expect(calibrateMetric({ ...LATENCY, bound: 1 }, history, 1).bounds).toEqual([1]);
   });
 
   test.each([
@@ -199,18 +199,18 @@ describe('bounds of a latency', () => {
     };
     const buckets = history.kind === 'buckets' ? history.buckets.map(afterIncident) : [];
 
-    expect(calibrate(LATENCY, { ...history, kind: 'buckets', buckets }, 1).bounds).toEqual([0.025, 1]);
+    expect(calibrateMetric(LATENCY, { ...history, kind: 'buckets', buckets }, 1).bounds).toEqual([0.025, 1]);
   });
 
   test('are the metric’s own without a history, or none', () => {
-    expect(calibrate({ ...LATENCY, bound: 0.5 }, null, 1).bounds).toEqual([0.5]);
-    expect(calibrate(LATENCY, null, 1).bounds).toEqual([]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, null, 1).bounds).toEqual([0.5]);
+    expect(calibrateMetric(LATENCY, null, 1).bounds).toEqual([]);
   });
 });
 
 describe('the history', () => {
   test('says how long it is, and what stable does', () => {
-    const { history } = calibrate(ERRORS, countersOf({ seed: 2, pods: 3, rate: 100, base: 0.01 }), 1);
+    const { history } = calibrateMetric(ERRORS, countersOf({ seed: 2, pods: 3, rate: 100, base: 0.01 }), 1);
 
     expect(history?.ms).toBeGreaterThan(895_000);
     expect(history?.requestsPerSecond).toBeGreaterThan(98);
@@ -221,7 +221,7 @@ describe('the history', () => {
   test('of a latency counts by its first bound', () => {
     const past = { seed: 9, pods: 3, rate: 300, base: 0 };
 
-    const { history } = calibrate({ ...LATENCY, bound: 0.5 }, bucketsOf(past, { 0.1: 0.2, 0.5: 0.05 }), 1);
+    const { history } = calibrateMetric({ ...LATENCY, bound: 0.5 }, bucketsOf(past, { 0.1: 0.2, 0.5: 0.05 }), 1);
 
     expect(history?.failureRatio).toBeCloseTo(0.05, 3);
   });
@@ -229,7 +229,7 @@ describe('the history', () => {
   test('is known where the metric’s own bound is not one of the histogram’s', () => {
     const past = { seed: 9, pods: 3, rate: 300, base: 0 };
 
-    const { bounds, history } = calibrate({ ...LATENCY, bound: 0.7 }, bucketsOf(past, { 0.1: 0.2 }), 1);
+    const { bounds, history } = calibrateMetric({ ...LATENCY, bound: 0.7 }, bucketsOf(past, { 0.1: 0.2 }), 1);
 
     expect(bounds).toEqual([0.7]);
     expect(history?.requestsPerSecond).toBeCloseTo(300, -1);
@@ -241,7 +241,13 @@ describe('the history', () => {
     ['no series', { metric: 'errors', arm: 'stable', kind: 'counters', requests: [], failures: [] }],
     ['no traffic', countersOf({ seed: 1, pods: 2, rate: 0, base: 0 })],
   ])('is none with %s, and how failures come is left to be learnt', (_, history) => {
-    expect(calibrate(ERRORS, history, 1)).toEqual({ phi: 1, tolerance: 1.1, bounds: [], history: null, learns: true });
+    expect(calibrateMetric(ERRORS, history, 1)).toEqual({
+      phi: 1,
+      tolerance: 1.1,
+      bounds: [],
+      history: null,
+      learns: true,
+    });
   });
 });
 
@@ -265,13 +271,13 @@ describe('parts of the evidence', () => {
     ['a dry run alone', [named(ERRORS, 'a', true)], { a: 1 }],
     ['measured ones have none', [CPU], {}],
   ])('%s', (_, metrics, parts) => {
-    const found = partsOf(metrics);
+    const found = computeMetricWeights(metrics);
 
     expect(Object.keys(found)).toEqual(Object.keys(parts));
     for (const [name, part] of Object.entries(parts)) expect(found[name]).toBeCloseTo(part, 12);
   });
 
   test('are by name, whatever the name', () => {
-    expect(Object.entries(partsOf([named(ERRORS, '__proto__')]))).toEqual([['__proto__', 1]]);
+    expect(Object.entries(computeMetricWeights([named(ERRORS, '__proto__')]))).toEqual([['__proto__', 1]]);
   });
 });

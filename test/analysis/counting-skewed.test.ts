@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { record } from '../../src/rollout/machine/record.ts';
-import { startRollout } from '../../src/rollout/machine/start.ts';
+import { recordRolloutEvent } from '../../src/rollout/machine/record.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import type { Effect, Rollout } from '../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../src/rollout/model/sample.ts';
-import type { Arm, Ms } from '../../src/util/units.ts';
+import type { Ms, VersionRole } from '../../src/util/units.ts';
 import { cases } from '../many.ts';
 import { seen } from '../rollout/counting.ts';
 import { LOOK } from '../rollout/folding.ts';
@@ -18,7 +18,7 @@ const ARMS = ['stable', 'canary'] as const;
 /** A pod's own counters, second by second, and when it begins anew. */
 interface Pod {
   readonly name: string;
-  readonly arm: Arm;
+  readonly arm: VersionRole;
   readonly restartsAt: number | null;
   readonly requests: readonly number[];
   readonly failures: readonly number[];
@@ -38,7 +38,7 @@ interface Case {
   readonly failing: number;
 }
 
-const aPod = (name: string, arm: Arm, random: () => number, { restarts, failing }: Case): Pod => {
+const aPod = (name: string, arm: VersionRole, random: () => number, { restarts, failing }: Case): Pod => {
   const restartsAt = restarts && name === 'canary-0' ? 120 : null;
   const [requests, failures]: [number[], number[]] = [[0], [0]];
   for (let second = 1; second <= SECONDS; second += 1) {
@@ -58,7 +58,7 @@ const scraped = (counts: readonly number[], store: StateStore, until: Ms): Serie
     return [START + at + store.skew, counts[Math.floor(at / 1_000)] ?? 0] as const;
   }).filter(([at]) => at <= START + until && at > START + until - 60_000);
 
-const answer = (pods: readonly Pod[], asked: readonly StateStore[], until: Ms, arm: Arm): Sample => {
+const answer = (pods: readonly Pod[], asked: readonly StateStore[], until: Ms, arm: VersionRole): Sample => {
   const series = (of: 'requests' | 'failures'): readonly Series[] =>
     pods
       .filter((pod) => pod.arm === arm)
@@ -71,14 +71,14 @@ const answer = (pods: readonly Pod[], asked: readonly StateStore[], until: Ms, a
 };
 
 const baking = (): Rollout => {
-  const rollout = startRollout(aPlan(), START);
+  const rollout = createInitialRollout(aPlan(), START);
   return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
 };
 
 const opened = (rollout: Rollout, effect: Effect): Rollout => ({ ...rollout, open: [effect] });
 
 const lookedAt = (rollout: Rollout, pods: readonly Pod[], now: Ms): Rollout => {
-  const lives = (arm: Arm) =>
+  const lives = (arm: VersionRole) =>
     Object.fromEntries(
       pods
         .filter((pod) => pod.arm === arm)
@@ -93,7 +93,12 @@ const lookedAt = (rollout: Rollout, pods: readonly Pod[], now: Ms): Rollout => {
     stage: null,
     depth: 'pods',
   };
-  return record(opened(rollout, effect), { kind: 'observed', effect: 1, now: START + now + 20, observation });
+  return recordRolloutEvent(opened(rollout, effect), {
+    kind: 'observed',
+    effect: 1,
+    now: START + now + 20,
+    observation,
+  });
 };
 
 interface Ran {
@@ -113,7 +118,7 @@ const run = (seed: number, scene: Case): Ran => {
       : [scene.stores[Math.floor(random() * scene.stores.length)] ?? { skew: 0, phase: 0 }];
     const samples = ARMS.map((arm) => answer(pods, asked, now, arm));
     const effect: Effect = { kind: 'query', id: 1, since: START, metrics: ['errors'], windowMs: 0, from: 0 };
-    rollout = record(opened(rollout, effect), { kind: 'sampled', effect: 1, now: START + now, samples });
+    rollout = recordRolloutEvent(opened(rollout, effect), { kind: 'sampled', effect: 1, now: START + now, samples });
     failed ||= rollout.metrics[0]?.verdict.kind === 'failed';
     if (rollout.metrics.some(({ doubts }) => doubts.length > 0)) rollout = lookedAt(rollout, pods, now + 1_000);
   }
@@ -121,7 +126,7 @@ const run = (seed: number, scene: Case): Ran => {
 };
 
 /** All that the pods of an arm ever counted up to a second. */
-const truth = (pods: readonly Pod[], arm: Arm, of: 'requests' | 'failures', second: number): number =>
+const truth = (pods: readonly Pod[], arm: VersionRole, of: 'requests' | 'failures', second: number): number =>
   pods
     .filter((pod) => pod.arm === arm)
     .reduce((sum, pod) => {

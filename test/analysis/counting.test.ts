@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { withLives } from '../../src/analysis/counting.ts';
-import { newMetric } from '../../src/analysis/metric-state.ts';
+import { recordObservedContainerInstances } from '../../src/analysis/counting.ts';
+import { createMetricState } from '../../src/analysis/metric-state.ts';
 import { analysed, buckets, countAll, counters, living, NEW, type Points, seen } from '../rollout/counting.ts';
 
 const rising: Points = [
@@ -203,7 +203,7 @@ describe('a counter that went down', () => {
 
 describe('the life that a pod is counted in', () => {
   test('is the newest that was seen before anything was counted', () => {
-    const metric = withLives(living({ a: 'uid/0/' }), 'canary', { a: 'uid/1/' });
+    const metric = recordObservedContainerInstances(living({ a: 'uid/0/' }), 'canary', { a: 'uid/1/' });
 
     expect(metric.lives).toEqual({ 'canary|a': 'uid/1/' });
   });
@@ -212,7 +212,7 @@ describe('the life that a pod is counted in', () => {
     const [counted] = countAll([[counters({ a: [rising] })]], living({ a: 'uid/0/' }));
     const metric = { ...NEW, cursors: counted?.cursors ?? {}, lives: counted?.lives ?? {} };
 
-    expect(withLives(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).lives).toEqual({
+    expect(recordObservedContainerInstances(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).lives).toEqual({
       'canary|a': 'uid/0/',
       'canary|b': 'uid/0/',
     });
@@ -221,22 +221,24 @@ describe('the life that a pod is counted in', () => {
   test('is taken from the next look where none was known when it was first counted', () => {
     const [counted] = countAll([[counters({ a: [rising] })]]);
 
-    expect(withLives({ ...NEW, cursors: counted?.cursors ?? {} }, 'canary', { a: 'uid/1/' }).lives).toEqual({
+    expect(
+      recordObservedContainerInstances({ ...NEW, cursors: counted?.cursors ?? {} }, 'canary', { a: 'uid/1/' }).lives,
+    ).toEqual({
       'canary|a': 'uid/1/',
     });
   });
 
   test('is not known from a look that read no pods, and not asked of a measured metric', () => {
-    const measured = newMetric('p99', []);
+    const measured = createMetricState('p99', []);
 
-    expect(withLives(NEW, 'canary', null)).toBe(NEW);
-    expect(withLives(measured, 'canary', { a: 'uid/0/' })).toBe(measured);
+    expect(recordObservedContainerInstances(NEW, 'canary', null)).toBe(NEW);
+    expect(recordObservedContainerInstances(measured, 'canary', { a: 'uid/0/' })).toBe(measured);
   });
 });
 
 describe('a latency', () => {
   const bounds = [0.1, 0.5];
-  const latency = newMetric('latency', bounds);
+  const latency = createMetricState('latency', bounds);
   const both = (fast: Points, middle: Points, all: Points) =>
     buckets([
       [0.1, fast],
@@ -277,7 +279,7 @@ describe('a latency', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countAll([[answer, { bounds: [] }]], newMetric('latency', []));
+    const [counted] = countAll([[answer, { bounds: [] }]], createMetricState('latency', []));
 
     expect([analysed(counted), counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
   });

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { foldSamples } from '../../src/rollout/machine/metrics.ts';
+import { recordMetricSamples } from '../../src/rollout/machine/metrics.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../src/rollout/model/sample.ts';
 import type { Signals } from '../../src/rollout/model/signals.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 import { cases } from '../many.ts';
 import { baking, inStep, metricOf, START } from '../rollout/folding.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
@@ -73,7 +73,7 @@ const drawCanary = (release: Release, status: 'ok' | 'failed'): Points => {
 const drawStable = (release: Release): Points =>
   Array.from({ length: 30 + SCRAPES }, (_, index) => [scrapeAt(release, index - 30), 1_000 + 100 * index]);
 
-const answer = (arm: Arm, ok: readonly Points[], failed: Points, now: number, windowMs: number): Sample => {
+const answer = (arm: VersionRole, ok: readonly Points[], failed: Points, now: number, windowMs: number): Sample => {
   const select = (id: string, all: Points): readonly Series[] => {
     const points = all.filter(([at]) => at > now - windowMs && at <= now);
     return points.length === 0 ? [] : [{ id, pod: 'router-0', points }];
@@ -94,7 +94,7 @@ const poll = (release: Release, ...stable: readonly Points[]): Rollout => {
       answer('canary', [ok], failed, now, release.windowMs),
       answer('stable', stable, [], now, release.windowMs),
     ];
-    rollout = foldSamples(rollout, ['errors'], samples, now);
+    rollout = recordMetricSamples(rollout, ['errors'], samples, now);
   }
   return rollout;
 };

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import {
-  addTick,
-  ceilingOdds,
+  computeCeilingScore,
+  computeEvidenceScore,
+  type EvidenceObservation,
   type EvidenceSettings,
-  MULTIPLES,
+  findRiskRatioUpperBound,
   NO_EVIDENCE,
-  oddsOf,
-  type Tick,
-  upperBound,
+  UPPER_BOUND_MULTIPLES,
+  updateEvidence,
 } from '../../src/analysis/evidence.ts';
 import type { Evidence } from '../../src/rollout/model/metric.ts';
 
@@ -15,7 +15,7 @@ import type { Evidence } from '../../src/rollout/model/metric.ts';
  * What a good release can do, weighed one by one with its chance: nothing is drawn, so the guarantee is checked exactly.
  * A round is every outcome of one tick.
  */
-type Round = readonly { readonly chance: number; readonly tick: Tick }[];
+type Round = readonly { readonly chance: number; readonly tick: EvidenceObservation }[];
 
 interface Arms {
   readonly step: number;
@@ -29,7 +29,7 @@ const choose = (n: number, k: number): number =>
 const binomial = (n: number, p: number): readonly number[] =>
   Array.from({ length: n + 1 }, (_, k) => choose(n, k) * p ** k * (1 - p) ** (n - k));
 
-const tickOf = ({ step, n, rest }: Arms, k: number, m: number, frozen: number | null = null): Tick => ({
+const tickOf = ({ step, n, rest }: Arms, k: number, m: number, frozen: number | null = null): EvidenceObservation => ({
   step,
   subject: { requests: n, failures: k },
   reference: { requests: rest, failures: m },
@@ -67,7 +67,7 @@ const nodes = (
 ): void => {
   const [round, ...later] = rounds;
   if (round === undefined) return;
-  const children = round.map(({ chance, tick }) => ({ chance, evidence: addTick(node, tick, settings) }));
+  const children = round.map(({ chance, tick }) => ({ chance, evidence: updateEvidence(node, tick, settings) }));
   visit(node, children);
   for (const { evidence } of children) nodes(later, settings, visit, evidence);
 };
@@ -76,7 +76,7 @@ const nodes = (
 const drift = (
   rounds: readonly Round[],
   settings: EvidenceSettings,
-  odds = (evidence: Evidence): number => oddsOf(evidence, settings),
+  odds = (evidence: Evidence): number => computeEvidenceScore(evidence, settings),
 ): { readonly least: number; readonly most: number } => {
   let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
   nodes(rounds, settings, (node, children) => {
@@ -97,7 +97,7 @@ const everSeen = (
   if (seen(node)) return 1;
   const [round = [], ...later] = rounds;
   return round.reduce(
-    (sum, { chance, tick }) => sum + chance * everSeen(later, settings, seen, addTick(node, tick, settings)),
+    (sum, { chance, tick }) => sum + chance * everSeen(later, settings, seen, updateEvidence(node, tick, settings)),
     0,
   );
 };
@@ -202,8 +202,11 @@ describe('evidence against a good release', () => {
     const rounds = [0, 1, 2].map((step) => coins({ step, n: 2 + step, rest: 4 - step }, subject, reference));
     const expected = (later: readonly Round[], node: Evidence): number => {
       const [round, ...rest] = later;
-      if (round === undefined) return oddsOf(node, settings);
-      return round.reduce((sum, { chance, tick }) => sum + chance * expected(rest, addTick(node, tick, settings)), 0);
+      if (round === undefined) return computeEvidenceScore(node, settings);
+      return round.reduce(
+        (sum, { chance, tick }) => sum + chance * expected(rest, updateEvidence(node, tick, settings)),
+        0,
+      );
     };
 
     expect(expected(rounds, NO_EVIDENCE)).toBeLessThanOrEqual(1 + ROUNDING);
@@ -213,7 +216,7 @@ describe('evidence against a good release', () => {
     const settings = settingsWith({ ceiling: 0.25 });
     const rounds = [0, 0, 1, 2].map((step) => coins({ step, n: 2, rest: 2 }, 0.25, 0.25));
 
-    const { least, most } = drift(rounds, settings, (evidence) => ceilingOdds(evidence, arm, 3));
+    const { least, most } = drift(rounds, settings, (evidence) => computeCeilingScore(evidence, arm, 3));
 
     expect(least).toBeGreaterThan(-ROUNDING);
     expect(most).toBeLessThan(ROUNDING);
@@ -234,24 +237,25 @@ describe('looking at every tick', () => {
   test.each([5, 20, 30, 100])('%i to one is reached by fewer good releases than one in so many', (limit) => {
     const settings = settingsWith({});
 
-    const chance = everSeen(looks(1.1), settings, (evidence) => oddsOf(evidence, settings) >= limit);
+    const chance = everSeen(looks(1.1), settings, (evidence) => computeEvidenceScore(evidence, settings) >= limit);
 
     expect(chance).toBeGreaterThan(0);
     expect(chance).toBeLessThanOrEqual(1 / limit);
   });
 
-  test.each(MULTIPLES.map((multiple) => [multiple]))(
+  test.each(UPPER_BOUND_MULTIPLES.map((multiple) => [multiple]))(
     'a release that is %f times worse is said to be better than that in fewer than one of 20 cases',
     (multiple) => {
       const settings = settingsWith({});
-      const isWrong = (evidence: Evidence): boolean => (upperBound(evidence) ?? Number.POSITIVE_INFINITY) <= multiple;
+      const isWrong = (evidence: Evidence): boolean =>
+        (findRiskRatioUpperBound(evidence) ?? Number.POSITIVE_INFINITY) <= multiple;
 
       expect(everSeen(looks(multiple), settings, isWrong)).toBeLessThanOrEqual(1 / 20);
     },
   );
 
   test('a release that is as good is said to be no worse than 10x in some cases', () => {
-    const chance = everSeen(looks(1), settingsWith({}), (evidence) => (upperBound(evidence) ?? 1e9) <= 10);
+    const chance = everSeen(looks(1), settingsWith({}), (evidence) => (findRiskRatioUpperBound(evidence) ?? 1e9) <= 10);
 
     expect(chance).toBeGreaterThan(0.5);
   });

@@ -1,20 +1,20 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  addTick,
-  ceilingOdds,
-  divergence,
+  computeCeilingScore,
+  computeEvidenceScore,
+  computeFailureRatioUpperLimit,
+  computeKlDivergence,
+  computeZeroFailureUpperBound,
+  type EvidenceObservation,
   type EvidenceSettings,
-  failuresBelow,
-  frozenLimit,
-  MULTIPLES,
+  findRiskRatioUpperBound,
   NO_EVIDENCE,
-  oddsOf,
-  type Tick,
-  upperBound,
+  UPPER_BOUND_MULTIPLES,
+  updateEvidence,
 } from '../../src/analysis/evidence.ts';
 import type { Evidence } from '../../src/rollout/model/metric.ts';
-import type { Tally } from '../../src/rollout/model/rollout.ts';
+import type { RequestCounts } from '../../src/rollout/model/rollout.ts';
 import { cases } from '../many.ts';
 import { exactOdds, referenceOdds, referenceSafe } from '../rollout/evidence-reference.ts';
 
@@ -23,18 +23,24 @@ const SEEDED = { seed: 20_261_121, numRuns: cases(150, 1_000) };
 
 const PLAIN: EvidenceSettings = { steps: 5, tolerance: 1.1, phi: 1, ceiling: null, floor: null };
 
-const tally = (requests: number, failures: number): Tally => ({ requests, failures });
-const tick = (subject: Tally, reference: Tally, step = 0, frozen: number | null = null): Tick => ({
+const tally = (requests: number, failures: number): RequestCounts => ({ requests, failures });
+const tick = (
+  subject: RequestCounts,
+  reference: RequestCounts,
+  step = 0,
+  frozen: number | null = null,
+): EvidenceObservation => ({
   step,
   subject,
   reference,
   frozen,
 });
 
-const fold = (ticks: readonly Tick[], settings: EvidenceSettings): Evidence =>
-  ticks.reduce((evidence, one) => addTick(evidence, one, settings), NO_EVIDENCE);
+const fold = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): Evidence =>
+  ticks.reduce((evidence, one) => updateEvidence(evidence, one, settings), NO_EVIDENCE);
 
-const odds = (ticks: readonly Tick[], settings = PLAIN): number => oddsOf(fold(ticks, settings), settings);
+const odds = (ticks: readonly EvidenceObservation[], settings = PLAIN): number =>
+  computeEvidenceScore(fold(ticks, settings), settings);
 
 const closeTo = (got: number, wanted: number, relative = 1e-9): void => {
   expect(Math.abs(got - wanted), `${got} against ${wanted}`).toBeLessThanOrEqual(
@@ -44,7 +50,7 @@ const closeTo = (got: number, wanted: number, relative = 1e-9): void => {
 
 // --- what may come ---------------------------------------------------------------
 
-const tallyUpTo = (requests: number, failures: number): fc.Arbitrary<Tally> =>
+const tallyUpTo = (requests: number, failures: number): fc.Arbitrary<RequestCounts> =>
   fc.nat(requests).chain((all) => fc.record({ requests: fc.constant(all), failures: fc.nat(Math.min(all, failures)) }));
 
 const anyRatio = fc.integer({ min: 1, max: 5_000 }).map((part) => part / 10_000);
@@ -57,7 +63,7 @@ const anySettings: fc.Arbitrary<EvidenceSettings> = fc.record({
   floor: fc.option(anyRatio),
 });
 
-const ticksOf = (counts: fc.Arbitrary<Tally>, stable = counts): fc.Arbitrary<readonly Tick[]> =>
+const ticksOf = (counts: fc.Arbitrary<RequestCounts>, stable = counts): fc.Arbitrary<readonly EvidenceObservation[]> =>
   fc
     .array(
       fc.array(fc.record({ subject: counts, reference: stable, frozen: fc.option(anyRatio, { freq: 4 }) }), {
@@ -104,7 +110,7 @@ describe('evidence', () => {
       fc.property(anyTicks, anySettings, (ticks, settings) => {
         const { safe } = fold(ticks, settings);
 
-        MULTIPLES.forEach((multiple, index) => {
+        UPPER_BOUND_MULTIPLES.forEach((multiple, index) => {
           closeTo(Math.exp(safe[index] ?? 0), referenceSafe(ticks, multiple, settings.phi));
         });
       }),
@@ -113,7 +119,11 @@ describe('evidence', () => {
   });
 
   test('never falls when one more of the subject fails, never rises when one more of the reference does', () => {
-    const change = (ticks: readonly Tick[], at: number, arm: 'subject' | 'reference'): readonly Tick[] =>
+    const change = (
+      ticks: readonly EvidenceObservation[],
+      at: number,
+      arm: 'subject' | 'reference',
+    ): readonly EvidenceObservation[] =>
       ticks.map((one, index) =>
         index === at && one[arm].failures < one[arm].requests
           ? { ...one, [arm]: { ...one[arm], failures: one[arm].failures + 1 } }
@@ -141,7 +151,7 @@ describe('evidence', () => {
         const split = some.map(({ size, k, m }) =>
           tick(tally(n * size, Math.min(k, n * size)), tally(rest * size, Math.min(m, rest * size))),
         );
-        const total = (arm: 'subject' | 'reference'): Tally =>
+        const total = (arm: 'subject' | 'reference'): RequestCounts =>
           split.reduce(
             (sum, one) => tally(sum.requests + one[arm].requests, sum.failures + one[arm].failures),
             tally(0, 0),
@@ -170,11 +180,17 @@ describe('evidence', () => {
         const numbers = [
           ...[...starts.flatMap(({ logs }) => logs), ...ceiling.subject, ...ceiling.reference, ...floor, ...safe],
           ...[subject, reference].flatMap(({ requests, failures }) => [requests, failures]),
-          ...[oddsOf(evidence, settings), ceilingOdds(evidence, 'subject'), ceilingOdds(evidence, 'reference')],
+          ...[
+            computeEvidenceScore(evidence, settings),
+            computeCeilingScore(evidence, 'subject'),
+            computeCeilingScore(evidence, 'reference'),
+          ],
         ];
 
         expect(numbers.every(Number.isFinite)).toBe(true);
-        expect(oddsOf(JSON.parse(JSON.stringify(evidence)), settings)).toBe(oddsOf(evidence, settings));
+        expect(computeEvidenceScore(JSON.parse(JSON.stringify(evidence)), settings)).toBe(
+          computeEvidenceScore(evidence, settings),
+        );
       }),
       SEEDED,
     );
@@ -254,11 +270,11 @@ describe('odds', () => {
     const settings = { ...PLAIN, ceiling: 0.02 };
     const evidence = fold([tick(tally(1_000, 60), tally(9_000, 540))], settings);
 
-    const above = ceilingOdds(evidence, 'subject', 5);
+    const above = computeCeilingScore(evidence, 'subject', 5);
 
     expect(above).toBeGreaterThan(1e6);
-    closeTo(oddsOf(evidence, settings), 0.9 * oddsOf(evidence, PLAIN) + 0.1 * above);
-    expect(oddsOf(evidence, PLAIN)).toBeLessThan(1);
+    closeTo(computeEvidenceScore(evidence, settings), 0.9 * computeEvidenceScore(evidence, PLAIN) + 0.1 * above);
+    expect(computeEvidenceScore(evidence, PLAIN)).toBeLessThan(1);
   });
 
   test('of ceiling and floor see what begins in a later step, too', () => {
@@ -266,16 +282,16 @@ describe('odds', () => {
     const settings = { ...PLAIN, ceiling: 0.01, floor: 0.005 };
     const evidence = fold([...calm, tick(tally(8_000, 240), tally(2_000, 0), 4)], settings);
 
-    expect(ceilingOdds(evidence, 'subject', 5)).toBeGreaterThan(1_000);
-    expect(oddsOf(evidence, settings)).toBeGreaterThan(1_000);
+    expect(computeCeilingScore(evidence, 'subject', 5)).toBeGreaterThan(1_000);
+    expect(computeEvidenceScore(evidence, settings)).toBeGreaterThan(1_000);
   });
 
   test('against the ceiling are known for both arms, and are 1 without one', () => {
     const both = fold([tick(tally(1_000, 60), tally(9_000, 540))], { ...PLAIN, ceiling: 0.02 });
     const none = fold([tick(tally(1_000, 60), tally(9_000, 540))], PLAIN);
 
-    expect(ceilingOdds(both, 'reference')).toBeGreaterThan(1e6);
-    expect([ceilingOdds(none, 'subject'), ceilingOdds(none, 'reference')]).toEqual([1, 1]);
+    expect(computeCeilingScore(both, 'reference')).toBeGreaterThan(1e6);
+    expect([computeCeilingScore(none, 'subject'), computeCeilingScore(none, 'reference')]).toEqual([1, 1]);
   });
 
   test('do not rise above what can be saved and read', () => {
@@ -307,26 +323,26 @@ describe('what can be excluded', () => {
   test('is 3x for 10 of 9 900 against 20 of 20 100, as the documentation says', () => {
     const ticks = Array.from({ length: 10 }, () => tick(tally(990, 1), tally(2_010, 2)));
 
-    expect(upperBound(fold(ticks, PLAIN))).toBe(3);
+    expect(findRiskRatioUpperBound(fold(ticks, PLAIN))).toBe(3);
   });
 
   test('is nothing before anything was seen, or with a handful of failures', () => {
-    expect(upperBound(NO_EVIDENCE)).toBeNull();
-    expect(upperBound(fold([tick(tally(20, 0), tally(980, 1))], PLAIN))).toBeNull();
+    expect(findRiskRatioUpperBound(NO_EVIDENCE)).toBeNull();
+    expect(findRiskRatioUpperBound(fold([tick(tally(20, 0), tally(980, 1))], PLAIN))).toBeNull();
   });
 
   test('is less when failures come in clumps', () => {
     const ticks = [tick(tally(9_900, 10), tally(20_100, 20))];
 
-    expect(upperBound(fold(ticks, { ...PLAIN, phi: 2 }))).toBe(4);
+    expect(findRiskRatioUpperBound(fold(ticks, { ...PLAIN, phi: 2 }))).toBe(4);
   });
 
   test('is the failure ratio where nothing failed: ln 20 by the requests, more with clumps, 1 without any', () => {
     const evidence = fold([tick(tally(99, 0), tally(901, 0))], PLAIN);
 
-    expect(failuresBelow(evidence)).toBeCloseTo(0.0303, 4);
-    expect(failuresBelow(evidence, 3)).toBeCloseTo(0.0908, 4);
-    expect(failuresBelow(NO_EVIDENCE)).toBe(1);
+    expect(computeZeroFailureUpperBound(evidence)).toBeCloseTo(0.0303, 4);
+    expect(computeZeroFailureUpperBound(evidence, 3)).toBeCloseTo(0.0908, 4);
+    expect(computeZeroFailureUpperBound(NO_EVIDENCE)).toBe(1);
   });
 });
 
@@ -337,9 +353,9 @@ describe('the frozen limit', () => {
         tallyUpTo(1_000_000, 5_000).filter(({ requests }) => requests > 0),
         fc.constantFrom(1, 2.5, 10),
         (seen, phi) => {
-          const limit = frozenLimit(seen, phi);
+          const limit = computeFailureRatioUpperLimit(seen, phi);
           const ratio = seen.failures / seen.requests;
-          const worth = (at: number): number => (seen.requests * divergence(ratio, at)) / phi;
+          const worth = (at: number): number => (seen.requests * computeKlDivergence(ratio, at)) / phi;
 
           expect(limit).toBeGreaterThanOrEqual(ratio);
           expect(limit).toBeLessThanOrEqual(1);
@@ -353,7 +369,7 @@ describe('the frozen limit', () => {
   });
 
   test('is 1 where nothing was seen, and 1 - 0.003^(1/N) where nothing failed', () => {
-    expect(frozenLimit(tally(0, 0), 1)).toBe(1);
-    expect(frozenLimit(tally(1_000, 0), 1)).toBeCloseTo(1 - 0.003 ** (1 / 1_000), 12);
+    expect(computeFailureRatioUpperLimit(tally(0, 0), 1)).toBe(1);
+    expect(computeFailureRatioUpperLimit(tally(1_000, 0), 1)).toBeCloseTo(1 - 0.003 ** (1 / 1_000), 12);
   });
 });

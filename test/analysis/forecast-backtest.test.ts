@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { Course, PastMetric } from '../../src/analysis/backtest.ts';
+import type { BacktestPlan, MetricHistory } from '../../src/analysis/backtest.ts';
 import { runBacktest } from '../../src/analysis/backtest.ts';
-import { calibrate } from '../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../src/analysis/calibration.ts';
 import type { Backtest } from '../../src/rollout/model/forecast.ts';
 import type { Calibration } from '../../src/rollout/model/plan.ts';
 import type { CountedSpec } from '../../src/rollout/model/spec.ts';
 import { aCalibration, aPast, countersOf, ERRORS, JUDGEMENT, NOW, type Traffic } from '../rollout/stable-past.ts';
 
-const course: Course = {
+const course: BacktestPlan = {
   steps: [60_000, 60_000, 60_000, 60_000, 60_000].map((ms) => ({ ms })),
   sampleMs: 5_000,
   judgement: JUDGEMENT,
@@ -20,7 +20,7 @@ const metric = (
   traffic: Traffic,
   calibration: Partial<Calibration> = {},
   spec: Partial<CountedSpec> = {},
-): PastMetric => ({
+): MetricHistory => ({
   spec: { ...ERRORS, ...spec },
   calibration: aCalibration(calibration),
   streams: [{ bound: null, ticks: aPast(traffic) }],
@@ -28,7 +28,7 @@ const metric = (
 
 type Replayed = Extract<Backtest, { kind: 'replayed' }>;
 
-const replayed = (past: readonly PastMetric[], changes: Partial<Course> = {}): Replayed => {
+const replayed = (past: readonly MetricHistory[], changes: Partial<BacktestPlan> = {}): Replayed => {
   const placebo = runBacktest(past, { ...course, ...changes });
   if (placebo.kind !== 'replayed') throw new Error(`could not be replayed: ${placebo.why}`);
   return placebo;
@@ -61,7 +61,7 @@ describe('the placebo', () => {
     for (const clump of [1, 3, 5]) {
       const ticks = aPast({ ...quiet, clump, seed: 10 + clump });
       const recent = countersOf(ticks.filter(({ from }) => from >= NOW - 15 * 60_000));
-      const calibration = { ...calibrate(ERRORS, recent, 1), part: 1 };
+      const calibration = { ...calibrateMetric(ERRORS, recent, 1), part: 1 };
       const placebo = replayed([{ spec: ERRORS, calibration, streams: [{ bound: null, ticks }] }]);
 
       expect(placebo.rolledBack / placebo.releases).toBeLessThanOrEqual(1 / 30);
@@ -136,7 +136,7 @@ describe('the placebo', () => {
 
   test('cannot be done without traffic or without a past', () => {
     const idle = metric({ ...quiet, requestsPerSecond: 0 });
-    const none: PastMetric = { ...idle, streams: [{ bound: null, ticks: [] }] };
+    const none: MetricHistory = { ...idle, streams: [{ bound: null, ticks: [] }] };
 
     expect(runBacktest([idle], course)).toEqual({ kind: 'impossible', why: 'short' });
     expect(runBacktest([none], course)).toEqual({ kind: 'impossible', why: 'short' });

@@ -1,26 +1,31 @@
 import { describe, expect, test } from 'vitest';
-import { addTick, NO_EVIDENCE, oddsOf } from '../../src/analysis/evidence.ts';
-import { costOfTotalFailure, detectionsIn, type Profile, type Schedule } from '../../src/analysis/forecast.ts';
-import { settingsOf } from '../../src/analysis/verdict.ts';
-import type { Detection, Worse } from '../../src/rollout/model/forecast.ts';
+import { computeEvidenceScore, NO_EVIDENCE, updateEvidence } from '../../src/analysis/evidence.ts';
+import {
+  estimateDetectionTimes,
+  estimateTotalFailureCost,
+  type ForecastSchedule,
+  type TrafficProfile,
+} from '../../src/analysis/forecast.ts';
+import { buildEvidenceSettings } from '../../src/analysis/verdict.ts';
+import type { Detection, RegressionFactor } from '../../src/rollout/model/forecast.ts';
 import { seeded } from '../rollout/random.ts';
 import { aCalibration, ERRORS, JUDGEMENT, poisson } from '../rollout/stable-past.ts';
 
-const scene: Schedule = {
+const scene: ForecastSchedule = {
   steps: [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 })),
   judgement: JUDGEMENT,
   sampleMs: 5_000,
   scrapeMs: 0,
 };
 
-const outlook = (requestsPerSecond: number, failureRatio: number, phi = 1): Profile => ({
+const outlook = (requestsPerSecond: number, failureRatio: number, phi = 1): TrafficProfile => ({
   spec: ERRORS,
   calibration: aCalibration({ phi }),
   requestsPerSecond,
   rates: [{ bound: null, failureRatio }],
 });
 
-const sightOf = (sights: readonly Detection[], worse: Worse): Detection => {
+const sightOf = (sights: readonly Detection[], worse: RegressionFactor): Detection => {
   const sight = sights.find((one) => one.worse === worse);
   if (sight === undefined) throw new Error(`${worse} is not among the regressions`);
   return sight;
@@ -36,15 +41,15 @@ interface Simulated {
 
 /** Real walks of the evidence, sampled every 5 s, with the rule of 30:1 and three failures. */
 const simulate = (
-  { spec, calibration, requestsPerSecond, rates }: Profile,
-  worse: Worse,
+  { spec, calibration, requestsPerSecond, rates }: TrafficProfile,
+  worse: RegressionFactor,
   from: number,
   to: number,
 ): Simulated => {
   const [rate] = rates;
   const good = rate?.failureRatio ?? 0;
   const random = seeded(7);
-  const settings = settingsOf(spec, calibration, scene.steps.length, rate?.bound ?? null);
+  const settings = buildEvidenceSettings(spec, calibration, scene.steps.length, rate?.bound ?? null);
   const { phi } = calibration;
   const failuresOf = (requests: number, ratio: number): number =>
     Math.min(requests, phi * poisson(random, (requests * ratio) / phi));
@@ -59,10 +64,10 @@ const simulate = (
           return { requests, failures: failing === 1 ? requests : failuresOf(requests, failing) };
         };
         const tick = { step, subject: arm(share, ratio), reference: arm(1 - share, good), frozen: null };
-        evidence = addTick(evidence, tick, settings);
+        evidence = updateEvidence(evidence, tick, settings);
         if (step < from) continue;
         ms += scene.sampleMs;
-        if (oddsOf(evidence, settings) >= 30 && evidence.subject.failures >= 3) return ms;
+        if (computeEvidenceScore(evidence, settings) >= 30 && evidence.subject.failures >= 3) return ms;
       }
     return Number.POSITIVE_INFINITY;
   };
@@ -72,7 +77,7 @@ const simulate = (
 };
 
 /** Requests per second, failure ratio, clumps, times worse. */
-const CASES: readonly (readonly [number, number, number, Worse])[] = [
+const CASES: readonly (readonly [number, number, number, RegressionFactor])[] = [
   [100, 0.01, 1, 2],
   [100, 0.01, 1, 3],
   [100, 0.01, 1, 5],
@@ -95,7 +100,7 @@ const CASES: readonly (readonly [number, number, number, Worse])[] = [
 describe('what a plan can see', () => {
   for (const [rate, ratio, phi, worse] of CASES)
     test(`${rate}/s, ${100 * ratio} %, clumps of ${phi}, ${worse}x: foretold within 25% of the simulated median`, () => {
-      const { ms, isSure } = sightOf(detectionsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
+      const { ms, isSure } = sightOf(estimateDetectionTimes(outlook(rate, ratio, phi), scene, 0, 4), worse);
       const { median, seen } = simulate(outlook(rate, ratio, phi), worse, 0, 4);
       if (ms === null || median === null) throw new Error('not seen');
 
@@ -111,7 +116,7 @@ describe('what a plan can see', () => {
     [100, 0.01, 10, 2],
   ] as const)
     test(`${rate}/s, ${100 * ratio} %, clumps of ${phi}, ${worse}x: not promised, and most are missed`, () => {
-      const { ms, isSure } = sightOf(detectionsIn(outlook(rate, ratio, phi), scene, 0, 4), worse);
+      const { ms, isSure } = sightOf(estimateDetectionTimes(outlook(rate, ratio, phi), scene, 0, 4), worse);
 
       expect(isSure).toBe(false);
       expect(ms).toBeNull();
@@ -124,7 +129,7 @@ describe('what a plan can see', () => {
       [3, 3],
       [4, 3],
     ] as const) {
-      const { ms } = sightOf(detectionsIn(outlook(100, 0.01), scene, step, step), worse);
+      const { ms } = sightOf(estimateDetectionTimes(outlook(100, 0.01), scene, step, step), worse);
       const { median } = simulate(outlook(100, 0.01), worse, step, step);
       if (ms === null || median === null) throw new Error(`step ${step}: not seen`);
 
@@ -134,7 +139,7 @@ describe('what a plan can see', () => {
   });
 
   test('what is seen by half of the releases in a step, but not by most, is not called sure', () => {
-    const sights = detectionsIn(outlook(100, 0.01), scene, 0, 0);
+    const sights = estimateDetectionTimes(outlook(100, 0.01), scene, 0, 0);
 
     expect(sights.map(({ worse, ms, isSure }) => `${worse}: ${ms} ${isSure}`)).toEqual([
       '1.3: null false',
@@ -153,11 +158,11 @@ describe('what a plan can see', () => {
     const random = seeded(11);
     for (let turn = 0; turn < 60; turn += 1) {
       const [rate, ratio, phi] = [10 ** (3 * random()), 10 ** (-3 + 2 * random()), 1 + 4 * random()];
-      const sights = detectionsIn(outlook(rate, ratio, phi), scene, 0, 4);
+      const sights = estimateDetectionTimes(outlook(rate, ratio, phi), scene, 0, 4);
       for (const [index, sight] of sights.entries())
         expect(time(sight)).toBeLessThanOrEqual(time(sights[index - 1] ?? { ...sight, ms: null }));
       for (const better of [outlook(2 * rate, ratio, phi), outlook(rate, ratio, 1)])
-        for (const sight of detectionsIn(better, scene, 0, 4)) {
+        for (const sight of estimateDetectionTimes(better, scene, 0, 4)) {
           const before = sights.find(({ worse }) => worse === sight.worse);
           expect(time(sight)).toBeLessThanOrEqual(before === undefined ? Number.POSITIVE_INFINITY : time(before));
         }
@@ -165,28 +170,33 @@ describe('what a plan can see', () => {
   });
 
   test('where stable never fails, only a total failure is foretold', () => {
-    const sights = detectionsIn(outlook(100, 0), scene, 0, 4);
+    const sights = estimateDetectionTimes(outlook(100, 0), scene, 0, 4);
 
     expect(sights).toEqual([{ worse: 'all', ms: 5_000, isSure: true }]);
   });
 
   test('a regression that would fail more than every request is not listed', () => {
-    expect(detectionsIn(outlook(100, 0.4), scene, 0, 4).map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 'all']);
+    expect(estimateDetectionTimes(outlook(100, 0.4), scene, 0, 4).map(({ worse }) => worse)).toEqual([
+      1.3,
+      1.5,
+      2,
+      'all',
+    ]);
   });
 
   test('a rare scrape delays what is seen by half of it, and a step at 100% is judged against the past', () => {
-    const late = detectionsIn(outlook(100, 0.01), { ...scene, sampleMs: 15_000, scrapeMs: 15_000 }, 0, 4);
+    const late = estimateDetectionTimes(outlook(100, 0.01), { ...scene, sampleMs: 15_000, scrapeMs: 15_000 }, 0, 4);
     const full = { ...scene, steps: [...scene.steps.slice(0, 4), { share: 1, ms: 60_000 }] };
 
     expect(sightOf(late, 'all').ms).toBe(15_000);
-    expect(sightOf(detectionsIn(outlook(100, 0.01), full, 4, 4), 5).ms).not.toBeNull();
+    expect(sightOf(estimateDetectionTimes(outlook(100, 0.01), full, 4, 4), 5).ms).not.toBeNull();
   });
 });
 
 describe('the cost of a total failure', () => {
   test('is what the canary gets until the first look that can see it', () => {
-    expect(costOfTotalFailure(outlook(100, 0.01), scene)).toEqual({ ms: 5_000, requests: 25, mostRequests: 25 });
-    expect(costOfTotalFailure(outlook(1000, 0.01), { ...scene, scrapeMs: 15_000, sampleMs: 15_000 })).toEqual({
+    expect(estimateTotalFailureCost(outlook(100, 0.01), scene)).toEqual({ ms: 5_000, requests: 25, mostRequests: 25 });
+    expect(estimateTotalFailureCost(outlook(1000, 0.01), { ...scene, scrapeMs: 15_000, sampleMs: 15_000 })).toEqual({
       ms: 15_000,
       requests: 750,
       mostRequests: 1_500,
@@ -194,7 +204,7 @@ describe('the cost of a total failure', () => {
   });
 
   test('goes on into the next step where the first has too few requests', () => {
-    const cost = costOfTotalFailure(outlook(0.6, 0.01), scene);
+    const cost = estimateTotalFailureCost(outlook(0.6, 0.01), scene);
 
     // 1.8 requests in the first minute, the third after 20 s more.
     expect(cost?.ms).toBeGreaterThan(60_000);
@@ -203,6 +213,6 @@ describe('the cost of a total failure', () => {
   });
 
   test('is not known where the whole plan has too few requests', () => {
-    expect(costOfTotalFailure(outlook(0.01, 0.01), scene)).toBeNull();
+    expect(estimateTotalFailureCost(outlook(0.01, 0.01), scene)).toBeNull();
   });
 });

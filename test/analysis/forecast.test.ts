@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { forecastOf } from '../../src/analysis/forecast.ts';
-import type { Forecast, Known } from '../../src/rollout/model/forecast.ts';
+import { buildPlanForecast } from '../../src/analysis/forecast.ts';
+import type { Forecast, MetricPowerAnalysis } from '../../src/rollout/model/forecast.ts';
 import type { Calibration, Plan } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import type { LatencySpec, MetricSpec } from '../../src/rollout/model/spec.ts';
@@ -25,12 +25,12 @@ const aCourse = (metrics: readonly MetricSpec[], changes: Partial<Plan> = {}, al
   });
 
 const foreseen = (plan: Plan, samples: readonly Sample[]): Forecast => {
-  const foresight = forecastOf(plan, samples, THREE_HOURS);
+  const foresight = buildPlanForecast(plan, samples, THREE_HOURS);
   if (foresight === null) throw new Error('nothing to foresee');
   return foresight;
 };
 
-const knownOf = ({ metrics }: Forecast, name: string): Known => {
+const knownOf = ({ metrics }: Forecast, name: string): MetricPowerAnalysis => {
   const metric = metrics.find((one) => one.name === name);
   if (metric?.kind !== 'known') throw new Error(`${name} is not known`);
   return metric;
@@ -75,7 +75,8 @@ describe('foresight', () => {
     const errors = countersOf(aPast(traffic));
     const alone = knownOf(foreseen(aCourse([ERRORS]), [errors]), 'errors');
     const shared = knownOf(foreseen(aCourse([ERRORS, SLOW], {}, { bounds: [0.5] }), [errors]), 'errors');
-    const time = (known: Known): number => known.whole.find(({ worse }) => worse === 3)?.ms ?? Number.POSITIVE_INFINITY;
+    const time = (known: MetricPowerAnalysis): number =>
+      known.whole.find(({ worse }) => worse === 3)?.ms ?? Number.POSITIVE_INFINITY;
 
     expect(time(shared)).toBeGreaterThanOrEqual(time(alone));
     expect(time(alone)).toBeLessThan(Number.POSITIVE_INFINITY);
@@ -103,7 +104,7 @@ describe('foresight', () => {
   });
 
   test('a plan without anything judged on evidence has no foresight', () => {
-    expect(forecastOf(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS)).toBeNull();
+    expect(buildPlanForecast(aPlan({ metrics: [MEASURED] }), [], THREE_HOURS)).toBeNull();
   });
 
   test('is the same for the same past', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { podTicks } from '../../src/analysis/history.ts';
+import { listPodIntervals } from '../../src/analysis/history.ts';
 import type { BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
 
 type Points = Series['points'];
@@ -26,7 +26,7 @@ describe('ticks of the past', () => {
       [series('500', 'p', [1_000, 2], [6_000, 2], [11_000, 5])],
     );
 
-    expect(podTicks(sample, null)).toEqual([
+    expect(listPodIntervals(sample, null)).toEqual([
       { pod: 'p', from: 1_000, to: 6_000, requests: 10, failures: 0 },
       { pod: 'p', from: 6_000, to: 11_000, requests: 33, failures: 3 },
       { pod: 'q', from: 3_000, to: 8_000, requests: 2, failures: 0 },
@@ -39,7 +39,7 @@ describe('ticks of the past', () => {
       [series('proxy', 'p', [1_040, 0], [5_980, 1], [11_030, 4])],
     );
 
-    expect(podTicks(sample, null).map(({ requests, failures }) => [requests, failures])).toEqual([
+    expect(listPodIntervals(sample, null).map(({ requests, failures }) => [requests, failures])).toEqual([
       [10, 1],
       [10, 3],
     ]);
@@ -55,7 +55,7 @@ describe('ticks of the past', () => {
       [],
     );
 
-    const ticks = podTicks(sample, null);
+    const ticks = listPodIntervals(sample, null);
 
     expect(ticks.filter(({ pod }) => pod === 'p').map(({ to, requests }) => [to, requests])).toEqual([
       [6_000, 11],
@@ -70,13 +70,13 @@ describe('ticks of the past', () => {
       [series('new', 'p', [10_000, 700], [15_000, 701]), series('gap', 'p', [0, 9], [10_000, 3], [15_000, 3])],
     );
 
-    expect(podTicks(sample, null)).toEqual([{ pod: 'p', from: 10_000, to: 15_000, requests: 10, failures: 1 }]);
+    expect(listPodIntervals(sample, null)).toEqual([{ pod: 'p', from: 10_000, to: 15_000, requests: 10, failures: 1 }]);
   });
 
   test('are of one pod without a name where series have none', () => {
     const sample = counters([series('a', null, [0, 0], [5_000, 4]), series('b', null, [0, 0], [5_000, 6])], []);
 
-    expect(podTicks(sample, null)).toEqual([{ pod: '', from: 0, to: 5_000, requests: 10, failures: 0 }]);
+    expect(listPodIntervals(sample, null)).toEqual([{ pod: '', from: 0, to: 5_000, requests: 10, failures: 0 }]);
   });
 
   test('count requests slower than the bound as failures', () => {
@@ -86,8 +86,8 @@ describe('ticks of the past', () => {
       bucket('a', Number.POSITIVE_INFINITY, [0, 30], [5_000, 40]),
     );
 
-    expect([0.1, 0.5, null].map((bound) => podTicks(sample, bound)[0]?.failures)).toEqual([5, 3, 0]);
-    expect(podTicks(sample, 0.5)[0]?.requests).toBe(10);
+    expect([0.1, 0.5, null].map((bound) => listPodIntervals(sample, bound)[0]?.failures)).toEqual([5, 3, 0]);
+    expect(listPodIntervals(sample, 0.5)[0]?.requests).toBe(10);
   });
 
   test('leave out a histogram that does not have the bound', () => {
@@ -97,8 +97,8 @@ describe('ticks of the past', () => {
       bucket('b', Number.POSITIVE_INFINITY, [0, 0], [5_000, 900]),
     );
 
-    expect(podTicks(sample, 0.5)).toEqual([{ pod: 'p', from: 0, to: 5_000, requests: 10, failures: 3 }]);
-    expect(podTicks(sample, 0.7)).toEqual([]);
+    expect(listPodIntervals(sample, 0.5)).toEqual([{ pod: 'p', from: 0, to: 5_000, requests: 10, failures: 3 }]);
+    expect(listPodIntervals(sample, 0.7)).toEqual([]);
   });
 
   test.each<[string, Sample]>([
@@ -111,7 +111,7 @@ describe('ticks of the past', () => {
     ['what is not a number', counters([series('a', 'p', [0, Number.NaN], [5_000, 5])], [])],
     ['what is not finite', counters([series('a', 'p', [0, 0], [5_000, Number.POSITIVE_INFINITY])], [])],
   ])('are none of %s', (_, sample) => {
-    expect(podTicks(sample, null)).toEqual([]);
+    expect(listPodIntervals(sample, null)).toEqual([]);
   });
 
   test('never have more failures than requests, nor fewer than none', () => {
@@ -121,7 +121,7 @@ describe('ticks of the past', () => {
       bucket('a', Number.POSITIVE_INFINITY, [0, 0], [5_000, 7]),
     );
 
-    expect(podTicks(sample, null)[0]).toMatchObject({ requests: 3, failures: 3 });
-    expect(podTicks(skewed, 0.5)[0]).toMatchObject({ requests: 7, failures: 0 });
+    expect(listPodIntervals(sample, null)[0]).toMatchObject({ requests: 3, failures: 3 });
+    expect(listPodIntervals(skewed, 0.5)[0]).toMatchObject({ requests: 7, failures: 0 });
   });
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { PodTick } from '../../src/analysis/history.ts';
-import { unevenness } from '../../src/analysis/overdispersion-estimate.ts';
+import type { PodInterval } from '../../src/analysis/history.ts';
+import { estimateDispersionAndTolerance } from '../../src/analysis/overdispersion-estimate.ts';
 import { cases } from '../many.ts';
 import { seeded } from '../rollout/random.ts';
 import { poisson } from '../rollout/stable-past.ts';
@@ -28,7 +28,7 @@ interface Incident {
 }
 
 /** Draws 15 minutes with an error rate of 0.4%. Each pod is scraped at its own offset. */
-const drawHistory = (service: Service, incidents: readonly Incident[] = []): readonly PodTick[] => {
+const drawHistory = (service: Service, incidents: readonly Incident[] = []): readonly PodInterval[] => {
   const { seed, pods, scrapeSeconds, rps, retries = 0, staysOnPod = false } = service;
   const random = seeded(seed);
   const ticks = new Map<string, { pod: string; from: number; to: number; requests: number; failures: number }>();
@@ -53,7 +53,7 @@ const drawHistory = (service: Service, incidents: readonly Incident[] = []): rea
 };
 
 const estimate = (service: Service, incidents?: readonly Incident[]): number =>
-  unevenness(drawHistory(service, incidents), 1).phi;
+  estimateDispersionAndTolerance(drawHistory(service, incidents), 1).phi;
 
 const medianOverSeeds = (service: Omit<Service, 'seed'>, incidents?: readonly Incident[]): number =>
   Array.from({ length: 21 }, (_, seed) => estimate({ ...service, seed }, incidents)).sort((a, b) => a - b)[10] ?? 0;

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import {
+  type CounterDecrease,
   type Cursors,
-  type Fall,
-  fallen,
-  gapOf,
-  restarted,
-  sum,
-  takeIncrements,
+  detectCountingGap,
+  extractCounterIncrements,
+  findCounterDrops,
+  resumeRestartedCounters,
+  sumIncrements,
 } from '../../src/analysis/increments.ts';
 import type { Series } from '../../src/rollout/model/sample.ts';
 
@@ -18,7 +18,8 @@ const series = (id: string, pod: string | null, ...points: (readonly [number, nu
   points,
 });
 
-const total = (cursors: Cursors, ...all: Series[]): number => sum(takeIncrements(cursors, all, scope).increments);
+const total = (cursors: Cursors, ...all: Series[]): number =>
+  sumIncrements(extractCounterIncrements(cursors, all, scope).increments);
 
 describe('increments of counters', () => {
   test.each<[string, Series[], number]>([
@@ -54,32 +55,32 @@ describe('increments of counters', () => {
 
   test('of a pod that has come since the last answer are all that it counted, where pods come and go', () => {
     const born = (at: number) =>
-      takeIncrements({}, [series('a', 'p', [at, 3], [at + 1_000, 5])], { ...scope, bornAfter: 4_000 });
+      extractCounterIncrements({}, [series('a', 'p', [at, 3], [at + 1_000, 5])], { ...scope, bornAfter: 4_000 });
 
-    expect(sum(born(5_000).increments)).toBe(5);
-    expect(sum(born(4_000).increments)).toBe(2);
+    expect(sumIncrements(born(5_000).increments)).toBe(5);
+    expect(sumIncrements(born(4_000).increments)).toBe(2);
   });
 
   test('go on from the cursor, and take no point twice', () => {
-    const first = takeIncrements({}, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
-    const again = takeIncrements(first.cursors, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
-    const more = takeIncrements(again.cursors, [series('a', 'p', [1_000, 1], [2_000, 5], [3_000, 7])], scope);
+    const first = extractCounterIncrements({}, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
+    const again = extractCounterIncrements(first.cursors, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
+    const more = extractCounterIncrements(again.cursors, [series('a', 'p', [1_000, 1], [2_000, 5], [3_000, 7])], scope);
 
-    expect([first, again, more].map(({ increments }) => sum(increments))).toEqual([4, 0, 2]);
+    expect([first, again, more].map(({ increments }) => sumIncrements(increments))).toEqual([4, 0, 2]);
   });
 
   test('see a pod that comes with a second answer as new', () => {
-    const first = takeIncrements({}, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
+    const first = extractCounterIncrements({}, [series('a', 'p', [1_000, 1], [2_000, 5])], scope);
 
-    const next = takeIncrements(first.cursors, [series('b', 'q', [60_000, 1_000], [61_000, 1_001])], scope);
+    const next = extractCounterIncrements(first.cursors, [series('b', 'q', [60_000, 1_000], [61_000, 1_001])], scope);
 
-    expect(sum(next.increments)).toBe(1);
+    expect(sumIncrements(next.increments)).toBe(1);
   });
 
   test('leave out what lies before the start, but count the interval in which it lies', () => {
     const points = series('a', 'p', [1_000, 0], [2_000, 10], [3_000, 30], [4_000, 60]);
 
-    const taken = takeIncrements({}, [points], { ...scope, since: 2_500 });
+    const taken = extractCounterIncrements({}, [points], { ...scope, since: 2_500 });
 
     expect(taken.increments).toEqual([
       { from: 2_000, to: 3_000, amount: 20, pod: 'p', id: 'a' },
@@ -88,39 +89,39 @@ describe('increments of counters', () => {
   });
 
   test('of failures share the pods that the requests showed', () => {
-    const requests = takeIncrements({}, [series('200', 'p', [1_000, 5], [4_000, 9])], scope);
+    const requests = extractCounterIncrements({}, [series('200', 'p', [1_000, 5], [4_000, 9])], scope);
 
-    const failures = takeIncrements(requests.cursors, [series('500', 'p', [4_000, 2])], {
+    const failures = extractCounterIncrements(requests.cursors, [series('500', 'p', [4_000, 2])], {
       ...scope,
       scope: 'failures|canary',
     });
 
-    expect(sum(failures.increments)).toBe(2);
+    expect(sumIncrements(failures.increments)).toBe(2);
   });
 
   test('keep arms apart', () => {
-    const canary = takeIncrements({}, [series('a', 'p', [1_000, 5], [4_000, 9])], scope);
+    const canary = extractCounterIncrements({}, [series('a', 'p', [1_000, 5], [4_000, 9])], scope);
 
-    const stable = takeIncrements(canary.cursors, [series('b', 'p', [4_000, 800])], {
+    const stable = extractCounterIncrements(canary.cursors, [series('b', 'p', [4_000, 800])], {
       ...scope,
       scope: 'requests|stable',
       podScope: 'pod|stable',
     });
 
-    expect(sum(stable.increments)).toBe(0);
+    expect(sumIncrements(stable.increments)).toBe(0);
   });
 
   describe('of a pod in which something began anew, though no container did', () => {
-    const falls: ReadonlyMap<string, Fall> = new Map([['p', 'restart']]);
+    const falls: ReadonlyMap<string, CounterDecrease> = new Map([['p', 'restart']]);
     const high = [series('a', 'p', [1_000, 500], [2_000, 510])];
     const low = [series('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9], [5_000, 15])];
 
     test('go on from where they are', () => {
-      const { cursors } = takeIncrements({}, high, scope);
-      const taken = takeIncrements(restarted(cursors, low, { ...scope, falls }), low, scope);
+      const { cursors } = extractCounterIncrements({}, high, scope);
+      const taken = extractCounterIncrements(resumeRestartedCounters(cursors, low, { ...scope, falls }), low, scope);
 
       expect(taken.increments.map(({ amount }) => amount)).toEqual([5, 6]);
-      expect(gapOf(cursors, taken.cursors, low, { ...scope, falls })).toBe('lost');
+      expect(detectCountingGap(cursors, taken.cursors, low, { ...scope, falls })).toBe('lost');
     });
 
     test.each([
@@ -133,39 +134,39 @@ describe('increments of counters', () => {
       ],
       ['in an answer that never shows it high', [series('a', 'p', [3_000, 4], [4_000, 9], [5_000, 15])], false],
     ])('are told by a fall %s: %#', (_, answer, isTold) => {
-      const { cursors } = takeIncrements({}, high, scope);
+      const { cursors } = extractCounterIncrements({}, high, scope);
 
-      expect(fallen(cursors, answer, scope).map((fall) => fall.isTold)).toEqual([isTold]);
+      expect(findCounterDrops(cursors, answer, scope).map((fall) => fall.isTold)).toEqual([isTold]);
     });
   });
 
   describe('of a pod whose counters went down', () => {
-    const at = (falls: ReadonlyMap<string, Fall>) => ({ ...scope, falls });
+    const at = (falls: ReadonlyMap<string, CounterDecrease>) => ({ ...scope, falls });
     const reset = at(new Map([['p', 'reset']]));
     const skewed = at(new Map([['p', 'drop']]));
 
     test('are what it counted before, and all since it began anew', () => {
       const points = series('a', 'p', [1_000, 50], [2_000, 53], [3_000, 4], [4_000, 6]);
 
-      expect(sum(takeIncrements({}, [points], reset).increments)).toBe(3 + 6);
+      expect(sumIncrements(extractCounterIncrements({}, [points], reset).increments)).toBe(3 + 6);
     });
 
     test('are never more than that, where a second store is late to see it', () => {
       const points = series('a', 'p', [1_000, 50], [2_000, 4], [2_100, 52], [3_000, 6], [3_100, 5]);
 
-      expect(sum(takeIncrements({}, [points], reset).increments)).toBe(5);
+      expect(sumIncrements(extractCounterIncrements({}, [points], reset).increments)).toBe(5);
     });
 
     test('are those of its other counters too, which began anew without going down', () => {
       const all = [series('200', 'p', [1_000, 50], [2_000, 4]), series('500', 'p', [1_000, 1], [2_000, 3])];
 
-      expect(takeIncrements({}, all, reset).increments.map(({ amount }) => amount)).toEqual([4, 2]);
+      expect(extractCounterIncrements({}, all, reset).increments.map(({ amount }) => amount)).toEqual([4, 2]);
     });
 
     test('are not taken while it is not known why', () => {
-      const before = takeIncrements({}, [series('a', 'p', [1_000, 50], [2_000, 60])], scope).cursors;
+      const before = extractCounterIncrements({}, [series('a', 'p', [1_000, 50], [2_000, 60])], scope).cursors;
 
-      const taken = takeIncrements(before, [series('a', 'p', [3_000, 4])], at(new Map([['p', 'wait']])));
+      const taken = extractCounterIncrements(before, [series('a', 'p', [3_000, 4])], at(new Map([['p', 'wait']])));
 
       expect([taken.increments, taken.cursors]).toEqual([[], before]);
     });
@@ -173,7 +174,7 @@ describe('increments of counters', () => {
     test('are only what rises above all before, when two stores tell it differently', () => {
       const points = series('a', 'p', [1_000, 50], [2_000, 60], [3_000, 57], [4_000, 59], [5_000, 64]);
 
-      expect(sum(takeIncrements({}, [points], skewed).increments)).toBe(14);
+      expect(sumIncrements(extractCounterIncrements({}, [points], skewed).increments)).toBe(14);
     });
 
     test('are the same in whatever answers they come', () => {
@@ -188,8 +189,8 @@ describe('increments of counters', () => {
       let cursors: Cursors = {};
       let counted = 0;
       for (const point of points) {
-        const taken = takeIncrements(cursors, [series('a', 'p', point)], skewed);
-        counted += sum(taken.increments);
+        const taken = extractCounterIncrements(cursors, [series('a', 'p', point)], skewed);
+        counted += sumIncrements(taken.increments);
         cursors = taken.cursors;
       }
 
@@ -198,9 +199,9 @@ describe('increments of counters', () => {
 
     test('go on from where they are when they stay low for a minute: something in the pod began anew', () => {
       const low = Array.from({ length: 70 }, (_, index) => [3_000 + index * 1_000, 2 + index] as const);
-      const taken = takeIncrements({}, [series('a', 'p', [1_000, 500], [2_000, 510], ...low)], skewed);
+      const taken = extractCounterIncrements({}, [series('a', 'p', [1_000, 500], [2_000, 510], ...low)], skewed);
 
-      expect(sum(taken.increments)).toBe(8);
+      expect(sumIncrements(taken.increments)).toBe(8);
     });
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { foldSamples } from '../../src/rollout/machine/metrics.ts';
+import { recordMetricSamples } from '../../src/rollout/machine/metrics.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { baking, inStep, metricOf, returning, START } from '../rollout/folding.ts';
 import { LATENCY } from '../rollout/plan.ts';
@@ -21,7 +21,7 @@ const afterReturn = (change: Partial<typeof LATENCY>, before: readonly (number |
   const value = (arm: 'stable' | 'canary', value: number) =>
     ({ metric: 'p99', arm, kind: 'value', value, at: START }) as const;
   const samples = [value('stable', 0.9), value('canary', 0.1)];
-  return metricOf(foldSamples(returning(rollout, 8_000), ['p99'], samples, START + seconds * 1_000));
+  return metricOf(recordMetricSamples(returning(rollout, 8_000), ['p99'], samples, START + seconds * 1_000));
 };
 
 describe('an updated stable that is beyond a limit', () => {

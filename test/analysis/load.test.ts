@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { randomStream } from '../../sandbox/random.ts';
-import { foldRound, NO_LOAD } from '../../src/analysis/load.ts';
+import { applyLoadRound, INITIAL_LOAD_STATE } from '../../src/analysis/load.ts';
 import { type LoadResult, type LoadState, loadStateSchema, type PlannedRequest } from '../../src/rollout/model/load.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 
 interface Reply {
   readonly status?: number;
@@ -17,9 +17,9 @@ const REQUEST: PlannedRequest = {
 const JUDGEMENT = { rollbackOdds: 30, minFailures: 3, ignoreFirstMs: 0 };
 
 /** Six minutes of load, or until it fails. */
-const play = (reply: (arm: Arm, second: number) => Reply, change: Partial<PlannedRequest> = {}): LoadState => {
+const play = (reply: (arm: VersionRole, second: number) => Reply, change: Partial<PlannedRequest> = {}): LoadState => {
   const request = { ...REQUEST, ...change };
-  let state = NO_LOAD;
+  let state = INITIAL_LOAD_STATE;
   for (let second = 0; second < 360 && state.failure === null; second += 1) {
     const results = Array.from({ length: 2 * request.rate }, (_, slot): LoadResult => {
       const arm = slot % 2 === 0 ? 'canary' : 'stable';
@@ -32,14 +32,14 @@ const play = (reply: (arm: Arm, second: number) => Reply, change: Partial<Planne
       judgement: JUDGEMENT,
       step: Math.floor(second / 60) - 1,
     };
-    state = foldRound(state, { at: second * 1_000, results, trouble: null }, scope);
+    state = applyLoadRound(state, { at: second * 1_000, results, trouble: null }, scope);
   }
   return state;
 };
 
 const versions =
   (canary: Reply, stable: Reply = {}) =>
-  (arm: Arm): Reply =>
+  (arm: VersionRole): Reply =>
     arm === 'canary' ? canary : stable;
 
 test.each<[string, Reply, Reply, Partial<PlannedRequest>, string | null]>([
@@ -71,7 +71,7 @@ test('a canary that fails everything is caught within 6 rounds', () => {
 
 test('a cold start and one pause of two seconds are no failure', () => {
   expect(play((arm, second) => (arm === 'canary' && second < 30 ? { ms: 900 } : {})).failure).toBeNull();
-  const isPaused = (arm: Arm, second: number): boolean => arm === 'canary' && (second === 70 || second === 71);
+  const isPaused = (arm: VersionRole, second: number): boolean => arm === 'canary' && (second === 70 || second === 71);
   expect(play((arm, second) => (isPaused(arm, second) ? { status: 503 } : {}), { rate: 25 }).failure).toBeNull();
 });
 

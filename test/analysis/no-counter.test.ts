@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { randomStream } from '../../sandbox/random.ts';
-import { isNoCounter } from '../../src/analysis/no-counter.ts';
-import { foldSamples } from '../../src/rollout/machine/metrics.ts';
+import { isNonCounterSeries } from '../../src/analysis/no-counter.ts';
+import { recordMetricSamples } from '../../src/rollout/machine/metrics.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { baking, counters, metricOf, returning, START } from '../rollout/folding.ts';
 
@@ -28,7 +28,7 @@ const counting = (seed: number, perSecond: number, restart: (second: number) => 
 };
 
 const flagged = (series: (seed: number) => readonly number[]): readonly number[] =>
-  SEEDS.filter((seed) => isNoCounter(seriesOf(series(seed))));
+  SEEDS.filter((seed) => isNonCounterSeries(seriesOf(series(seed))));
 
 describe('a series is not taken for a gauge', () => {
   test.each([0.02, 0.3, 5, 200])('while it counts %d a second', (perSecond) => {
@@ -74,8 +74,8 @@ describe('a series is not taken for a gauge', () => {
   });
 
   test('when it does not change, or has few points', () => {
-    expect(isNoCounter(seriesOf(TIMES.map(() => 7)))).toBe(false);
-    expect(isNoCounter(seriesOf([9, 8, 9, 8, 9, 8, 9]))).toBe(false);
+    expect(isNonCounterSeries(seriesOf(TIMES.map(() => 7)))).toBe(false);
+    expect(isNonCounterSeries(seriesOf([9, 8, 9, 8, 9, 8, 9]))).toBe(false);
   });
 });
 
@@ -104,7 +104,12 @@ describe('a rollout that reads gauges as counters', () => {
   const answer = (rollout: Rollout, value: (index: number) => number): Rollout => {
     const points = TIMES.slice(0, 20).map((_, index) => [START + index * 1_000, value(index)] as const);
     const stable = { ...counters('stable', [0, 0], START), requests: [{ id: 'a', pod: 'a', points }] };
-    return foldSamples(rollout, ['errors'], [counters('canary', [0, 30], START + 20_000), stable], START + 20_000);
+    return recordMetricSamples(
+      rollout,
+      ['errors'],
+      [counters('canary', [0, 30], START + 20_000), stable],
+      START + 20_000,
+    );
   };
   const rate = (index: number): number => 30 + ((index * 7) % 11);
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { foldSamples } from '../../src/rollout/machine/metrics.ts';
+import { recordMetricSamples } from '../../src/rollout/machine/metrics.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import { baking, counters, evidenceOf, returning, START, type Totals } from '../rollout/folding.ts';
@@ -16,7 +16,12 @@ const scraped = (rollout: Rollout, seconds: number, totals: Totals, pod: string 
     failures: of(totals[0]),
     requests: of(totals[1]),
   };
-  return foldSamples(rollout, ['errors'], [counters('canary', [0, seconds * 50], at(seconds)), stable], at(seconds));
+  return recordMetricSamples(
+    rollout,
+    ['errors'],
+    [counters('canary', [0, seconds * 50], at(seconds)), stable],
+    at(seconds),
+  );
 };
 
 /** The way back is given up after 16 s, and the traffic returns after 25. */

@@ -1,23 +1,28 @@
 import { describe, expect, test } from 'vitest';
 import { cellsOf, SHORT } from '../../bench/judgement/cells.ts';
 import { simulate } from '../../bench/judgement/simulate.ts';
-import { calibrate } from '../../src/analysis/calibration.ts';
-import { noOverdispersion, phiOf, withReference, withSubject } from '../../src/analysis/overdispersion.ts';
+import { calibrateMetric } from '../../src/analysis/calibration.ts';
+import {
+  createDispersionState,
+  estimateDispersion,
+  recordReferenceDispersion,
+  recordSubjectBursts,
+} from '../../src/analysis/overdispersion.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import { deserialise, serialise } from '../../src/rollout/state/saved-rollout.ts';
+import { deserialiseRollout, serialiseRollout } from '../../src/rollout/state/saved-rollout.ts';
 import { SLOW } from '../rollout/bench.ts';
 import { baking, fold, foldSlow, metricOf } from '../rollout/folding.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
 
-const NO_PAST = { ...calibrate(ERRORS, null, 1), part: 1 };
+const NO_PAST = { ...calibrateMetric(ERRORS, null, 1), part: 1 };
 
 /** After two minutes of four pods of stable, and five failures of the canary at once. */
 const phiAfter = (failures: (block: number, pod: number) => number): number => {
   const counts = Array.from({ length: 24 }, (_, block) =>
     [0, 1, 2, 3].map((pod) => ({ pod: `s-${pod}`, at: block * 5_000, requests: 100, failures: failures(block, pod) })),
   );
-  const clumps = withSubject(noOverdispersion(NO_PAST), [{ pod: 'c', at: 0, requests: 20, failures: 5 }]);
-  return phiOf(withReference(clumps, counts.flat(), 1_000), NO_PAST);
+  const clumps = recordSubjectBursts(createDispersionState(NO_PAST), [{ pod: 'c', at: 0, requests: 20, failures: 5 }]);
+  return estimateDispersion(recordReferenceDispersion(clumps, counts.flat(), 1_000), NO_PAST);
 };
 
 const firstLook = (failures: number): Rollout => {
@@ -76,7 +81,7 @@ describe('without a past', () => {
     [5, 0, 'pass'],
     [9, 7, 'pass'],
   ])('%i slow requests of 31 in one reading, beside %i of stable: %s', (canary, stable, kind) => {
-    const latency = { ...calibrate(SLOW, null, 1), bounds: [0.1], part: 1 };
+    const latency = { ...calibrateMetric(SLOW, null, 1), bounds: [0.1], part: 1 };
     const start = baking({ metrics: [SLOW], judgement: { ...JUDGEMENT, metrics: { latency } } });
     const begun = foldSlow(start, 1, { canary: [0, 0], stable: [0, 0] });
     const { verdict } = metricOf(foldSlow(begun, 2, { canary: [canary, 31], stable: [stable, 31] }));
@@ -86,9 +91,11 @@ describe('without a past', () => {
 
   test('thirty failures at once count in full, unless stable has just failed too', () => {
     const burst = [{ pod: '', at: 0, requests: 500, failures: 30 }];
-    const clumps = withSubject(noOverdispersion(NO_PAST), burst);
+    const clumps = recordSubjectBursts(createDispersionState(NO_PAST), burst);
 
-    expect([clumps, withReference(clumps, burst, 1_000)].map((one) => phiOf(one, NO_PAST))).toEqual([1, 5]);
+    expect(
+      [clumps, recordReferenceDispersion(clumps, burst, 1_000)].map((one) => estimateDispersion(one, NO_PAST)),
+    ).toEqual([1, 5]);
   });
 
   test('a burst counts in full once stable has shown single failures', () => {
@@ -106,7 +113,7 @@ describe('without a past', () => {
   });
 
   test('what was learnt is saved with the evidence that it divides', () => {
-    const saved = deserialise(serialise(firstLook(5), { id: 'run', runUrl: null }), {
+    const saved = deserialiseRollout(serialiseRollout(firstLook(5), { id: 'run', runUrl: null }), {
       namespace: 'shop',
       deployment: 'checkout',
       routeKinds: [],

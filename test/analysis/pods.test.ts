@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { foldPods, NO_PODS, podsText, podsVerdict } from '../../src/analysis/pods.ts';
+import {
+  describePodFailures,
+  findPodHealthRollbackReason,
+  INITIAL_PODS_STATE,
+  updatePodHealthEvidence,
+} from '../../src/analysis/pods.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { healthOf } from '../../src/rollout/model/pod-health.ts';
+import { readPodHealth } from '../../src/rollout/model/pod-health.ts';
 import type { PodsState } from '../../src/rollout/model/pods-state.ts';
 
 const LIMITS = { rollbackOdds: 30, minFailures: 3 };
@@ -27,10 +32,13 @@ const pod = ({
   };
 };
 
-const stable = healthOf([...'123456789'].map((name) => pod({ name })));
+const stable = readPodHealth([...'123456789'].map((name) => pod({ name })));
 
 const seenAs = (looks: readonly KubeObject[], share = 0.05): PodsState =>
-  looks.reduce((state, one, at) => foldPods(state, { stable, canary: healthOf([one]) }, share, at), NO_PODS);
+  looks.reduce(
+    (state, one, at) => updatePodHealthEvidence(state, { stable, canary: readPodHealth([one]) }, share, at),
+    INITIAL_PODS_STATE,
+  );
 
 const FLAPPING = ['t0', 't1', 't2', 't3'].map((since) => pod({ since }));
 
@@ -39,7 +47,7 @@ describe("the canary's pods", () => {
     ['restarts before it was first ready', [pod({ ready: 'False' }), pod({ restartCount: 4, since: 't1' })]],
     ['an eviction', [pod(), pod({ ready: 'False', phase: 'Failed' })]],
     ['a node that is lost', [pod(), pod({ node: 'False' })]],
-  ])('are not blamed for %s', (_, looks) => expect(podsText(seenAs(looks))).toBeNull());
+  ])('are not blamed for %s', (_, looks) => expect(describePodFailures(seenAs(looks))).toBeNull());
 
   test('have one crash counted once, however many looks and containers show it', () => {
     const down = { ready: 'False', since: 't1' };
@@ -51,18 +59,20 @@ describe("the canary's pods", () => {
       pod({ restartCount: 1, since: 't2' }),
     ]);
 
-    expect(podsText(state)).toBe('canary pods restarted once (last: OOMKilled), stable pods stayed up');
-    expect(podsVerdict(state, LIMITS)).toBeNull();
+    expect(describePodFailures(state)).toBe('canary pods restarted once (last: OOMKilled), stable pods stayed up');
+    expect(findPodHealthRollbackReason(state, LIMITS)).toBeNull();
   });
 
   test('fail on evidence when their probes fail again and again, also between two looks', () => {
-    expect(podsVerdict(seenAs(FLAPPING), LIMITS)).toMatch(
+    expect(findPodHealthRollbackReason(seenAs(FLAPPING), LIMITS)).toMatch(
       /became unready 3 times, stable pods stayed up\. Evidence score \d+/,
     );
   });
 
   test('may have most of the trouble while they have most of the traffic, but no crash loop', () => {
-    expect(podsVerdict(seenAs(FLAPPING, 0.8), LIMITS)).toBeNull();
-    expect(podsVerdict(seenAs([pod(), pod({ restartCount: 3 })], 0.8), LIMITS)).toContain('c is in a crash loop');
+    expect(findPodHealthRollbackReason(seenAs(FLAPPING, 0.8), LIMITS)).toBeNull();
+    expect(findPodHealthRollbackReason(seenAs([pod(), pod({ restartCount: 3 })], 0.8), LIMITS)).toContain(
+      'c is in a crash loop',
+    );
   });
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { severalWorkers } from '../../src/analysis/no-counter.ts';
-import { withoutProbes } from '../../src/analysis/probes.ts';
-import { isProbeRoute, routeLabelsOf } from '../../src/analysis/routes.ts';
-import { podProbes } from '../../src/kube/objects/pod-probes.ts';
-import type { Reading } from '../../src/rollout/model/readings.ts';
+import { checkMultiWorkerCounters } from '../../src/analysis/no-counter.ts';
+import { withoutProbeRequests } from '../../src/analysis/probes.ts';
+import { detectRouteLabels, isProbeRoute } from '../../src/analysis/routes.ts';
+import { listPodProbes } from '../../src/kube/objects/pod-probes.ts';
+import type { ScrapeReading } from '../../src/rollout/model/readings.ts';
 import type { Signals } from '../../src/rollout/model/signals.ts';
 
 const SIGNALS: Signals = {
@@ -13,17 +13,16 @@ const SIGNALS: Signals = {
 };
 
 /** One reading every 15 s, by its successes and 503s. */
-const readings = (all: readonly (readonly [ok: number, unavailable?: number])[]): readonly Reading[] =>
+const readings = (all: readonly (readonly [ok: number, unavailable?: number])[]): readonly ScrapeReading[] =>
   all.map(([ok, failed = 0], index) => ({
     ...{ pod: 'c', from: index * 15_000, to: (index + 1) * 15_000, requests: ok + failed, failures: [failed] },
     counts: { 'requests ': ok + failed, '200 ': ok, '503 ': failed, 'failed ': failed },
   }));
 
-const users = (all: readonly Reading[], options = {}) =>
-  withoutProbes(all, {}, { arm: 'canary', signals: SIGNALS, ...options }).readings.map(({ requests, failures }) => [
-    requests,
-    failures[0],
-  ]);
+const users = (all: readonly ScrapeReading[], options = {}) =>
+  withoutProbeRequests(all, {}, { arm: 'canary', signals: SIGNALS, ...options }).readings.map(
+    ({ requests, failures }) => [requests, failures[0]],
+  );
 
 describe('without a path label', () => {
   test('probes alone are no users, whichever scrape they fall into', () => {
@@ -77,7 +76,7 @@ test.each([
   [{ controller: 'orders', action: 'show' }, ['controller', 'action']],
   [{ endpoint: 'http', code: '200' }, []],
 ])('the route of %o is in %o', (labels, expected) => {
-  expect(routeLabelsOf([new Map(Object.entries(labels))])).toEqual(expected);
+  expect(detectRouteLabels([new Map(Object.entries(labels))])).toEqual(expected);
 });
 
 test('the probes of a pod are those that send it a request', () => {
@@ -89,7 +88,7 @@ test('the probes of a pod are those that send it a request', () => {
   };
 
   expect(
-    podProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [container] } }),
+    listPodProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [container] } }),
   ).toEqual([
     { container: 'app', path: '/ready', everyMs: 5_000, isStartup: false },
     { container: 'app', path: '/up', everyMs: 10_000, isStartup: true },
@@ -111,5 +110,5 @@ test.each([
     failures: [],
   } as const;
 
-  expect(severalWorkers('m', history) !== null).toBe(isWarned);
+  expect(checkMultiWorkerCounters('m', history) !== null).toBe(isWarned);
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { cutOf } from '../../src/analysis/query-range.ts';
-import { foldSamples } from '../../src/rollout/machine/metrics.ts';
+import { shortenQueryRanges } from '../../src/analysis/query-range.ts';
+import { recordMetricSamples } from '../../src/rollout/machine/metrics.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import type { MeasuredSpec } from '../../src/rollout/model/spec.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 import { baking, metricOf, returning, START } from '../rollout/folding.ts';
 import { LATENCY } from '../rollout/plan.ts';
 
@@ -12,8 +12,8 @@ const OWN = 'r{workload="{{deployment}}"}';
 const COMPARED = { max: null, maxIncrease: 0.2 };
 const NOW = START + 40_000;
 
-const cut = (query: string, arm: Arm = 'canary', change: Partial<MeasuredSpec> = {}, rollout = baking()) =>
-  cutOf(rollout, { ...LATENCY, query, ...change }, arm, NOW);
+const cut = (query: string, arm: VersionRole = 'canary', change: Partial<MeasuredSpec> = {}, rollout = baking()) =>
+  shortenQueryRanges(rollout, { ...LATENCY, query, ...change }, arm, NOW);
 
 describe('a range of a query’s own', () => {
   test('begins with the rollout for the canary, and names what it leaves out', () => {
@@ -62,14 +62,15 @@ describe('a range of a query’s own', () => {
 /** Over the whole range, and over what is left of it; null: that has no data. */
 type Shown = readonly [whole: number, cut?: number | null];
 
-const sampleOf = (arm: Arm, [value, rest]: Shown): Sample => {
+const sampleOf = (arm: VersionRole, [value, rest]: Shown): Sample => {
   const whole = { metric: 'p99', arm, kind: 'value', value, at: NOW } as const;
   if (rest === undefined) return whole;
   return { ...whole, cut: rest === null ? { ...whole, kind: 'no-data', why: 'empty' } : { ...whole, value: rest } };
 };
 
 const verdictOf = (rollout: Rollout, canary: Shown, stable: Shown): string =>
-  metricOf(foldSamples(rollout, ['p99'], [sampleOf('canary', canary), sampleOf('stable', stable)], NOW)).verdict.kind;
+  metricOf(recordMetricSamples(rollout, ['p99'], [sampleOf('canary', canary), sampleOf('stable', stable)], NOW)).verdict
+    .kind;
 
 describe('a number whose range was cut', () => {
   const limited = baking({ metrics: [LATENCY] });
@@ -115,7 +116,7 @@ describe('a rate of the canary that is below `min` while its range is not filled
   const folded = (query: string, value: number): Rollout => {
     const rollout = baking({ metrics: [{ ...LATENCY, query, max: null, min: 100 }] });
     const served = { ...rollout, traffic: { ...rollout.traffic, firstAt: START } };
-    return foldSamples(served, ['p99'], [sampleOf('canary', [value]), sampleOf('stable', [500])], NOW);
+    return recordMetricSamples(served, ['p99'], [sampleOf('canary', [value]), sampleOf('stable', [500])], NOW);
   };
 
   test('passes with a warning where it fits the time that the canary has had traffic', () => {

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { firstAsked, heldAtLeast, shortestWindow } from '../../src/analysis/query-windows.ts';
-import { reachOf } from '../../src/promql/ranges.ts';
+import {
+  computeFirstQueryDelay,
+  computeMinStepDuration,
+  getMinRateWindowMs,
+} from '../../src/analysis/query-windows.ts';
+import { classifyQueryLookback } from '../../src/promql/ranges.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import { aPlan, ERRORS, LATENCY, PODS } from '../rollout/plan.ts';
 
@@ -24,13 +28,13 @@ describe('what a query reads', () => {
     ['brackets in a text', "up{path=\"[a-z]\", name=~'x[0-9]\\'[', zone=`[`}", 'nothing'],
     ['brackets in a comment', 'up # as in rate(up[5m])', 'nothing'],
   ])('is %s', (_, query, reach) => {
-    expect(reachOf(query)).toBe(reach);
+    expect(classifyQueryLookback(query)).toBe(reach);
   });
 });
 
 describe('the first question about a weight', () => {
   const everyStep = (plan: Plan, query: string): readonly number[] =>
-    plan.steps.map((_, index) => firstAsked(plan, index, query));
+    plan.steps.map((_, index) => computeFirstQueryDelay(plan, index, query));
 
   test('comes after one scrape where only the newest points are read', () => {
     expect(everyStep(scrapedEvery(15, 60_000), PLAIN)).toEqual([16_000, 16_000, 16_000]);
@@ -54,11 +58,11 @@ describe('the first question about a weight', () => {
   });
 
   test('waits for two scrapes of the updated stable, which had no users before', () => {
-    expect(firstAsked(scrapedEvery(15, 60_000), 'return', WINDOWED)).toBe(31_000);
+    expect(computeFirstQueryDelay(scrapedEvery(15, 60_000), 'return', WINDOWED)).toBe(31_000);
   });
 
   test('never asks for a window in which a pod may have been scraped only once', () => {
-    expect([1, 15, 60].map((seconds) => shortestWindow(scrapedEvery(seconds, 10_000)))).toEqual([
+    expect([1, 15, 60].map((seconds) => getMinRateWindowMs(scrapedEvery(seconds, 10_000)))).toEqual([
       3_000, 31_000, 121_000,
     ]);
   });
@@ -66,7 +70,7 @@ describe('the first question about a weight', () => {
 
 describe('a weight is held at least', () => {
   const held = (metrics: Plan['metrics'], intervalMs: number): number =>
-    heldAtLeast(scrapedEvery(15, intervalMs, { metrics }), 0);
+    computeMinStepDuration(scrapedEvery(15, intervalMs, { metrics }), 0);
 
   test.each([
     ['for its interval', [ERRORS, { ...LATENCY, query: WINDOWED }], 60_000, 60_000],

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { release } from '../../bench/judgement/app/release.ts';
 import { afterIncident, INCIDENTS } from '../../sandbox/app/incidents.ts';
 import { HANGS, type Scenario } from '../../sandbox/app/scenario.ts';
-import { calibrate } from '../../src/analysis/calibration.ts';
+import { calibrateMetric } from '../../src/analysis/calibration.ts';
 import type { CountedSpec } from '../../src/rollout/model/spec.ts';
 import { countersOf } from '../rollout/past.ts';
 
@@ -14,7 +14,7 @@ const ERRORS: CountedSpec = {
 
 describe('phi with `sticky`', () => {
   const phiOf = (incident: number, isSticky: boolean): number =>
-    calibrate(ERRORS, countersOf({ seed: 1, pods: 10, rate: 100, base: 0.01, incident }), 1, null, isSticky).phi;
+    calibrateMetric(ERRORS, countersOf({ seed: 1, pods: 10, rate: 100, base: 0.01, incident }), 1, null, isSticky).phi;
 
   test('includes bursts that all pods shared, because one client may have caused them', () => {
     expect(phiOf(8, false)).toBe(1);
@@ -22,7 +22,7 @@ describe('phi with `sticky`', () => {
   });
 
   test('stays small where failures come one by one, and is a guess without history', () => {
-    expect([phiOf(1, true), calibrate(ERRORS, null, 1, null, true).phi]).toEqual([2, 5]);
+    expect([phiOf(1, true), calibrateMetric(ERRORS, null, 1, null, true).phi]).toEqual([2, 5]);
   });
 });
 

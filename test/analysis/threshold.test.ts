@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { analyseMeasured, type Measurements, measure } from '../../src/analysis/threshold.ts';
+import {
+  analyseThresholdMetric,
+  checkValueAgainstThresholds,
+  type MeasurementCounts,
+} from '../../src/analysis/threshold.ts';
 import { LATENCY } from '../rollout/plan.ts';
 
 describe('a measurement', () => {
@@ -24,7 +28,7 @@ describe('a measurement', () => {
     ['within the increase fails on the decrease', { maxIncrease: 0.5, maxDecrease: 0.1 }, 0.8, 1, 'failed'],
     ['above the maximum fails whatever stable has', { max: 0.5, maxIncrease: 0.5 }, 1, null, 'failed'],
   ])('%s', (_, change, canary, stable, kind) => {
-    expect(measure({ ...limits, ...change }, canary, stable).kind).toBe(kind);
+    expect(checkValueAgainstThresholds({ ...limits, ...change }, canary, stable).kind).toBe(kind);
   });
 
   test.each([
@@ -36,12 +40,12 @@ describe('a measurement', () => {
     const spec = { ...limits, failureLimit: 2 };
 
     expect(
-      analyseMeasured(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind,
+      analyseThresholdMetric(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind,
     ).toBe(kind);
   });
 });
 
-const seen = (change: Partial<Measurements>): Measurements => ({
+const seen = (change: Partial<MeasurementCounts>): MeasurementCounts => ({
   measurements: 1,
   failed: 0,
   failedInAll: 0,
@@ -55,7 +59,7 @@ const BAD = '800 ms exceeds the threshold of 500 ms';
 describe('what a threshold says', () => {
   const tolerant = { ...LATENCY, failureLimit: 2 };
 
-  test.each<[string, typeof LATENCY, Partial<Measurements>, string]>([
+  test.each<[string, typeof LATENCY, Partial<MeasurementCounts>, string]>([
     ['before the first measurement', LATENCY, { measurements: 0 }, 'not measured yet'],
     ['when all is well', LATENCY, {}, 'within its thresholds'],
     ['when it failed', LATENCY, { failed: 1, why: BAD }, `canary value ${BAD}`],
@@ -74,14 +78,14 @@ describe('what a threshold says', () => {
       'canary value was outside its thresholds earlier (3 failed measurements, 2 tolerated)',
     ],
   ])('%s', (_, spec, change, sentence) => {
-    expect(analyseMeasured(spec, seen(change)).explanation).toBe(sentence);
+    expect(analyseThresholdMetric(spec, seen(change)).explanation).toBe(sentence);
   });
 });
 
 describe('checks that may fail so many times in a whole rollout', () => {
   const spec = { ...LATENCY, failedChecks: 3 };
 
-  test.each<[string, Partial<Measurements>, string, string]>([
+  test.each<[string, Partial<MeasurementCounts>, string, string]>([
     [
       'hold the weight while one fails',
       { failed: 1, failedInAll: 1, why: BAD },
@@ -115,6 +119,6 @@ describe('checks that may fail so many times in a whole rollout', () => {
       'not measured yet',
     ],
   ])('%s', (_, change, kind, sentence) => {
-    expect(analyseMeasured(spec, seen(change))).toEqual({ kind, odds: null, explanation: sentence });
+    expect(analyseThresholdMetric(spec, seen(change))).toEqual({ kind, odds: null, explanation: sentence });
   });
 });

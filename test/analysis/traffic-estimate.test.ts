@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { thinTraffic } from '../../src/analysis/traffic-estimate.ts';
+import { checkTrafficIsSufficient } from '../../src/analysis/traffic-estimate.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { naming } from '../providers/findings.ts';
@@ -32,11 +32,11 @@ describe('without `min-requests`', () => {
   const byDefault = { ...plan(), judgement };
 
   test('a step with too little traffic is no finding', () => {
-    expect(thinTraffic('metric "errors"', past(12), byDefault)).toBeNull();
+    expect(checkTrafficIsSufficient('metric "errors"', past(12), byDefault)).toBeNull();
   });
 
   test.each([0, 4])('%i requests a minute are too few for the whole rollout', (perMinute) => {
-    expect(thinTraffic('metric "errors"', past(perMinute), byDefault)).toMatchObject({
+    expect(checkTrafficIsSufficient('metric "errors"', past(perMinute), byDefault)).toMatchObject({
       severity: 'warning',
       code: 'metric-no-data',
       cannotSucceed: true,
@@ -47,7 +47,7 @@ describe('without `min-requests`', () => {
 
 describe('traffic that cannot fill a step', () => {
   test('is told with what would do', () => {
-    const found = thinTraffic('metric "errors"', past(12), plan());
+    const found = checkTrafficIsSufficient('metric "errors"', past(12), plan());
 
     expect(found).toMatchObject({ rule: 'metrics-low-traffic', severity: 'warning', code: 'metric-no-data' });
     expect(found?.message).toEqual(naming('12', '5%', '3', '20'));
@@ -55,7 +55,7 @@ describe('traffic that cannot fill a step', () => {
   });
 
   test('is told where there is none at all', () => {
-    const found = thinTraffic('metric "errors"', past(0), plan());
+    const found = checkTrafficIsSufficient('metric "errors"', past(0), plan());
 
     expect(found?.message).toEqual(naming('5%', ' 0 ', '20'));
     expect(found?.advice).toContain('`on-no-data: ignore`');
@@ -67,6 +67,6 @@ describe('traffic that cannot fill a step', () => {
     ['the past is too short to tell', past(12, 1), plan()],
     ['there is no past', null, plan()],
   ])('is none where %s', (_, sample, asked) => {
-    expect(thinTraffic('metric "errors"', sample, asked)).toBeNull();
+    expect(checkTrafficIsSufficient('metric "errors"', sample, asked)).toBeNull();
   });
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { addTick, NO_EVIDENCE } from '../../src/analysis/evidence.ts';
-import { judge, settingsOf } from '../../src/analysis/verdict.ts';
+import { NO_EVIDENCE, updateEvidence } from '../../src/analysis/evidence.ts';
+import { analyseMetrics, buildEvidenceSettings } from '../../src/analysis/verdict.ts';
 import type { Evidence } from '../../src/rollout/model/metric.ts';
-import type { Tally } from '../../src/rollout/model/rollout.ts';
+import type { RequestCounts } from '../../src/rollout/model/rollout.ts';
 import { BENCH } from '../rollout/bench.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
 import { seeded } from '../rollout/random.ts';
@@ -14,9 +14,9 @@ const INCIDENT_SECONDS = 60;
 
 const CEILING = { ...ERRORS, ceiling: 0.02 };
 const CALIBRATION = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
-const SETTINGS = settingsOf(CEILING, CALIBRATION, WEIGHTS.length, null);
-const NOTHING: Tally = { requests: 0, failures: 0 };
-const ENOUGH: Tally = { requests: 99, failures: 0 };
+const SETTINGS = buildEvidenceSettings(CEILING, CALIBRATION, WEIGHTS.length, null);
+const NOTHING: RequestCounts = { requests: 0, failures: 0 };
+const ENOUGH: RequestCounts = { requests: 99, failures: 0 };
 
 /** How many of so many events of such a chance happen; Poisson, as requests come. */
 const drawn = (random: () => number, mean: number): number => {
@@ -42,7 +42,7 @@ const isFailed = (evidence: Evidence, step: number): boolean => {
   };
   const state = { streams: [stream], step: { stable: ENOUGH, canary: ENOUGH }, failuresByPod: {} };
   const judgement = { ...JUDGEMENT, metrics: { errors: CALIBRATION } };
-  return judge([{ spec: CEILING, state }], { ...BENCH, judgement, step })[0]?.kind === 'failed';
+  return analyseMetrics([{ spec: CEILING, state }], { ...BENCH, judgement, step })[0]?.kind === 'failed';
 };
 
 const rollsBack = (seed: number, { requestsPerSecond, failing, incident, canary }: Schedule): boolean => {
@@ -52,14 +52,14 @@ const rollsBack = (seed: number, { requestsPerSecond, failing, incident, canary 
   for (let tick = 0; tick < WEIGHTS.length * TICKS_A_STEP; tick += 1) {
     const [step, now] = [Math.floor(tick / TICKS_A_STEP), tick * TICK_SECONDS];
     const isOn = now >= begins && now < begins + INCIDENT_SECONDS;
-    const arm = (part: number, worse: number): Tally => {
+    const arm = (part: number, worse: number): RequestCounts => {
       const requests = drawn(random, requestsPerSecond * TICK_SECONDS * part);
       const failures = drawn(random, requests * failing * worse * (isOn ? incident : 1));
       return { requests, failures: Math.min(requests, failures) };
     };
     const part = WEIGHTS[step] ?? 0;
     const counts = { step, subject: arm(part, canary), reference: arm(1 - part, 1), frozen: null };
-    evidence = addTick(evidence, counts, SETTINGS);
+    evidence = updateEvidence(evidence, counts, SETTINGS);
     if (isFailed(evidence, step)) return true;
   }
   return false;

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Bench } from '../../src/analysis/verdict.ts';
-import { calibrationOf, formatOdds } from '../../src/analysis/verdict.ts';
+import type { AnalysisContext } from '../../src/analysis/verdict.ts';
+import { formatEvidenceScore, getMetricCalibration } from '../../src/analysis/verdict.ts';
 import type { MetricVerdict } from '../../src/rollout/model/rollout.ts';
 import { type Counts, SLOW, type Told, verdictsOn } from '../rollout/bench.ts';
 import { ERRORS, JUDGEMENT } from '../rollout/plan.ts';
 
-type Row = readonly [title: string, told: Told | readonly Told[], change?: Partial<Bench>];
+type Row = readonly [title: string, told: Told | readonly Told[], change?: Partial<AnalysisContext>];
 
 const on = (
   [k, n]: readonly [number, number],
@@ -27,9 +27,9 @@ const SLO = { ...ERRORS, ceiling: 0.0144, slo: { objective: 0.999, burnRate: 14.
 const FLOOR = { ...ERRORS, floor: 0.005 };
 const DRY = { ...ERRORS, dryRun: true };
 const TWO = { errors: { ...ERRORS }, slow: { ...SLOW } };
-const asks: Partial<Bench> = { judgement: { ...JUDGEMENT, requireEvidence: 3 }, isLast: true };
-const long: Partial<Bench> = { isHeldLongEnough: true };
-const stable: Partial<Bench> = { subject: 'stable', steps: 2 };
+const asks: Partial<AnalysisContext> = { judgement: { ...JUDGEMENT, requireEvidence: 3 }, isLast: true };
+const long: Partial<AnalysisContext> = { isHeldLongEnough: true };
+const stable: Partial<AnalysisContext> = { subject: 'stable', steps: 2 };
 const INCIDENT = on([8, 100], [152, 1_900]);
 
 const late = [on([1, 732], [8, 5_267]), on([67, 234], [1, 266], { step: 2 })];
@@ -163,12 +163,12 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
-function ignoring(ignoreFirstMs: number): Partial<Bench> {
+function ignoring(ignoreFirstMs: number): Partial<AnalysisContext> {
   return { judgement: { ...JUDGEMENT, ignoreFirstMs } };
 }
 
 const lineOf = ({ kind, odds, explanation }: MetricVerdict): string =>
-  `  ${kind.padEnd(8)} ${odds === null ? '' : `${formatOdds(odds)}: `}${explanation}`;
+  `  ${kind.padEnd(8)} ${odds === null ? '' : `${formatEvidenceScore(odds)}: `}${explanation}`;
 
 const verdictsOf = ([, told, change]: Row): readonly MetricVerdict[] =>
   verdictsOn('length' in told ? told : [told], change);
@@ -179,7 +179,7 @@ test('every verdict has a sentence of its own', async () => {
   await expect(`${text}\n`).toMatchFileSnapshot('verdicts.txt');
 });
 
-const one = (told: Told, change?: Partial<Bench>): MetricVerdict => {
+const one = (told: Told, change?: Partial<AnalysisContext>): MetricVerdict => {
   const [verdict] = verdictsOn([told], change);
   if (verdict === undefined) throw new Error('one metric has one verdict');
   return verdict;
@@ -193,7 +193,7 @@ test('a stable that fails everything does not excuse a canary that does so too, 
   expect(one(both(20), long).kind).toBe('pass');
 });
 
-const kindsOf = (told: readonly Told[], change?: Partial<Bench>): readonly string[] =>
+const kindsOf = (told: readonly Told[], change?: Partial<AnalysisContext>): readonly string[] =>
   verdictsOn(told, change).map(({ kind }) => kind);
 
 const BAD: Told = saw([50, 100], [0, 1_900]);
@@ -326,7 +326,7 @@ describe('a verdict', () => {
   });
 
   test('is by a calibration of its own, or by none', () => {
-    expect(calibrationOf(JUDGEMENT, 'constructor')).toMatchObject({ phi: 1, tolerance: 1.1, part: 1 });
+    expect(getMetricCalibration(JUDGEMENT, 'constructor')).toMatchObject({ phi: 1, tolerance: 1.1, part: 1 });
   });
 
   test.each(['constructor', '__proto__', 'toString'])('of a metric named %s is as of any other', (name) => {

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: shell syntax
 import { expect, test } from 'vitest';
-import { readHelmCommand } from '../../src/application/helm/command.ts';
-import { splitWords } from '../../src/application/helm/words.ts';
+import { parseHelmCommand } from '../../src/application/helm/command.ts';
+import { splitShellWords } from '../../src/application/helm/words.ts';
 
 const ENVIRONMENT = { SHA: 'abc', KEY: 'two words; $(x)', EMPTY: '' };
 
@@ -13,14 +13,14 @@ test.each([
   ['a ${SHA:+--set b="${KEY}"} ${EMPTY:+--set c="$NONE"}', ['a', '--set', 'b=two words; $(x)']],
   ['a # a comment\n b#c', ['a', 'b#c']],
 ])('%j is split as a shell would', (line, words) => {
-  expect(splitWords(line, ENVIRONMENT)).toEqual({
+  expect(splitShellWords(line, ENVIRONMENT)).toEqual({
     ok: true,
     value: { words, unset: [], variables: expect.any(Object) },
   });
 });
 
 test('release, namespace and timeout are found among the flags', () => {
-  const read = readHelmCommand(
+  const read = parseHelmCommand(
     'helm upgrade -i -f a.yaml --timeout 1m30s -nshop --wait --atomic=false web ./chart --set image.tag=abcdef0,key=hunter2 --set x=$NONE',
     {},
   );
@@ -51,13 +51,13 @@ test.each([
   'upgrade web -- --dry-run=none',
   'upgrade web . -ih',
 ])('%j is refused without quoting a value', (line) => {
-  const read = readHelmCommand(line, {});
+  const read = parseHelmCommand(line, {});
   expect(read).toMatchObject({ problem: [{ rule: 'helm-arguments' }] });
   expect(JSON.stringify(read)).not.toContain('hunter2');
 });
 
 test('short flags can share a word with each other and with a value', () => {
-  expect(readHelmCommand('upgrade -in shop web . -fa.yaml $EMPTY', ENVIRONMENT)).toMatchObject({
+  expect(parseHelmCommand('upgrade -in shop web . -fa.yaml $EMPTY', ENVIRONMENT)).toMatchObject({
     value: { release: 'web', namespace: 'shop', flags: [{ name: '--install' }, { name: '--values', value: 'a.yaml' }] },
   });
 });
@@ -68,7 +68,7 @@ test.each([
   [{ HELM_KUBETOKEN: 'hunter2' }, false],
   [{ HELM_KUBEAPISERVER: '', HELM_KUBEINSECURE_SKIP_TLS_VERIFY: 'false' }, true],
 ])('with the context production, the variables %j are accepted: %s', (environment, isAccepted) => {
-  const read = readHelmCommand('upgrade web .', environment, 'production');
+  const read = parseHelmCommand('upgrade web .', environment, 'production');
   expect(read.ok).toBe(isAccepted);
   expect(JSON.stringify(read)).not.toContain('hunter2');
 });

@@ -1,9 +1,9 @@
 // The e2e suite `whole` runs generated lines with the real Helm, and reads the audit log.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { createHelm } from '../../src/application/helm/client.ts';
-import { readHelmCommand } from '../../src/application/helm/command.ts';
-import { createSecrets } from '../../src/application/secrets.ts';
+import { createHelmClient } from '../../src/application/helm/client.ts';
+import { parseHelmCommand } from '../../src/application/helm/command.ts';
+import { createSecretMasker } from '../../src/application/secrets.ts';
 import { fakeTools } from '../fakes/application.ts';
 
 const WORDS = [
@@ -43,15 +43,15 @@ const line = fc
 test('no argument line can consume or override the dry run of a rendering', async () => {
   let rendered = 0;
   const property = fc.asyncProperty(line, async (text) => {
-    const command = readHelmCommand(text, { EMPTY: '' });
+    const command = parseHelmCommand(text, { EMPTY: '' });
     if (!command.ok) return;
     const calls: (readonly string[])[] = [];
     const tools = fakeTools((_program, args) => {
       calls.push(args);
       return { kind: 'exited', code: 0, stdout: '{}', stderr: '' };
     });
-    const context = { tools, secrets: createSecrets(), logToolError: () => undefined };
-    await createHelm({ ...context, command: command.value, namespace: 'shop' }).render(false);
+    const context = { tools, secrets: createSecretMasker(), logToolError: () => undefined };
+    await createHelmClient({ ...context, command: command.value, namespace: 'shop' }).render(false);
 
     for (const [verb, , , ...flags] of calls.filter(([verb]) => verb === 'upgrade' || verb === 'install')) {
       rendered += 1;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { findRollbackTarget, parseRevision } from '../../src/application/helm/history.ts';
+import { findHelmRollbackTarget, parseHelmRevision } from '../../src/application/helm/history.ts';
 
 const OPERATIONS = ['upgrade', 'failed upgrade', 'killed upgrade', 'rollback', 'failed rollback'];
 
@@ -43,7 +43,7 @@ test('a rollback picks the last revision that was live and has other content tha
       const history = play(played);
       const expected = history.findLast(({ wasLive, content }) => wasLive && content !== history.at(-1)?.content);
 
-      expect(findRollbackTarget(history.map(parseRevision))?.number).toBe(expected?.revision);
+      expect(findHelmRollbackTarget(history.map(parseHelmRevision))?.number).toBe(expected?.revision);
     }),
     { numRuns: 1_000 },
   );

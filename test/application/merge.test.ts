@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { LAST_APPLIED, withLastApplied } from '../../src/application/objects/apply.ts';
-import { parseObjects } from '../../src/application/objects/documents.ts';
-import { mergePatch, threeWayMerge } from '../../src/application/objects/merge.ts';
-import { readinessOf } from '../../src/application/objects/workloads.ts';
-import { configNamesOf, withConfigCopies } from '../../src/kube/objects/config-names.ts';
+import { LAST_APPLIED_ANNOTATION, withLastAppliedAnnotation } from '../../src/application/objects/apply.ts';
+import { parseKubeObjects } from '../../src/application/objects/documents.ts';
+import { computeJsonMergePatch, threeWayMerge } from '../../src/application/objects/merge.ts';
+import { getWorkloadReadiness } from '../../src/application/objects/workloads.ts';
+import { listConfigNames, withReferencesToConfigCopies } from '../../src/kube/objects/config-names.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 
 const object = (kind: string, fields: object, apiVersion = 'apps/v1'): KubeObject => ({
@@ -54,7 +54,7 @@ describe('the three-way merge', () => {
   });
 
   test('is sent as a merge patch', () => {
-    expect(mergePatch({ a: { b: 1, c: 2 }, d: [1], e: 1 }, { a: { b: 1 }, d: [2], e: 1 })).toEqual({
+    expect(computeJsonMergePatch({ a: { b: 1, c: 2 }, d: [1], e: 1 }, { a: { b: 1 }, d: [2], e: 1 })).toEqual({
       a: { c: null },
       d: [2],
     });
@@ -65,7 +65,7 @@ describe('annotations', () => {
   const config = (value: string, kind = 'ConfigMap'): KubeObject => object(kind, { data: { value } }, 'v1');
 
   test('last-applied is written as kubectl writes it', () => {
-    expect(withLastApplied(config('<a>')).metadata.annotations?.[LAST_APPLIED]).toBe(
+    expect(withLastAppliedAnnotation(config('<a>')).metadata.annotations?.[LAST_APPLIED_ANNOTATION]).toBe(
       '{"apiVersion":"v1","data":{"value":"\\u003ca\\u003e"},"kind":"ConfigMap","metadata":{"annotations":{},"name":"web"}}\n',
     );
   });
@@ -87,8 +87,8 @@ test('every reference to a copied ConfigMap or Secret is rewritten, and nothing 
     { kind: 'ConfigMap', name: 'app', copy: 'map' },
     { kind: 'Secret', name: 'app', copy: 'secret' },
   ] as const;
-  expect(withConfigCopies(spec('app', 'app'), copies)).toEqual(spec('map', 'secret'));
-  expect(configNamesOf(spec('app', 'app'))).toHaveLength(6);
+  expect(withReferencesToConfigCopies(spec('app', 'app'), copies)).toEqual(spec('map', 'secret'));
+  expect(listConfigNames(spec('app', 'app'))).toHaveLength(6);
 });
 
 describe('manifests', () => {
@@ -96,7 +96,7 @@ describe('manifests', () => {
 
   test('are read as YAML 1.1, with Lists and empty documents, beyond 1 MiB', () => {
     const text = `---\n# nothing\n---\n${head}mode: 0644\nday: 2026-01-01\nbig: ${'x'.repeat(2 << 20)}\n---\nkind: List\nitems: [{ apiVersion: v1, kind: Service, metadata: { name: b } }]`;
-    expect(parseObjects('a.yaml', text)).toMatchObject({
+    expect(parseKubeObjects('a.yaml', text)).toMatchObject({
       value: [{ mode: 420, day: '2026-01-01' }, { kind: 'Service' }],
     });
   });
@@ -104,7 +104,7 @@ describe('manifests', () => {
   test.each([`${head}data: { key: "hunter2-hunter2 }`, `${head}data: *hunter2`, 'password: hunter2'])(
     'that are invalid get a line and no quote',
     (text) => {
-      expect(parseObjects('a.yaml', text)).toEqual({
+      expect(parseKubeObjects('a.yaml', text)).toEqual({
         ok: false,
         problem: expect.stringMatching(/^a\.yaml:\d+ (?!.*hunter2)/),
       });
@@ -131,5 +131,5 @@ test.each([
   ],
   ['DaemonSet', {}, { desiredNumberScheduled: 3, updatedNumberScheduled: 3, numberAvailable: 2 }, 'waiting'],
 ])('a %s with %j and %j is %s', (kind, spec, status, expected) => {
-  expect(readinessOf(object(kind, { spec, status })).kind).toBe(expected);
+  expect(getWorkloadReadiness(object(kind, { spec, status })).kind).toBe(expected);
 });

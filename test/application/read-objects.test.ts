@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { readObjects } from '../../src/application/objects/convert.ts';
-import { parseObjects } from '../../src/application/objects/documents.ts';
+import { readManifestObjects } from '../../src/application/objects/convert.ts';
+import { parseKubeObjects } from '../../src/application/objects/documents.ts';
 import type { Program, RunOptions, Tools } from '../../src/ports/application.ts';
 
 const HEAD = 'apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n';
@@ -10,14 +10,14 @@ describe('parseObjects', () => {
   test('gives the items of a typed list their kind', () => {
     const text = 'apiVersion: v1\nkind: SecretList\nitems:\n- metadata: {name: a}\n---\nkind: List\nitems:';
 
-    expect(parseObjects('a.yaml', text)).toEqual({ ok: true, value: [SECRET] });
+    expect(parseKubeObjects('a.yaml', text)).toEqual({ ok: true, value: [SECRET] });
   });
 
   test('names the line of a list item that is no object', () => {
     const text =
       'apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: A, metadata: {name: a}}\n- metadata: {name: b}';
 
-    expect(parseObjects('a.yaml', text)).toEqual({
+    expect(parseKubeObjects('a.yaml', text)).toEqual({
       ok: false,
       problem: 'a.yaml:5 is not a Kubernetes object: it has no kind',
     });
@@ -28,7 +28,7 @@ describe('parseObjects', () => {
     ['later', `---\n# Source: shop/templates/other.yaml\n${HEAD}`, 'chart:11'],
   ])('names the template of the %s object of a chart', (_name, before, place) => {
     expect(
-      parseObjects('chart', `${before}---\n# Source: shop/templates/secret.yaml\n${HEAD}data: *hunter2\n`),
+      parseKubeObjects('chart', `${before}---\n# Source: shop/templates/secret.yaml\n${HEAD}data: *hunter2\n`),
     ).toEqual({
       ok: false,
       problem: expect.stringContaining(
@@ -78,7 +78,7 @@ describe('readObjects', () => {
   test('starts no program for a file that the reader accepts', async () => {
     const { tools, calls } = createRunner({ kubectl: null, helm: null });
 
-    expect(await readObjects(tools, 'a.yaml', HEAD)).toEqual({ ok: true, value: [SECRET] });
+    expect(await readManifestObjects(tools, 'a.yaml', HEAD)).toEqual({ ok: true, value: [SECRET] });
     expect(calls).toEqual([]);
   });
 
@@ -90,7 +90,7 @@ describe('readObjects', () => {
     async (program, outputs) => {
       const { tools, calls, files } = createRunner(outputs);
 
-      expect(await readObjects(tools, 'a.yaml', `${HEAD}---\n${UNUSUAL}---\n${HEAD}`)).toEqual({
+      expect(await readManifestObjects(tools, 'a.yaml', `${HEAD}---\n${UNUSUAL}---\n${HEAD}`)).toEqual({
         ok: true,
         value: [SECRET, CONVERTED, SECRET],
       });
@@ -104,7 +104,7 @@ describe('readObjects', () => {
     ['both tools refuse it', { kubectl: null, helm: printAsHelm('{"Error":"hunter2"}') }],
     ['Helm may have rounded an integer', { helm: printAsHelm(JSON.stringify({ ...CONVERTED, id: 2 ** 53 })) }],
   ])("keeps the reader's error if %s", async (_name, outputs) => {
-    expect(await readObjects(createRunner(outputs).tools, 'a.yaml', UNUSUAL)).toEqual({
+    expect(await readManifestObjects(createRunner(outputs).tools, 'a.yaml', UNUSUAL)).toEqual({
       ok: false,
       problem: expect.stringMatching(/^a\.yaml:4 is not valid YAML(?!.*hunter2)/),
     });
@@ -122,7 +122,7 @@ describe('readObjects', () => {
   ])('does not hand over %s', async (_name, text) => {
     const { tools, calls } = createRunner({ kubectl: JSON.stringify(CONVERTED) });
 
-    expect(await readObjects(tools, 'a.yaml', text)).toMatchObject({ ok: false });
+    expect(await readManifestObjects(tools, 'a.yaml', text)).toMatchObject({ ok: false });
     expect(calls).toEqual([]);
   });
 });
@@ -130,5 +130,8 @@ describe('readObjects', () => {
 test('an integer beyond 2^53 is refused, except in text that Helm applies itself', () => {
   const text = 'apiVersion: example.com/v1\nkind: Quota\nmetadata: { name: a }\nspec: { limit: 9007199254740993 }\n';
 
-  expect([parseObjects('a.yaml', text).ok, parseObjects('a.yaml', text, { mayRound: true }).ok]).toEqual([false, true]);
+  expect([parseKubeObjects('a.yaml', text).ok, parseKubeObjects('a.yaml', text, { mayRound: true }).ok]).toEqual([
+    false,
+    true,
+  ]);
 });

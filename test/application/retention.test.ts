@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { applied } from '../../src/application/objects/apply.ts';
-import { readPrevious, withPrevious } from '../../src/application/objects/previous.ts';
-import { selectRetained } from '../../src/application/objects/retention.ts';
+import { simulateKubectlApply } from '../../src/application/objects/apply.ts';
+import { readPreviousVersion, withPreviousVersionAnnotation } from '../../src/application/objects/previous.ts';
+import { selectObjectsToRetain } from '../../src/application/objects/retention.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 
 const object = (apiVersion: string, kind: string, name: string, rest = {}): KubeObject => ({
@@ -45,7 +45,7 @@ test('a Helm rollback keeps exactly what may hold data, and what its pods need',
     fc.property(fc.shuffledSubarray([...DATA, ...NEEDED_BY_DATABASE, ...STATELESS]), (objects) => {
       const kept = objects.includes(DATABASE) ? [...DATA, ...NEEDED_BY_DATABASE] : DATA;
 
-      expect(selectRetained(objects)).toEqual(objects.filter((candidate) => kept.includes(candidate)));
+      expect(selectObjectsToRetain(objects)).toEqual(objects.filter((candidate) => kept.includes(candidate)));
     }),
   );
 });
@@ -54,14 +54,19 @@ test('the previous content is read only for its release and with its key, and a 
   const config = (value: string, kind = 'ConfigMap'): KubeObject => object('v1', kind, 'web', { data: { value } });
   const key = new Uint8Array(32).fill(1);
   const record = (kind: string): KubeObject =>
-    withPrevious(applied(config('new', kind), config('old', kind)), config('old', kind), config('old', kind), {
-      digest: 'first',
-      key,
-    });
+    withPreviousVersionAnnotation(
+      simulateKubectlApply(config('new', kind), config('old', kind)),
+      config('old', kind),
+      config('old', kind),
+      {
+        digest: 'first',
+        key,
+      },
+    );
 
-  expect(readPrevious(record('ConfigMap'), { digest: 'first', key })).toEqual(config('old'));
-  expect(readPrevious(record('ConfigMap'), { digest: 'second', key })).toBeNull();
-  expect(readPrevious(record('ConfigMap'), { digest: 'first', key: null })).toBeNull();
-  expect(readPrevious(record('ConfigMap'), { digest: 'first', key: new Uint8Array(32) })).toBeNull();
-  expect(readPrevious(record('Secret'), { digest: 'first', key })).toBeNull();
+  expect(readPreviousVersion(record('ConfigMap'), { digest: 'first', key })).toEqual(config('old'));
+  expect(readPreviousVersion(record('ConfigMap'), { digest: 'second', key })).toBeNull();
+  expect(readPreviousVersion(record('ConfigMap'), { digest: 'first', key: null })).toBeNull();
+  expect(readPreviousVersion(record('ConfigMap'), { digest: 'first', key: new Uint8Array(32) })).toBeNull();
+  expect(readPreviousVersion(record('Secret'), { digest: 'first', key })).toBeNull();
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { readHelmCommand } from '../../src/application/helm/command.ts';
-import { createSecrets, type Secrets } from '../../src/application/secrets.ts';
+import { parseHelmCommand } from '../../src/application/helm/command.ts';
+import { createSecretMasker, type SecretMasker } from '../../src/application/secrets.ts';
 
 const secretWith = (data: Record<string, string>) => ({
   apiVersion: 'v1',
@@ -10,13 +10,13 @@ const secretWith = (data: Record<string, string>) => ({
   stringData: data,
 });
 
-const addLine = (secrets: Secrets, line: string, environment: Record<string, string> = {}): void => {
-  const command = readHelmCommand(line, environment);
+const addLine = (secrets: SecretMasker, line: string, environment: Record<string, string> = {}): void => {
+  const command = parseHelmCommand(line, environment);
   if (!command.ok) throw new Error(JSON.stringify(command.problem));
   secrets.addCommand(command.value);
 };
 
-const SOURCES: Record<string, (secrets: Secrets, value: string) => void> = {
+const SOURCES: Record<string, (secrets: SecretMasker, value: string) => void> = {
   'a variable': (secrets, VALUE) => addLine(secrets, 'upgrade shop . --description "$VALUE"', { VALUE }),
   '--set': (secrets, value) => addLine(secrets, `upgrade shop . --set 'a.b=${value}'`),
   'a values file': (secrets, value) => secrets.addValues({ list: [{ anything: value }] }),
@@ -34,7 +34,7 @@ describe('a value with letters and digits', () => {
   test.each(Object.keys(SOURCES))('from %s is hidden in every error', (source) => {
     fc.assert(
       fc.property(password, fc.constantFrom(...quotings), (value, quote) => {
-        const secrets = createSecrets();
+        const secrets = createSecretMasker();
         SOURCES[source]?.(secrets, value);
 
         expect(secrets.hideValues(quote(value))).toBe(quote('***'));
@@ -44,7 +44,7 @@ describe('a value with letters and digits', () => {
 });
 
 test('a plain word is hidden if its key names a credential, and only where it stands alone', () => {
-  const secrets = createSecrets();
+  const secrets = createSecretMasker();
   secrets.addValues({ password: 'admin', logLevel: 'error', env: [{ name: 'API_TOKEN', value: 'walrus' }] });
 
   expect(secrets.hideInToolError('error: the administrator gave "admin" and walrus')).toBe(
@@ -53,7 +53,7 @@ test('a plain word is hidden if its key names a credential, and only where it st
 });
 
 test('names, images and ordinary settings stay readable', () => {
-  const secrets = createSecrets();
+  const secrets = createSecretMasker();
   const containers = [{ name: 'app', image: 'ghcr.io/acme/chatwoot:3f9a1c7e5b2d' }];
   addLine(secrets, 'upgrade chatwoot . --set image.tag=$SHA,pullPolicy=IfNotPresent,mountToken=true', {
     SHA: '3f9a1c7e5b2d',
@@ -73,13 +73,13 @@ test('names, images and ordinary settings stay readable', () => {
 });
 
 test('the credentials and the query of a URL are hidden, whoever wrote them', () => {
-  expect(createSecrets().hideInToolError('Get "https://ci:walrus@charts.example/a.tgz?sig=walrus": refused')).toBe(
+  expect(createSecretMasker().hideInToolError('Get "https://ci:walrus@charts.example/a.tgz?sig=walrus": refused')).toBe(
     'Get "https://***@charts.example/a.tgz?***": refused',
   );
 });
 
 test("a pod's log loses the password of a connection string, and keeps the chart's other values", () => {
-  const secrets = createSecrets();
+  const secrets = createSecretMasker();
   secrets.addValues({ host: 'db.shop.svc' });
   secrets.addObjects([secretWith({ DATABASE_URL: 'postgres://shop:tuesday-walrus@db.shop.svc/shop' })]);
 

@@ -9,7 +9,7 @@ import {
   STABLE_PODS,
   type Traffic,
 } from '../../bench/judgement/world.ts';
-import { addTallies } from '../../src/analysis/evidence.ts';
+import { addRequestCounts } from '../../src/analysis/evidence.ts';
 
 const scenario: Scenario = { ...CALM, rate: 1_000, base: 0.01 };
 
@@ -22,8 +22,8 @@ const passed = (trouble: Partial<Scenario>, canaryBase: number, weight: number, 
 
 const sumOf = (all: readonly Traffic[]): Traffic =>
   all.reduce((sum, one) => ({
-    canary: addTallies(sum.canary, one.canary),
-    stable: addTallies(sum.stable, one.stable),
+    canary: addRequestCounts(sum.canary, one.canary),
+    stable: addRequestCounts(sum.stable, one.stable),
   }));
 
 const ratio = ({ requests, failures }: { requests: number; failures: number }): number => failures / requests;

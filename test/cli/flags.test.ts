@@ -4,25 +4,27 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { librariesOf } from '../../scripts/licences.ts';
-import { type Flags, type Parsed, readFlags } from '../../src/cli/flags.ts';
-import { invocationOf } from '../../src/cli/invocation.ts';
-import { commandLine } from '../../src/cli/program.ts';
+import { type FlagInputs, type ParsedOptions, readInputsFromFlags } from '../../src/cli/flags.ts';
+import { createCliInvocation } from '../../src/cli/invocation.ts';
+import { buildCommandLineParser } from '../../src/cli/program.ts';
 import { SUBCOMMANDS } from '../../src/cli/subcommands.ts';
 import type { Terminal } from '../../src/cli/terminal.ts';
 import { ALL_COMMANDS } from '../../src/config/inputs/commands.ts';
-import { INPUTS, inputNamed } from '../../src/config/inputs/inputs.ts';
+import { findInputDefinition, INPUTS } from '../../src/config/inputs/inputs.ts';
 
-const parse = async (args: readonly string[]): Promise<Parsed> => {
-  let parsed: Parsed = {};
-  const root = commandLine({ name: 'canary-rollout', version: '1.0.0' }, async (_, given) => {
+const parse = async (args: readonly string[]): Promise<ParsedOptions> => {
+  let parsed: ParsedOptions = {};
+  const root = buildCommandLineParser({ name: 'canary-rollout', version: '1.0.0' }, async (_, given) => {
     parsed = given;
   });
   await root.parseAsync(args, { from: 'user' });
   return parsed;
 };
 
-const flagsOf = async (args: readonly string[], environment: Readonly<Record<string, string>> = {}): Promise<Flags> =>
-  readFlags(await parse(args), environment, process.cwd());
+const flagsOf = async (
+  args: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+): Promise<FlagInputs> => readInputsFromFlags(await parse(args), environment, process.cwd());
 
 const fileWith = (text: string): string => {
   const folder = mkdtempSync(join(tmpdir(), 'flags-'));
@@ -45,7 +47,7 @@ test.each(SUBCOMMANDS)('$name takes every input as a flag of the same name', asy
 
 test.each(SUBCOMMANDS)('the help of $name has examples that parse, and lists real inputs', async (one) => {
   expect(one.examples.length).toBeGreaterThan(0);
-  expect(one.inputs === 'all' ? [] : one.inputs.filter((name) => inputNamed(name) === null)).toEqual([]);
+  expect(one.inputs === 'all' ? [] : one.inputs.filter((name) => findInputDefinition(name) === null)).toEqual([]);
   for (const [, args] of one.examples) {
     const words = args.replace(/ [|<>].*/, '').match(/'[^']*'|\S+/g) ?? [];
     expect((await flagsOf([one.name, ...words])).errors).toEqual([]);
@@ -63,11 +65,13 @@ test('paths start at the current directory, and only those that were typed may l
   const parsed = await parse(['run', '--manifest', 'package.json', '--apply', outside, '--apply', 'k8s/*.yaml']);
   const [here, parent] = [process.cwd(), dirname(process.cwd())];
 
-  expect(readFlags(parsed, {}, here)).toMatchObject({
+  expect(readInputsFromFlags(parsed, {}, here)).toMatchObject({
     values: { manifest: 'package.json', apply: `${outside}\nk8s/*.yaml` },
     namedPaths: [outside],
   });
-  expect(join(parent, readFlags(parsed, {}, parent).values['manifest'] ?? '')).toBe(join(here, 'package.json'));
+  expect(join(parent, readInputsFromFlags(parsed, {}, parent).values['manifest'] ?? '')).toBe(
+    join(here, 'package.json'),
+  );
 });
 
 test('Helm and kubectl get the context and the identity of the flags', async () => {
@@ -80,7 +84,7 @@ test('Helm and kubectl get the context and the identity of the flags', async () 
   const parsed = await parse(['plan', '--as', 'ci', '--as-group', 'x', '--as-group', 'y', '--as-uid', '7']);
   const [terminal, cancelled] = [{ isInteractive: false } as Terminal, new AbortController().signal];
   const parts = { name: '', command: 'plan', workspace: '.', environment: {}, parsed, terminal, cancelled };
-  const { connect } = invocationOf({ ...parts, flags: readFlags(parsed, {}, '.') });
+  const { connect } = createCliInvocation({ ...parts, flags: readInputsFromFlags(parsed, {}, '.') });
   const cluster = connect?.({ kubeconfig, context: 'b', environment: {}, userAgent: 'test', proxyFor: () => null });
 
   expect(parseYaml(cluster?.ok === true ? cluster.value.exportKubeconfig() : '')).toMatchObject({

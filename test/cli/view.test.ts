@@ -1,26 +1,26 @@
 import { expect, test } from 'vitest';
-import { exitCodeOf } from '../../src/cli/exit-codes.ts';
-import type { Paint } from '../../src/cli/terminal.ts';
-import { entryView, rolloutView } from '../../src/cli/view.ts';
-import { statusOf } from '../../src/report/result.ts';
-import { rolloutOf } from '../../src/report/subject.ts';
+import { getCliExitCode } from '../../src/cli/exit-codes.ts';
+import type { Colorize } from '../../src/cli/terminal.ts';
+import { renderRolloutView, renderStatusEntry } from '../../src/cli/view.ts';
+import { getOutcomeStatus } from '../../src/report/result.ts';
+import { findReportedRollout } from '../../src/report/subject.ts';
 import { at } from '../fakes/rollout.ts';
 import { hostileStory, STORIES, type Story } from '../fakes/stories.ts';
 import { everyEntry } from '../report/open-rollouts.ts';
 import { OPEN_STORIES } from '../report/stories.ts';
 
 const ALL = { ...STORIES, ...OPEN_STORIES };
-const unpainted: Paint = (_, text) => text;
+const unpainted: Colorize = (_, text) => text;
 
 const viewOf = (story: Story | undefined): string => {
-  const rollout = story === undefined ? null : rolloutOf(story.situation);
+  const rollout = story === undefined ? null : findReportedRollout(story.situation);
   if (story === undefined || rollout === null) throw new Error('The story has no rollout');
-  return rolloutView(rollout, story.now, unpainted);
+  return renderRolloutView(rollout, story.now, unpainted);
 };
 
 test('the live view of each phase, and of saved rollouts', async () => {
   const phases = ['preparing', 'running', 'held-no-data', 'approval', 'rolling-back'].map((name) => viewOf(ALL[name]));
-  const saved = everyEntry.map((entry) => entryView(entry, at('10:10:00'), unpainted));
+  const saved = everyEntry.map((entry) => renderStatusEntry(entry, at('10:10:00'), unpainted));
 
   await expect(`${[...phases, ...saved].join('\n\n----\n\n')}\n`).toMatchFileSnapshot('view.golden.txt');
 });
@@ -33,7 +33,7 @@ test('names from the cluster cannot send escape sequences to the terminal', () =
 
 test('each status has its documented exit code', () => {
   const codes = Object.values(ALL).flatMap(({ situation }) =>
-    situation.kind === 'running' ? [] : `${exitCodeOf(situation, true)} ${statusOf(situation)}`,
+    situation.kind === 'running' ? [] : `${getCliExitCode(situation, true)} ${getOutcomeStatus(situation)}`,
   );
 
   expect([...new Set(codes)].sort()).toEqual([

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type Adapters, runRelease } from '../../src/commands/dispatch.ts';
-import { CONTROLLERS } from '../../src/external/controllers/index.ts';
-import { LAST_RELEASE } from '../../src/kube/objects/last-release.ts';
+import { type Adapters, runReleaseCommand } from '../../src/commands/dispatch.ts';
+import { EXTERNAL_CONTROLLERS } from '../../src/external/controllers/index.ts';
+import { LAST_RELEASE_ANNOTATION } from '../../src/kube/objects/last-release.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { Host, SavedRun } from '../../src/ports/host.ts';
 import type { Workload } from '../../src/ports/workload.ts';
@@ -45,13 +45,13 @@ const run = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt
   const adapters: Adapters = {
     ...{ cluster, routers, refused, checks, watchdog, source, presets, workload },
     workloads: [workload],
-    controllers: CONTROLLERS,
+    controllers: EXTERNAL_CONTROLLERS,
     clock: fakeClock(),
     files: noApplication(cluster, fakeClock()),
     storeOf: () => aStore(),
     listOpen: async () => ({ kind: 'ok', value: [] }),
   };
-  const { outcome } = await runRelease(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });
+  const { outcome } = await runReleaseCommand(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });
   return { outcome, saved, phases, lines, resolved };
 };
 
@@ -85,7 +85,7 @@ test('an older run that is re-run saves its warning by rule id, unless that is a
   const order = { workflow: 'release.yml', number: 42, trigger: 'push main' };
   const last = JSON.stringify({ order: { ...order, number: 43 }, attempt: 1, step: '' });
   const stable = deployment('checkout', 2);
-  const objects = [{ ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE]: last } } }];
+  const objects = [{ ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE_ANNOTATION]: last } } }];
   const rulesWith = async (allow: readonly string[]) => {
     const spec = aSpec({ surroundings: { ...aSpec().surroundings, allow } });
     const { outcome } = await run(objects, spec, { order, attempt: 2 });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { finish, type Release, release } from '../../src/commands/release.ts';
-import { objectRef, POD } from '../../src/kube/objects/objects.ts';
+import { finishRolloutInPostStep, type ReleaseInput, runCanaryRelease } from '../../src/commands/release.ts';
+import { createObjectRef, POD } from '../../src/kube/objects/objects.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import type { Acquired, SavedRollout, StateStore } from '../../src/ports/state-store.ts';
+import type { AcquireLockResult, SavedRollout, StateStore } from '../../src/ports/state-store.ts';
 import type { Workload } from '../../src/ports/workload.ts';
-import { startRollout } from '../../src/rollout/machine/start.ts';
-import { reconcileToEnd } from '../../src/rollout/reconciler/run-to-end.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
+import { runRolloutToEnd } from '../../src/rollout/reconciler/run-to-end.ts';
 import { noApplication } from '../fakes/application.ts';
 import { fakeClock } from '../fakes/clock.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
@@ -18,13 +18,13 @@ const sampling: Workload = {
   ...healthy,
   samplePod: () => ({
     verb: 'create',
-    ref: objectRef(POD, 'shop', 'sample'),
+    ref: createObjectRef(POD, 'shop', 'sample'),
     contentType: 'application/json',
     body: { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'sample', namespace: 'shop' } },
   }),
 };
 
-const aRelease = (store: Partial<StateStore>): Release => ({
+const aRelease = (store: Partial<StateStore>): ReleaseInput => ({
   ...anInput(fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] }), { workload: sampling }),
   holder: { id: 'me', runUrl: null },
   workloads: [sampling],
@@ -40,7 +40,7 @@ const aRelease = (store: Partial<StateStore>): Release => ({
 
 const halted: SavedRollout = {
   kind: 'rollout',
-  rollout: { ...startRollout(aPlan(), 0), phase: 'halted', reopensAs: 'rolling-back' },
+  rollout: { ...createInitialRollout(aPlan(), 0), phase: 'halted', reopensAs: 'rolling-back' },
 };
 
 describe('a release', () => {
@@ -58,7 +58,7 @@ describe('a release', () => {
       },
     });
 
-    const { outcome } = await release(input);
+    const { outcome } = await runCanaryRelease(input);
 
     expect(outcome).toMatchObject({ kind: 'rejected', reason: { code: 'lock-held' } });
     expect(done).toEqual(['release true']);
@@ -66,7 +66,7 @@ describe('a release', () => {
 });
 
 describe('the post step', () => {
-  const failing = (times: number): (() => Promise<Acquired>) => {
+  const failing = (times: number): (() => Promise<AcquireLockResult>) => {
     let asked = 0;
     return async () => {
       asked += 1;
@@ -78,17 +78,20 @@ describe('the post step', () => {
 
   test('tries again while the API server is away', async () => {
     const input = aRelease({ acquire: failing(10) });
-    expect(await finish(input, input.clock.now() + 240_000)).toEqual({ kind: 'nothing' });
+    expect(await finishRolloutInPostStep(input, input.clock.now() + 240_000)).toEqual({ kind: 'nothing' });
   });
 
   test('says why it gives up when its time is over', async () => {
     const input = aRelease({ acquire: failing(1_000) });
-    expect(await finish(input, input.clock.now() + 240_000)).toEqual({ kind: 'failed', why: 'connection refused' });
+    expect(await finishRolloutInPostStep(input, input.clock.now() + 240_000)).toEqual({
+      kind: 'failed',
+      why: 'connection refused',
+    });
   });
 
   test('does not wait for a rollout that halted to become another', async () => {
     const input = aRelease({ acquire: async () => ({ kind: 'acquired', token: 't', rollout: halted }) });
-    expect(await finish(input, input.clock.now())).toEqual({ kind: 'nothing' });
+    expect(await finishRolloutInPostStep(input, input.clock.now())).toEqual({ kind: 'nothing' });
   });
 });
 
@@ -119,10 +122,10 @@ describe('reports', () => {
     const both: Workload = { ...workload, observe: () => ({ stable: arm('template-1'), canary: arm('template-2') }) };
     const context = aContext(cluster, { clock, source: flapping, workload: both });
 
-    const { outcome } = await reconcileToEnd(
+    const { outcome } = await runRolloutToEnd(
       { progress, store: aStore() },
       context,
-      startRollout({ ...plan, steps }, clock.now()),
+      createInitialRollout({ ...plan, steps }, clock.now()),
     );
 
     expect(outcome).toMatchObject({ kind: 'finished' });
@@ -132,7 +135,7 @@ describe('reports', () => {
 });
 
 describe('the lock at the end', () => {
-  const ended = { ...startRollout(aPlan(), 0), phase: 'promoted' } as const;
+  const ended = { ...createInitialRollout(aPlan(), 0), phase: 'promoted' } as const;
   const end = async (failures: number) => {
     let asked = 0;
     const store = aStore({
@@ -143,7 +146,7 @@ describe('the lock at the end', () => {
           : { kind: 'failed', problem: { kind: 'unreachable', message: 'connection refused' } };
       },
     });
-    const { outcome } = await reconcileToEnd({ progress: () => undefined, store }, aContext(fakeCluster()), ended);
+    const { outcome } = await runRolloutToEnd({ progress: () => undefined, store }, aContext(fakeCluster()), ended);
     return outcome.kind === 'finished' ? outcome.rollout.warnings : null;
   };
 

@@ -1,10 +1,10 @@
 import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { configJsonSchema } from '../../src/config/inputs/config-file-shape.ts';
-import { type ConfigRead, readSpec } from '../../src/config/read.ts';
+import { buildConfigJsonSchema } from '../../src/config/inputs/config-file-shape.ts';
+import { type ConfigResult, parseConfigToSpec } from '../../src/config/read.ts';
 import type { Finding } from '../../src/findings/finding.ts';
-import { renderFinding } from '../../src/findings/position.ts';
+import { formatFindingWithPosition } from '../../src/findings/position.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { CATALOGUE } from './fixtures.ts';
 
@@ -14,8 +14,11 @@ const TOP = 'deployment: checkout\nweights: 5, 20\ninterval: 2m\n';
 const fileWith = (production: string, top = TOP): string =>
   `${top}environments:\n  staging: { weights: 50 }\n  production:\n    ${production.replaceAll('\n', '\n    ')}\n`;
 
-const read = (text: string, inputs: Inputs): ConfigRead =>
-  readSpec({ inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } }, CATALOGUE);
+const read = (text: string, inputs: Inputs): ConfigResult =>
+  parseConfigToSpec(
+    { inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
+    CATALOGUE,
+  );
 
 const mistakes = (text: string, inputs: Inputs): readonly Finding[] => {
   const found = read(text, inputs);
@@ -31,7 +34,7 @@ const error = (rule: string, where: string, ...named: readonly string[]): object
 
 const specOf = (text: string, inputs: Inputs): Spec => {
   const found = read(text, inputs);
-  if (!('spec' in found)) throw new Error(mistakes(text, inputs).map(renderFinding).join('\n'));
+  if (!('spec' in found)) throw new Error(mistakes(text, inputs).map(formatFindingWithPosition).join('\n'));
   return found.spec;
 };
 
@@ -101,7 +104,7 @@ describe('an environment of the config file', () => {
   });
 
   test('has the same keys in the schema for editors', () => {
-    const fits = new Ajv({ allowUnionTypes: true }).compile(configJsonSchema());
+    const fits = new Ajv({ allowUnionTypes: true }).compile(buildConfigJsonSchema());
     const written = ['hold: 4h', 'preview: null', 'hold: 4', 'namespace: shop'];
 
     expect(written.map((text) => fits(parse(fileWith(text))))).toEqual([true, true, false, false]);

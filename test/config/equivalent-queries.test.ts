@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { measure } from '../../src/analysis/threshold.ts';
+import { checkValueAgainstThresholds } from '../../src/analysis/threshold.ts';
 import type { BoundQuery } from '../../src/rollout/model/sample.ts';
 import { cases } from '../many.ts';
 import { measured, NOW, signal } from '../providers/pods.ts';
@@ -92,7 +92,7 @@ describe('equivalent queries', () => {
       const bound = { ...measured, query: metric.query.replaceAll('{{pods}}', 'c-.*') } as BoundQuery;
       const [sample] = await storeWith(samplesOf(pageOf(failed))).source.sample([bound], 0, NOW, signal);
 
-      const outcome = sample?.kind === 'value' ? measure(metric, sample.value, null).kind : sample;
+      const outcome = sample?.kind === 'value' ? checkValueAgainstThresholds(metric, sample.value, null).kind : sample;
       expect(outcome, query).toBe(failed / 10 > tolerated ? 'failed' : 'fine');
     });
 

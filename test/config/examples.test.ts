@@ -1,14 +1,14 @@
 import { rootCertificates } from 'node:tls';
 import { describe, expect, test } from 'vitest';
-import { INPUT_GROUPS, INPUTS, inputNamed } from '../../src/config/inputs/inputs.ts';
-import { readSpec } from '../../src/config/read.ts';
-import { renderFinding } from '../../src/findings/position.ts';
-import { CATALOGUE } from '../../src/frontend/configure.ts';
+import { findInputDefinition, INPUT_GROUPS, INPUTS } from '../../src/config/inputs/inputs.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { formatFindingWithPosition } from '../../src/findings/position.ts';
+import { ADAPTER_CATALOG } from '../../src/frontend/configure.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
 const examplesOf = (...names: readonly string[]): Inputs =>
-  Object.fromEntries(names.map((name) => [name, inputNamed(name)?.example ?? '']));
+  Object.fromEntries(names.map((name) => [name, findInputDefinition(name)?.example ?? '']));
 
 /** What the runner would substitute for an expression. */
 const evaluated = (expression: string): string => {
@@ -101,14 +101,14 @@ describe('the input table', () => {
     const written = Object.entries({ ...examplesOf(...ESSENTIALS), ...COMPANIONS[name], [name]: example });
     const inputs = Object.fromEntries(written.map(([key, text]) => [key, text.replace(/\$\{\{.*?\}\}/g, evaluated)]));
 
-    const read = readSpec(
+    const read = parseConfigToSpec(
       { inputs, unknownInputs: [], file: null, workspaceFile: () => ({ kind: 'read', text: MANIFEST }) },
-      CATALOGUE,
+      ADAPTER_CATALOG,
     );
 
-    expect('issues' in read ? read.issues.map(renderFinding) : []).toEqual([]);
+    expect('issues' in read ? read.issues.map(formatFindingWithPosition) : []).toEqual([]);
     // `status` and `migrate` downgrade errors to warnings.
-    expect(read.warnings.filter(({ at }) => at !== undefined).map(renderFinding)).toEqual([]);
+    expect(read.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
   });
 
   test('describes each input in one short sentence', () => {

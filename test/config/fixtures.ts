@@ -1,8 +1,8 @@
-import type { Catalogue } from '../../src/config/release/routes.ts';
+import type { AdapterCatalog } from '../../src/config/release/routes.ts';
 
 const GATEWAY_API = 'gateway.networking.k8s.io';
 
-export const CATALOGUE: Catalogue = {
+export const CATALOGUE: AdapterCatalog = {
   routeKinds: [
     {
       kind: 'HTTPRoute',

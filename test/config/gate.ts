@@ -1,4 +1,4 @@
-import { readSpec } from '../../src/config/read.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
 import type { Finding } from '../../src/findings/finding.ts';
 import type { MeasuredSpec } from '../../src/rollout/model/spec.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
@@ -14,7 +14,7 @@ export interface Gate {
 /** One `query` with its limits, read as the input `metrics`. */
 export const readGate = (query: string, keys: Readonly<Record<string, string | number | boolean>>): Gate => {
   const metrics = JSON.stringify([{ name: 'gate', query, ...keys }]);
-  const read = readSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  const read = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
   const metric = 'spec' in read ? read.spec.metrics[0] : undefined;
   return {
     metric: metric?.kind === 'measured' ? metric : null,

@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { type ConfigRead, readSpec } from '../../src/config/read.ts';
-import { atInput, findingAt, renderFinding } from '../../src/findings/position.ts';
+import { type ConfigResult, parseConfigToSpec } from '../../src/config/read.ts';
+import { createConfigFinding, formatFindingWithPosition, getInputPosition } from '../../src/findings/position.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
 // `inputs` are added to a good image, Deployment and Prometheus, unless the case is `bare`.
@@ -21,10 +21,14 @@ const CASE = z.strictObject({
 
 const FOLDER = join(import.meta.dirname, 'cases');
 
-const shown = (read: ConfigRead): string => {
-  const warnings = read.warnings.map((warning) => `warning: ${renderFinding(warning)}`);
+const shown = (read: ConfigResult): string => {
+  const warnings = read.warnings.map((warning) => `warning: ${formatFindingWithPosition(warning)}`);
   if ('issues' in read)
-    return [...read.issues.map((issue) => `${renderFinding(issue)}  [${issue.at.path}]`), ...warnings, ''].join('\n');
+    return [
+      ...read.issues.map((issue) => `${formatFindingWithPosition(issue)}  [${issue.at.path}]`),
+      ...warnings,
+      '',
+    ].join('\n');
   const asked = 'spec' in read ? { spec: read.spec } : { control: read.control };
   return [...warnings, JSON.stringify({ ...asked, settings: read.settings }, null, 2), ''].join('\n');
 };
@@ -36,12 +40,13 @@ describe('a configuration', () => {
     const given = CASE.parse(parse(readFileSync(join(FOLDER, name), 'utf8')));
     const { bare, inputs, unknown, file, fileIssue, workspace } = given;
 
-    const read = readSpec(
+    const read = parseConfigToSpec(
       {
         inputs: bare ? inputs : { ...GOOD_INPUTS, ...inputs },
         unknownInputs: unknown,
         file: file === null ? null : { path: '.github/canary.yml', text: file },
-        fileIssue: fileIssue === null ? null : findingAt('invalid-config-file', atInput('config'), fileIssue),
+        fileIssue:
+          fileIssue === null ? null : createConfigFinding('invalid-config-file', getInputPosition('config'), fileIssue),
         workspaceFile: (path) => {
           const text = Object.hasOwn(workspace, path) ? workspace[path] : undefined;
           return text === undefined ? { kind: 'missing' } : { kind: 'read', text };

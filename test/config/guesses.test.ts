@@ -1,6 +1,6 @@
 // A guess may improve an error or raise a warning. It never changes a value silently and never refuses valid input.
 import { describe, expect, test } from 'vitest';
-import { readSpec } from '../../src/config/read.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
 import { CATALOGUE, GOOD_INPUTS } from './fixtures.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ spec:
 `;
 
 const read = (inputs: Texts, files: Texts = {}) =>
-  readSpec(
+  parseConfigToSpec(
     {
       inputs: { ...GOOD_INPUTS, metrics: '- preset: auto', ...inputs },
       unknownInputs: [],

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
-import { type ConfigRead, type ConfigText, readSpec } from '../../src/config/read.ts';
-import { renderFinding } from '../../src/findings/position.ts';
+import { type ConfigResult, parseConfigToSpec, type RawConfigText } from '../../src/config/read.ts';
+import { formatFindingWithPosition } from '../../src/findings/position.ts';
 import { cases } from '../many.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
 import { anyCredential, anyMangle, leakFinder, mangled } from './leaks.ts';
@@ -46,16 +46,16 @@ const anyWhole = fc
   .constantFrom(...Object.entries(WHOLE))
   .chain(([name, forms]) => fc.record({ name: fc.constant(name), form: fc.constantFrom(...forms) }));
 
-const textsOf = (read: ConfigRead): readonly string[] =>
+const textsOf = (read: ConfigResult): readonly string[] =>
   [...read.warnings, ...('issues' in read ? read.issues : [])].flatMap((one) => [
-    renderFinding(one),
+    formatFindingWithPosition(one),
     one.where,
     one.at?.path ?? '',
   ]);
 
-const expectNoLeak = (text: ConfigText, secret: string): void => {
+const expectNoLeak = (text: RawConfigText, secret: string): void => {
   const leak = leakFinder([secret]);
-  for (const told of textsOf(readSpec(text, CATALOGUE))) expect(leak(told)).toBeNull();
+  for (const told of textsOf(parseConfigToSpec(text, CATALOGUE))) expect(leak(told)).toBeNull();
 };
 
 describe('a credential', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { readSpec } from '../../src/config/read.ts';
-import { secretsOf } from '../../src/config/secrets/secrets.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { listInputSecrets } from '../../src/config/secrets/secrets.ts';
 import { CATALOGUE } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
@@ -8,7 +8,8 @@ type Inputs = Readonly<Record<string, string>>;
 const BASE = { image: 'ghcr.io/acme/checkout:1.4.2', deployment: 'checkout' };
 const PUBLIC = { load: '/', 'load-url': 'https://shop.example/', preview: 'header x-canary=always' };
 
-const read = (inputs: Inputs) => readSpec({ inputs: { ...BASE, ...inputs }, unknownInputs: [], file: null }, CATALOGUE);
+const read = (inputs: Inputs) =>
+  parseConfigToSpec({ inputs: { ...BASE, ...inputs }, unknownInputs: [], file: null }, CATALOGUE);
 
 const loadOf = (inputs: Inputs) => {
   const result = read(inputs);
@@ -59,5 +60,5 @@ test.each<[string, Inputs, string]>([
 });
 
 test('header values are masked', () => {
-  expect(secretsOf({ 'load-headers': 'X-Api-Key: k3y-of-the-load' })).toContain('k3y-of-the-load');
+  expect(listInputSecrets({ 'load-headers': 'X-Api-Key: k3y-of-the-load' })).toContain('k3y-of-the-load');
 });

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { COMMANDS, isControl } from '../../src/config/inputs/commands.ts';
+import { COMMANDS, isControlCommand } from '../../src/config/inputs/commands.ts';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
-import { type ConfigText, readSpec } from '../../src/config/read.ts';
-import { formatPercent } from '../../src/config/release/steps.ts';
-import { secretsOf } from '../../src/config/secrets/secrets.ts';
-import { formatDuration, parseDuration } from '../../src/config/text/durations.ts';
-import { renderFinding } from '../../src/findings/position.ts';
+import { parseConfigToSpec, type RawConfigText } from '../../src/config/read.ts';
+import { formatWeightInput } from '../../src/config/release/steps.ts';
+import { listInputSecrets } from '../../src/config/secrets/secrets.ts';
+import { formatDurationInput, parseDuration } from '../../src/config/text/durations.ts';
+import { formatFindingWithPosition } from '../../src/findings/position.ts';
 import { anyCharacters } from '../any-characters.ts';
 import { cases } from '../many.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
@@ -29,7 +29,7 @@ const anyInputs = fc.dictionary(fc.constantFrom(...INPUTS.map((input) => input.n
 
 const anyCommand = fc.constantFrom(...COMMANDS);
 
-const anyText: fc.Arbitrary<ConfigText> = fc.record({
+const anyText: fc.Arbitrary<RawConfigText> = fc.record({
   inputs: fc.oneof(
     anyInputs,
     anyInputs.map((some) => ({ ...GOOD_INPUTS, ...some })),
@@ -43,13 +43,13 @@ describe('any text', () => {
   test('is either what is asked for or issues that stand inside the text', () => {
     fc.assert(
       fc.property(anyText, (text) => {
-        const read = readSpec(text, CATALOGUE);
+        const read = parseConfigToSpec(text, CATALOGUE);
 
         if (!('issues' in read)) return;
         expect(read.issues.length).toBeGreaterThan(0);
         const lines = (text.file?.text ?? '').split('\n');
         for (const issue of read.issues) {
-          expect(renderFinding(issue)).not.toMatch(/[\n\r]/);
+          expect(formatFindingWithPosition(issue)).not.toMatch(/[\n\r]/);
           expect(issue.message).not.toBe('');
           if (issue.at.file !== 'canary.yml') continue;
           expect(issue.at.line).toBeGreaterThanOrEqual(1);
@@ -64,7 +64,7 @@ describe('any text', () => {
   test('gives its secrets without a fault, and none that would mask everything', () => {
     fc.assert(
       fc.property(anyInputs, (inputs) => {
-        for (const secret of secretsOf(inputs)) expect(secret.length).toBeGreaterThanOrEqual(3);
+        for (const secret of listInputSecrets(inputs)) expect(secret.length).toBeGreaterThanOrEqual(3);
       }),
       SEEDED,
     );
@@ -74,7 +74,10 @@ describe('any text', () => {
     for (const opening of ['[', '{a: ', '- ', '? ']) {
       const text = opening.repeat(100_000);
 
-      const read = readSpec({ inputs: { ...GOOD_INPUTS, metrics: text }, unknownInputs: [], file: null }, CATALOGUE);
+      const read = parseConfigToSpec(
+        { inputs: { ...GOOD_INPUTS, metrics: text }, unknownInputs: [], file: null },
+        CATALOGUE,
+      );
 
       expect('issues' in read).toBe(true);
     }
@@ -84,7 +87,10 @@ describe('any text', () => {
     const rows = Array.from({ length: 20 }, (_, index) => `a${index + 1}: &a${index + 1} [${`*a${index},`.repeat(9)}]`);
     const text = ['a0: &a0 [x]', ...rows].join('\n');
 
-    const read = readSpec({ inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, CATALOGUE);
+    const read = parseConfigToSpec(
+      { inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
+      CATALOGUE,
+    );
 
     expect('issues' in read && read.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
   });
@@ -98,7 +104,7 @@ describe('any text beside a target that is given as inputs', () => {
   test('never keeps an urgent command from it', () => {
     fc.assert(
       fc.property(withCommand, ([text, command]) => {
-        const read = readSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
+        const read = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
 
         expect('control' in read && read.control).toMatchObject({ command, deployment: 'checkout', namespace: 'shop' });
       }),
@@ -109,8 +115,11 @@ describe('any text beside a target that is given as inputs', () => {
   test('refuses the others as soon as it has a mistake, and tells an urgent one of each', () => {
     fc.assert(
       fc.property(withCommand, ([text, command]) => {
-        const urgent = readSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
-        const strict = readSpec({ ...text, inputs: { ...text.inputs, ...target, command: 'promote' } }, CATALOGUE);
+        const urgent = parseConfigToSpec({ ...text, inputs: { ...text.inputs, ...target, command } }, CATALOGUE);
+        const strict = parseConfigToSpec(
+          { ...text, inputs: { ...text.inputs, ...target, command: 'promote' } },
+          CATALOGUE,
+        );
 
         const ignored = urgent.warnings.filter(({ at }) => at !== undefined);
         expect('issues' in strict ? strict.issues.length : 0).toBe(ignored.length);
@@ -125,13 +134,13 @@ describe('any text beside a target that is given as inputs', () => {
         const { image, ...others } = { ...GOOD_INPUTS, ...target };
         const inputs = { ...others, ...(command === 'rollback' ? {} : { image }), command };
 
-        const read = readSpec(
+        const read = parseConfigToSpec(
           { inputs, unknownInputs: [], file: file === null ? null : { path: 'canary.yml', text: file } },
           CATALOGUE,
         );
 
         if ('issues' in read) expect(file).not.toBeNull();
-        else expect('control' in read).toBe(isControl(command));
+        else expect('control' in read).toBe(isControlCommand(command));
       }),
       SOME,
     );
@@ -147,9 +156,9 @@ describe('what is valid', () => {
   test('weights come back as they were written', () => {
     fc.assert(
       fc.property(weights, separator, (points, between) => {
-        const inputs = { ...GOOD_INPUTS, weights: points.map(formatPercent).join(between) };
+        const inputs = { ...GOOD_INPUTS, weights: points.map(formatWeightInput).join(between) };
 
-        const read = readSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
+        const read = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
 
         expect('spec' in read ? read.spec.steps.map((step) => step.weight) : read).toEqual(points);
       }),
@@ -161,15 +170,19 @@ describe('what is valid', () => {
     fc.assert(
       fc.property(weights, fc.integer({ min: 1, max: 1_000 }), (points, tenth) => {
         const wanted = tenth * 10;
-        const inputs = { ...GOOD_INPUTS, weights: points.map(formatPercent).join(), until: formatPercent(wanted) };
+        const inputs = {
+          ...GOOD_INPUTS,
+          weights: points.map(formatWeightInput).join(),
+          until: formatWeightInput(wanted),
+        };
 
-        const read = readSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
+        const read = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, CATALOGUE);
 
         const [first] = points;
         const until = 'spec' in read ? read.spec.conduct.until : null;
         expect(until).toEqual(points.includes(wanted) ? { kind: 'weight', weight: wanted } : null);
-        const atFirst = { ...inputs, until: formatPercent(first ?? 0) };
-        expect('spec' in readSpec({ inputs: atFirst, unknownInputs: [], file: null }, CATALOGUE)).toBe(true);
+        const atFirst = { ...inputs, until: formatWeightInput(first ?? 0) };
+        expect('spec' in parseConfigToSpec({ inputs: atFirst, unknownInputs: [], file: null }, CATALOGUE)).toBe(true);
       }),
       SEEDED,
     );
@@ -183,7 +196,10 @@ describe('what is valid', () => {
       fc.property(people, separator, fc.constantFrom('', '@'), (logins, between, sign) => {
         const approvers = [...logins, ...logins].map((name) => sign + name).join(between);
 
-        const read = readSpec({ inputs: { ...GOOD_INPUTS, approvers }, unknownInputs: [], file: null }, CATALOGUE);
+        const read = parseConfigToSpec(
+          { inputs: { ...GOOD_INPUTS, approvers }, unknownInputs: [], file: null },
+          CATALOGUE,
+        );
 
         const approval = 'spec' in read ? read.spec.conduct.approval.approvers : read;
         expect(approval).toEqual(logins.map((name) => name.toLowerCase()));
@@ -195,7 +211,7 @@ describe('what is valid', () => {
   test('durations come back as they were written', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 120 * 3_600 }), (seconds) => {
-        const text = formatDuration(seconds * 1_000);
+        const text = formatDurationInput(seconds * 1_000);
 
         expect(parseDuration(text, 0)).toEqual({ ok: true, value: seconds * 1_000 });
       }),

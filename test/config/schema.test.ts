@@ -2,15 +2,18 @@ import { readFileSync } from 'node:fs';
 import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { configJsonSchema, FILE_KEY_NAMES } from '../../src/config/inputs/config-file-shape.ts';
-import { readSpec } from '../../src/config/read.ts';
+import { buildConfigJsonSchema, FILE_KEY_NAMES } from '../../src/config/inputs/config-file-shape.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
 import { CATALOGUE, GOOD_FILE, GOOD_INPUTS } from './fixtures.ts';
 
-const schema = configJsonSchema();
+const schema = buildConfigJsonSchema();
 const validate = new Ajv({ allErrors: true, allowUnionTypes: true }).compile(schema);
 
 const accepted = (text: string): readonly [bySchema: boolean, byReading: boolean] => {
-  const read = readSpec({ inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } }, CATALOGUE);
+  const read = parseConfigToSpec(
+    { inputs: GOOD_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
+    CATALOGUE,
+  );
   return [validate(parse(text)), 'spec' in read];
 };
 

@@ -1,9 +1,9 @@
 import { Ajv } from 'ajv';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { configJsonSchema } from '../../src/config/inputs/config-file-shape.ts';
-import { type ConfigRead, readSpec } from '../../src/config/read.ts';
-import { renderFinding } from '../../src/findings/position.ts';
+import { buildConfigJsonSchema } from '../../src/config/inputs/config-file-shape.ts';
+import { type ConfigResult, parseConfigToSpec } from '../../src/config/read.ts';
+import { formatFindingWithPosition } from '../../src/findings/position.ts';
 import { CATALOGUE } from './fixtures.ts';
 
 type Inputs = Readonly<Record<string, string>>;
@@ -25,16 +25,19 @@ services:
 const withCart = (keys: string): string => `${FILE}    ${keys.replaceAll('\n', '\n    ')}\n`;
 const CHECKOUT = { deployment: 'checkout', environment: 'staging' };
 
-const read = (text: string, inputs: Inputs): ConfigRead =>
-  readSpec({ inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } }, CATALOGUE);
+const read = (text: string, inputs: Inputs): ConfigResult =>
+  parseConfigToSpec(
+    { inputs: { image: 'a/b:2', ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
+    CATALOGUE,
+  );
 
-const issuesOf = (found: ConfigRead) => ('issues' in found ? found.issues : []);
+const issuesOf = (found: ConfigResult) => ('issues' in found ? found.issues : []);
 const errorsOf = (text: string, inputs: Inputs): readonly string[] =>
   issuesOf(read(text, inputs)).map(({ where, rule }) => `${where} ${rule}`);
 
 const stepsOf = (text: string, inputs: Inputs): string => {
   const found = read(text, inputs);
-  if (!('spec' in found)) throw new Error(issuesOf(found).map(renderFinding).join('\n'));
+  if (!('spec' in found)) throw new Error(issuesOf(found).map(formatFindingWithPosition).join('\n'));
   return found.spec.steps.map(({ weight, intervalMs }) => `${weight / 100}%/${intervalMs / 60_000}m`).join(' ');
 };
 
@@ -128,7 +131,7 @@ describe('`services` in the config file', () => {
   });
 
   test('has the same keys in the JSON schema', () => {
-    const fits = new Ajv({ allowUnionTypes: true }).compile(configJsonSchema());
+    const fits = new Ajv({ allowUnionTypes: true }).compile(buildConfigJsonSchema());
     const valid = ['hold: 4h', 'preview: null', 'environments: { staging: { hold: 4h } }'];
     const invalid = ['hold: 4', 'namespace: shop', 'deployment: basket', 'environments: { staging: { hold: 4 } }'];
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readWorkflowFile } from '../../src/config/release/workflow-file.ts';
+import { parseWorkflowFile } from '../../src/config/release/workflow-file.ts';
 
 test.each([
   ['a name', 'on: workflow_dispatch', []],
@@ -8,7 +8,7 @@ test.each([
   ['nothing of the kind', 'on:\n  push: { branches: [main] }', null],
   ['nothing at all', 'jobs: {}', null],
 ])('a workflow whose triggers are %s', (_what, text, inputs) => {
-  expect(readWorkflowFile(text)).toEqual({ inputs, runName: '' });
+  expect(parseWorkflowFile(text)).toEqual({ inputs, runName: '' });
 });
 
 test('an input needs a value where nothing stands in for it', () => {
@@ -23,7 +23,7 @@ on:
       deep: { type: boolean, required: false }
 `;
 
-  expect(readWorkflowFile(text)).toEqual({
+  expect(parseWorkflowFile(text)).toEqual({
     runName: `smoke \${{ inputs.check-id }}`,
     inputs: [
       { name: 'check-id', isNeeded: false },
@@ -35,5 +35,5 @@ on:
 });
 
 test.each(['', '- a', 'on: [', '{'])('%j is no workflow', (text) => {
-  expect(readWorkflowFile(text)).toBeNull();
+  expect(parseWorkflowFile(text)).toBeNull();
 });

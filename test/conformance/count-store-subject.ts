@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import type { Hit } from '../../sandbox/stores/counting.ts';
 import { answerOf, bindingOf, type Call, type Reply, type Trouble } from '../../sandbox/stores/index.ts';
 import { AWS_KEYS, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
-import { type ConfigRead, readSpec } from '../../src/config/read.ts';
+import { type ConfigResult, parseConfigToSpec } from '../../src/config/read.ts';
 import type { Finding } from '../../src/findings/finding.ts';
-import { listRef, POD } from '../../src/kube/objects/objects.ts';
+import { createListRef, POD } from '../../src/kube/objects/objects.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
-import { createSources, type SourcesOptions } from '../../src/providers/index.ts';
-import { VENDORS } from '../../src/providers/vendors/index.ts';
+import { createMetricsProvider, type MetricsProviderOptions } from '../../src/providers/index.ts';
+import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 
@@ -44,14 +44,14 @@ export interface Opened extends Pick<Behind, 'origin' | 'add'> {
   check(buckets: number): Promise<readonly Finding[]>;
 }
 
-export const readInputs = (inputs: Inputs, file: string | null = null): ConfigRead =>
-  readSpec(
+export const readInputs = (inputs: Inputs, file: string | null = null): ConfigResult =>
+  parseConfigToSpec(
     {
       inputs: { image: 'registry.example/checkout:2.0.0', deployment: 'checkout', ...inputs },
       unknownInputs: [],
       file: file === null ? null : { path: 'canary.yml', text: file },
     },
-    { routeKinds: [], wordsInstead: [], presets: [], stores: VENDORS },
+    { routeKinds: [], wordsInstead: [], presets: [], stores: METRICS_VENDORS },
   );
 
 export const specOf = (inputs: Inputs): Spec => {
@@ -74,11 +74,17 @@ const queriesOf = ({ metrics }: Spec, namespace: string): readonly BoundQuery[] 
         pods: `${pod.slice(0, -5)}[a-z0-9]{5}`,
         window: '',
       };
-      return { ...metric, metric: metric.name, arm, pods: listRef(POD, namespace), store: { ...metric.store, values } };
+      return {
+        ...metric,
+        metric: metric.name,
+        arm,
+        pods: createListRef(POD, namespace),
+        store: { ...metric.store, values },
+      };
     }),
   );
 
-const waysTo = (answer: Behind['answer'], namespace: string, now: () => number): SourcesOptions => {
+const waysTo = (answer: Behind['answer'], namespace: string, now: () => number): MetricsProviderOptions => {
   const call = (method: string, url: string, body: string, given: HttpOptions['headers']): Promise<Reply> =>
     answer({
       method,
@@ -91,7 +97,7 @@ const waysTo = (answer: Behind['answer'], namespace: string, now: () => number):
     send: async (method, url, body, { headers }) => ({ kind: 'answer', ...(await call(method, url, body, headers)) }),
   };
   const isUnreachable = (): never => assert.fail('no store needs this');
-  const cluster: SourcesOptions['cluster'] = {
+  const cluster: MetricsProviderOptions['cluster'] = {
     list: async () => ({
       kind: 'ok',
       value: ['checkout', 'checkout-canary'].map((service) => bindingOf(namespace, service)),
@@ -123,7 +129,7 @@ export const openStore = ({ name, url, namespace, origin, answer, add, inputs: o
     requests += 1;
     return answer(call);
   };
-  const source = createSources(
+  const source = createMetricsProvider(
     spec.sources,
     waysTo(counting, namespace, () => now),
   );

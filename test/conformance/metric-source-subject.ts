@@ -1,6 +1,6 @@
-import { listRef, POD } from '../../src/kube/objects/objects.ts';
-import type { MetricsProvider, SourceCheck } from '../../src/ports/metrics-provider.ts';
-import type { Endpoint } from '../../src/rollout/model/endpoint.ts';
+import { createListRef, POD } from '../../src/kube/objects/objects.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../src/ports/metrics-provider.ts';
+import type { MetricEndpoint } from '../../src/rollout/model/endpoint.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
 type Points = readonly (readonly [at: number, value: number])[];
@@ -27,7 +27,7 @@ export interface MetricSourceSubject {
   readonly requests: string;
   readonly failures: string;
   readonly histogram: string;
-  readonly endpoint?: Endpoint;
+  readonly endpoint?: MetricEndpoint;
   close(): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ export type StartMetricSource = (script: (query: string) => Scripted) => Promise
 export const FROM = Date.parse('2026-03-01T10:00:00Z');
 export const TO = FROM + 10_000;
 
-const COMMON = { replicaLabels: ['replica'], pods: listRef(POD, 'shop', 'app=checkout') } as const;
+const COMMON = { replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
 
 export const measuredOf = ({ measured, endpoint }: MetricSourceSubject): BoundQuery => ({
   ...(endpoint && { endpoint }),
@@ -92,7 +92,7 @@ export interface Asking {
   ): Promise<Value>;
   sampleOf(scripted: Scripted, query?: QueryOf): Promise<readonly Sample[]>;
   historyOf(scripted: Scripted, query?: QueryOf, from?: number): Promise<readonly Sample[]>;
-  checkOf(scripted: Scripted, query?: QueryOf): Promise<SourceCheck>;
+  checkOf(scripted: Scripted, query?: QueryOf): Promise<ProviderCheckResult>;
 }
 
 export const asking = (start: StartMetricSource, never: readonly string[] = []): Asking => {

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { createHttp } from '../../src/adapters/http/http.ts';
-import { listRef, POD } from '../../src/kube/objects/objects.ts';
+import { createHttpClient } from '../../src/adapters/http/http.ts';
+import { createListRef, POD } from '../../src/kube/objects/objects.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { createPrometheus } from '../../src/providers/prometheus/index.ts';
+import { createPrometheusProvider } from '../../src/providers/prometheus/index.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
 
 /**
@@ -41,7 +41,7 @@ export const metricStoreConformance = (open: () => Promise<LiveStore>): void => 
     metric: 'm',
     arm: 'stable',
     replicaLabels: ['prometheus_replica'],
-    pods: listRef(POD, 'shop'),
+    pods: createListRef(POD, 'shop'),
   } as const;
   const matchers = (more = '') => `{namespace="${context.store.namespace}"${more}}`;
   const counted = (): BoundQuery => ({
@@ -66,9 +66,9 @@ export const metricStoreConformance = (open: () => Promise<LiveStore>): void => 
 
   beforeAll(async () => {
     context.store = await open();
-    context.source = createPrometheus({
+    context.source = createPrometheusProvider({
       spec: { address: { kind: 'url', url: context.store.url }, headers: [], ca: null },
-      http: createHttp({ environment: {} }),
+      http: createHttpClient({ environment: {} }),
       cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
     });
     // A scrape has the time when it began, and is there when it has ended.

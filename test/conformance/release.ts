@@ -1,4 +1,4 @@
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { routers } from '../../src/routers/index.ts';
 import type { BasisPoints } from '../../src/util/units.ts';
@@ -28,7 +28,7 @@ export const releaseOf = (name: string, route: ObjectRef, placed: readonly Place
   const router = routers.find((one) => one.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const target = targetOf([route], { router: name });
-  const guard = guardOf('shop', 'checkout', 'token', 'r-1');
+  const guard = createFencingGuard('shop', 'checkout', 'token', 'r-1');
   const driver = driverOf({ router, target, written: [route] }, guard);
   const before = worldOf(placed);
   const stage = (what: string, weight: BasisPoints, world: World): Stage => ({

@@ -2,12 +2,12 @@ import type fc from 'fast-check';
 import { expect } from 'vitest';
 import type { RuleId } from '../../src/findings/catalog/index.ts';
 import type { Finding } from '../../src/findings/finding.ts';
-import { type Guard, MARK_PREFIX, markField } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX, type FencingGuard, getFencingTokenField } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import type { ReasonCode } from '../../src/rollout/model/reason.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
 import type { OneBackend } from './router-one-backend.ts';
 import { type OnWrite, objectAt, seenOf, sendAll, type World, write } from './world.ts';
@@ -72,21 +72,21 @@ type Driven = Pick<RouterFixture, 'router' | 'target' | 'written' | 'kept'> &
   Partial<Pick<RouterFixture, 'onWrite' | 'faults'>>;
 
 /** What the driver would do, on an imitated API server. */
-export const driverOf = ({ router, target, written, kept, ...fixture }: Driven, guard: Guard) => {
+export const driverOf = ({ router, target, written, kept, ...fixture }: Driven, guard: FencingGuard) => {
   const onWrite = checkedWrite(fixture);
   const read = (world: World) => seenOf(world, router.reads(target));
   const claim = (world: World): World =>
     presentIn(world, [...(kept ?? []), ...written]).reduce((now, ref) => {
       const object = objectAt(now, ref);
-      const field = markField(object.kind);
+      const field = getFencingTokenField(object.kind);
       const marks = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
       return write(now, ref, {
         ...object,
         metadata: { ...object.metadata, [field]: { ...object.metadata[field], ...marks } },
       });
     }, world);
-  const planned = (world: World, weight: BasisPoints, original: Json): readonly Request[] => {
-    const result = router.plan(read(world), target, weightOnly(weight), guard, original);
+  const planned = (world: World, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
+    const result = router.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
@@ -110,13 +110,13 @@ export const driverOf = ({ router, target, written, kept, ...fixture }: Driven, 
 };
 
 const presentIn = (world: World, refs: readonly ObjectRef[]): readonly ObjectRef[] =>
-  refs.filter((ref) => world.has(refKey(ref)));
+  refs.filter((ref) => world.has(toCacheKey(ref)));
 
 /** Takes marks off, as the end of a rollout does. */
 export const unmark = (world: World, written: readonly ObjectRef[], keys: readonly string[]): World =>
   presentIn(world, written).reduce((now, ref) => {
     const object = objectAt(now, ref);
-    const field = markField(object.kind);
+    const field = getFencingTokenField(object.kind);
     const rest = Object.entries(object.metadata[field] ?? {}).filter(([key]) => !keys.includes(key));
     return write(now, ref, { ...object, metadata: { ...object.metadata, [field]: Object.fromEntries(rest) } });
   }, world);
@@ -124,9 +124,11 @@ export const unmark = (world: World, written: readonly ObjectRef[], keys: readon
 /** Everything of the objects that a restoring has to give back: all but status, counters and our marks. null: none is there. */
 export const specs = (world: World, refs: readonly ObjectRef[]): unknown =>
   refs.map((ref) => {
-    if (!world.has(refKey(ref))) return null;
+    if (!world.has(toCacheKey(ref))) return null;
     const { metadata, status: _status, ...content } = objectAt(world, ref);
-    const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MARK_PREFIX));
+    const annotations = Object.entries(metadata.annotations ?? {}).filter(
+      ([key]) => !key.startsWith(ANNOTATION_PREFIX),
+    );
     return { ...content, labels: metadata.labels ?? {}, annotations: Object.fromEntries(annotations) };
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import type { Traffic } from '../../src/rollout/model/traffic.ts';
@@ -14,7 +14,7 @@ export const mirrorConformance = (fixture: RouterFixture): void => {
   const { router, world, weights, written } = fixture;
   const target: Target = { ...fixture.target, mirrors: true };
   const onWrite = checkedWrite(fixture);
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf({ ...fixture, target }, guard);
   const users: readonly ObjectRef[] = fixture.kept ?? written;
   const [first = 0] = weights;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import { driverOf, type Expected, findingOf, type RouterFixture } from './router-fixture.ts';
 import type { World } from './world.ts';
 
@@ -44,7 +44,7 @@ export const oneBackendConformance = (fixture: RouterFixture): void => {
 const settle = (fixture: RouterFixture, settings: OneBackend): void => {
   const { router, target, weights } = fixture;
   const { service, canaryService } = target;
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
   const found = (world: World, severity: 'error' | 'warning') =>
     router.check(driver.read(world), target).filter((finding) => finding.severity === severity);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import type { Cohort, Traffic } from '../../src/rollout/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
@@ -25,14 +25,14 @@ const conformanceFor = (fixture: RouterFixture, cohort: Cohort, use: 'preview' |
         : { cohort, own: router.preview?.ownPod === true ? OWN : null },
   };
   const onWrite = checkedWrite(fixture);
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf({ ...fixture, target }, guard);
   const made: readonly ObjectRef[] = router.creates?.(target) ?? [];
   const users: readonly ObjectRef[] = kept ?? written;
   const marked = [...users, ...made];
   const [first = 0, second = 0] = weights;
   const want = (canary: number, isOpen = true): Traffic => ({ canary, cohort: isOpen ? cohort : null, mirror: 0 });
-  const planned = (now: World, traffic: Traffic, original: Json): readonly Request[] => {
+  const planned = (now: World, traffic: Traffic, original: Json): readonly WriteRequest[] => {
     const result = router.plan(driver.read(now), target, traffic, guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
@@ -89,7 +89,7 @@ const conformanceFor = (fixture: RouterFixture, cohort: Cohort, use: 'preview' |
         ]) {
           expect(requests.length).toBeGreaterThan(0);
           // One write for each object: no proxy sees the weights returned and the preview open in one route.
-          expect(new Set(requests.map(({ ref }) => refKey(ref))).size).toBe(requests.length);
+          expect(new Set(requests.map(({ ref }) => toCacheKey(ref))).size).toBe(requests.length);
           const home = sendAll(taken, requests, onWrite);
           expect(seenIn(home, original)).toEqual(want(0, false));
           expect(router.wayBack(driver.read(home), target, guard, original)).toEqual([]);
@@ -105,7 +105,7 @@ const conformanceFor = (fixture: RouterFixture, cohort: Cohort, use: 'preview' |
       for (const now of [open, driver.back(open, original)]) {
         const restored = driver.restore(now, original);
         expect(specs(restored, users)).toEqual(specs(started, users));
-        for (const ref of made) expect(restored.has(refKey(ref))).toBe(false);
+        for (const ref of made) expect(restored.has(toCacheKey(ref))).toBe(false);
         expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
       }
     });
@@ -142,7 +142,7 @@ const conformanceFor = (fixture: RouterFixture, cohort: Cohort, use: 'preview' |
         const home = next.back(next.claim(killed), original);
         expect(specs(next.restore(home, original), users)).toEqual(specs(started, users));
         expect(specs(next.restore(next.claim(killed), original), users)).toEqual(specs(started, users));
-        for (const ref of made) expect(next.restore(home, original).has(refKey(ref))).toBe(false);
+        for (const ref of made) expect(next.restore(home, original).has(toCacheKey(ref))).toBe(false);
       }
     });
 
@@ -181,7 +181,7 @@ export const previewConformance = (fixture: RouterFixture): void => {
   const { router, target, world } = fixture;
   if (router.preview === undefined) return;
   const own = router.preview.ownPod ? OWN : null;
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   for (const cohort of COHORTS) {
     const asked = { ...target, preview: { cohort, own } };
     const seen = driverOf({ ...fixture, target: asked }, guard).read(world);

@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import { type Traffic, weightOnly } from '../../src/rollout/model/traffic.ts';
+import { type Traffic, toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
 import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
 import { send, sendAll, type World } from './world.ts';
 
 export const COOKIE = { name: 'canary-0123456789', maxAge: 90_000 } as const;
 
-export const pinned = (canary: number): Traffic => ({ ...weightOnly(canary), sticky: true });
+export const pinned = (canary: number): Traffic => ({ ...toWeightOnlyTraffic(canary), sticky: true });
 
 /** What is asked of a router that supports `sticky`. */
 export const stickyConformance = (fixture: RouterFixture): void => {
@@ -17,7 +17,7 @@ export const stickyConformance = (fixture: RouterFixture): void => {
   if (router.sticky === undefined) return;
   const target: Target = { ...fixture.target, sticky: COOKIE };
   const onWrite = checkedWrite(fixture);
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf({ ...fixture, target }, guard);
   const [first = 0, second = 0] = weights;
   const errorsIn = (now: World): readonly string[] =>
@@ -54,7 +54,13 @@ export const stickyConformance = (fixture: RouterFixture): void => {
     test('begin and end with the weights', () =>
       inEach((started, original) => {
         let now = started;
-        for (const traffic of [weightOnly(0), pinned(first), pinned(second), weightOnly(10_000), weightOnly(first)]) {
+        for (const traffic of [
+          toWeightOnlyTraffic(0),
+          pinned(first),
+          pinned(second),
+          toWeightOnlyTraffic(10_000),
+          toWeightOnlyTraffic(first),
+        ]) {
           now = set(now, traffic, original);
           expect(seenIn(now, original)).toEqual(traffic);
           expect(plan(now, traffic, original)).toEqual({ ok: true, value: [] });
@@ -66,13 +72,13 @@ export const stickyConformance = (fixture: RouterFixture): void => {
 
     test("are ended by a rollback, and by the watchdog's patch from before the first weight", () =>
       inEach((started, original) => {
-        const entered = set(started, weightOnly(0), original);
+        const entered = set(started, toWeightOnlyTraffic(0), original);
         const early = router.returns(driver.read(entered), target, guard);
         const split = set(entered, pinned(first), original);
-        for (const now of [split, set(split, weightOnly(10_000), original)]) {
+        for (const now of [split, set(split, toWeightOnlyTraffic(10_000), original)]) {
           for (const requests of [early, router.wayBack(driver.read(now), target, guard, original)]) {
             const back = sendAll(now, requests, onWrite);
-            expect(seenIn(back, original)).toEqual(weightOnly(0));
+            expect(seenIn(back, original)).toEqual(toWeightOnlyTraffic(0));
             expect(router.wayBack(driver.read(back), target, guard, original)).toEqual([]);
             const committed = unmark(now, written, [guard.wayBack.key]);
             for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
@@ -83,7 +89,7 @@ export const stickyConformance = (fixture: RouterFixture): void => {
     test("leave nothing in the user's objects", () =>
       inEach((started, original) => {
         const now = set(started, pinned(first), original);
-        for (const end of [now, driver.back(now, original), set(now, weightOnly(0), original)]) {
+        for (const end of [now, driver.back(now, original), set(now, toWeightOnlyTraffic(0), original)]) {
           const restored = driver.restore(end, original);
           expect(specs(restored, written)).toEqual(specs(started, written));
           expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
@@ -94,7 +100,7 @@ export const stickyConformance = (fixture: RouterFixture): void => {
       inEach((started, original) => {
         const verdict = (now: World): string =>
           router.verify(driver.read(fixture.settle(now)), target, pinned(first), original).kind;
-        expect(verdict(set(started, weightOnly(first), original))).toBe('pending');
+        expect(verdict(set(started, toWeightOnlyTraffic(first), original))).toBe('pending');
         expect(verdict(set(started, pinned(first), original))).toBe('reached');
       }));
   });

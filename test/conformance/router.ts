@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RuleId } from '../../src/findings/catalog/index.ts';
-import { guardOf, markOn } from '../../src/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY, MANAGER } from '../../src/kube/objects/managed.ts';
-import { type ObjectRef, type Request, refKey } from '../../src/kube/objects/objects.ts';
+import { createFencingGuard, readFencingToken } from '../../src/kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../src/kube/objects/managed.ts';
+import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { ReasonCode } from '../../src/rollout/model/reason.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import type { BasisPoints, Json } from '../../src/util/units.ts';
 import { patched } from '../fakes/json-patch.ts';
 import { cases } from '../many.ts';
@@ -22,10 +22,10 @@ import { objectAt, operationsOf, send, sendAll, type World, without, write } fro
 const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): void => {
   const { router, target, written, world, weights } = fixture;
   const onWrite = checkedWrite(fixture);
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
   const [first = 0] = weights;
-  const creations = (requests: readonly Request[]) => requests.filter(({ verb }) => verb === 'create');
+  const creations = (requests: readonly WriteRequest[]) => requests.filter(({ verb }) => verb === 'create');
   /** A namesake that somebody else made. */
   const strange = (now: World): World =>
     unmark(
@@ -53,9 +53,9 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
         for (const request of created) {
           const after = send(now, request, onWrite) ?? now;
           const object = objectAt(after, request.ref);
-          expect(object.metadata.labels?.[MANAGED_BY]).toBe(MANAGER);
-          expect(markOn(object, guard.holder)).toBe(guard.holder.value);
-          expect(markOn(object, guard.wayBack)).toBe(guard.wayBack.value);
+          expect(object.metadata.labels?.[MANAGED_BY_LABEL]).toBe(MANAGED_BY_VALUE);
+          expect(readFencingToken(object, guard.holder)).toBe(guard.holder.value);
+          expect(readFencingToken(object, guard.wayBack)).toBe(guard.wayBack.value);
           expect(fixture.splits(after).every(({ canary }) => canary === 0)).toBe(true);
         }
       }
@@ -77,7 +77,7 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
       const again = driver.set(without(committed, written), first, original);
 
       expect(driver.share(again, original)).toBe(first);
-      for (const ref of written) expect(markOn(objectAt(again, ref), guard.wayBack)).toBeNull();
+      for (const ref of written) expect(readFencingToken(objectAt(again, ref), guard.wayBack)).toBeNull();
       for (const request of router.returns(driver.read(again), target, guard))
         expect(send(again, request, onWrite)).toBeNull();
     });
@@ -102,7 +102,7 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
       expect(requests.map(({ verb }) => verb)).toEqual(written.map(() => 'delete'));
       for (const request of requests) expect(send(moved, request, onWrite)).toBeNull();
       const restored = driver.restore(moved, original);
-      for (const ref of written) expect(restored.has(refKey(ref))).toBe(false);
+      for (const ref of written) expect(restored.has(toCacheKey(ref))).toBe(false);
     });
 
     test('weight 0 can be had whatever became of the user objects', () => {
@@ -133,7 +133,7 @@ const CODES: Partial<Record<RuleId, ReasonCode>> = {
 /** What a router has to refuse before the first write, and what it says that it cannot do. */
 const refusingConformance = (fixture: RouterFixture): void => {
   const { router, target, world, weights } = fixture;
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
   const [first = 0] = weights;
 
@@ -151,11 +151,11 @@ const refusingConformance = (fixture: RouterFixture): void => {
 
       expect(() => {
         router.current(seen, target, original);
-        router.plan(seen, target, weightOnly(first), guard, original);
+        router.plan(seen, target, toWeightOnlyTraffic(first), guard, original);
         router.wayBack(seen, target, guard, original);
         router.returns(seen, target, guard);
         router.restore(seen, target, original, guard);
-        router.verify(seen, target, weightOnly(first), original);
+        router.verify(seen, target, toWeightOnlyTraffic(first), original);
         router.fields(seen, target);
         router.settleMs?.(seen, target);
       }).not.toThrow();
@@ -175,7 +175,7 @@ const refusingConformance = (fixture: RouterFixture): void => {
     test('all traffic on the canary is possible exactly when the router says so', () => {
       const { world: now, original } = driver.start(world);
 
-      const result = router.plan(driver.read(now), target, weightOnly(10_000), guard, original);
+      const result = router.plan(driver.read(now), target, toWeightOnlyTraffic(10_000), guard, original);
 
       expect(result.ok).toBe(router.abilities.allTraffic);
     });
@@ -187,8 +187,8 @@ const RUNS = { seed: 20_261_121, numRuns: cases(25, 150) };
 
 /** The same patch with texts in place of the numbers that it writes, also of those in the text of an annotation. */
 const spoilt = (body: unknown): readonly unknown[] =>
-  listOf(body).map((operation) =>
-    fieldsOf(operation)['op'] === 'test'
+  asArray(body).map((operation) =>
+    asRecord(operation)['op'] === 'test'
       ? operation
       : JSON.parse(
           JSON.stringify(operation, (key, value: unknown) => {
@@ -202,7 +202,7 @@ const spoilt = (body: unknown): readonly unknown[] =>
 export const routerConformance = (fixture: RouterFixture): void => {
   const { router, target, written, kept, world, weights, refuse } = fixture;
   const onWrite = checkedWrite(fixture);
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
   const [first = 0, second = 0] = weights;
   const last = weights.at(-1) ?? 0;
@@ -334,7 +334,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
       test('every patch tests a mark, and only the way back does without the identity of what was read', () => {
         const { world: started, original } = driver.start(world);
         const now = driver.set(started, first, original);
-        const tests = (request: Request) =>
+        const tests = (request: WriteRequest) =>
           operationsOf(request).flatMap(({ op, path }) => (op === 'test' ? [path.replaceAll('~1', '/')] : []));
 
         for (const request of driver.planned(now, second, original)) {
@@ -481,7 +481,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
         const home = driver.back(now, broken);
 
         expect(driver.share(home, original)).toBe(0);
-        expect(() => router.plan(driver.read(now), target, weightOnly(second), guard, broken)).not.toThrow();
+        expect(() => router.plan(driver.read(now), target, toWeightOnlyTraffic(second), guard, broken)).not.toThrow();
         expectNeverEmpty(driver.restore(home, broken));
       });
 
@@ -513,7 +513,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
 
     describe('verifying', () => {
       const status = (now: World, weight: BasisPoints, original: Json) =>
-        router.verify(driver.read(now), target, weightOnly(weight), original);
+        router.verify(driver.read(now), target, toWeightOnlyTraffic(weight), original);
 
       test('is pending until the weight is written', () => {
         const { world: now, original } = driver.start(world);

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 
 /** Counters as a pod, or the router, shows them: of each arm by status code. */
-export type Shown = Readonly<Record<Arm, Readonly<Record<string, number>>>>;
+export type Shown = Readonly<Record<VersionRole, Readonly<Record<string, number>>>>;
 
 export interface ScrapeSubject {
   readonly source: MetricsProvider;
-  readonly counted: (arm: Arm) => BoundQuery;
-  readonly latency: (arm: Arm) => BoundQuery;
+  readonly counted: (arm: VersionRole) => BoundQuery;
+  readonly latency: (arm: VersionRole) => BoundQuery;
   readonly measured: BoundQuery;
   /** A counted query of a metric that no pod has. */
   readonly unknown: BoundQuery;
@@ -23,7 +23,7 @@ export interface ScrapeSubject {
 }
 
 const { signal } = new AbortController();
-const ARMS: readonly Arm[] = ['stable', 'canary'];
+const ARMS: readonly VersionRole[] = ['stable', 'canary'];
 const SOME: Shown = { stable: { 200: 90, 500: 10 }, canary: { 200: 5 } };
 
 const last = (series: readonly { readonly points: readonly (readonly [number, number])[] }[]): number =>

@@ -1,10 +1,10 @@
 import { beforeAll, expect, test } from 'vitest';
-import { connect as connectCluster } from '../../src/kube/client/cluster.ts';
-import { CONFIG_MAP, LEASE, objectRef } from '../../src/kube/objects/objects.ts';
+import { createClusterClient } from '../../src/kube/client/cluster.ts';
+import { CONFIG_MAP, createObjectRef, LEASE } from '../../src/kube/objects/objects.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
 import type { StateStore } from '../../src/ports/state-store.ts';
-import { listOpen } from '../../src/rollout/state/open-rollouts.ts';
+import { listOpenRollouts } from '../../src/rollout/state/open-rollouts.ts';
 import { createStateStore } from '../../src/rollout/state/state-store.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
 import type { Entrance, Rule } from './api-client.ts';
@@ -53,7 +53,7 @@ const clusterFor = (entrance: Entrance, token: string, onRequest: () => void = (
     contexts: [{ name: 'main', context: { cluster: 'c', user: 'u', namespace: entrance.namespace } }],
   });
   const environment = {};
-  const made = connectCluster({
+  const made = createClusterClient({
     kubeconfig,
     context: null,
     environment,
@@ -166,7 +166,7 @@ const commands = (context: Context): void => {
   test('a command that kubectl wrote is heard and taken away', async () => {
     const { namespace } = context.entrance;
     const store = storeFor(context.admin, namespace, 'hand');
-    const ref = objectRef(CONFIG_MAP, namespace, 'canary-rollout-hand');
+    const ref = createObjectRef(CONFIG_MAP, namespace, 'canary-rollout-hand');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
     await store.save(rolloutOf(namespace, 'hand'), signal);
     const body = { metadata: { annotations: { [COMMAND]: 'pause' } } };
@@ -207,7 +207,7 @@ const lock = (context: Context): void => {
 
   test('a Lease that was deleted is made again, by one of two', async () => {
     const { namespace } = context.entrance;
-    const ref = objectRef(LEASE, namespace, 'canary-rollout-deleted');
+    const ref = createObjectRef(LEASE, namespace, 'canary-rollout-deleted');
     const [ours, theirs] = storesOf('deleted', 2);
     await ours?.acquire({ id: 'ours', runUrl: null }, signal);
     await ours?.save(rolloutOf(namespace, 'deleted'), signal);
@@ -259,14 +259,14 @@ const lists = (context: Context): void => {
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
     await store.save(rolloutOf(namespace, 'listed'), signal);
 
-    const here = await listOpen(context.admin, namespace, signal);
-    const everywhere = await listOpen(context.admin, null, signal);
+    const here = await listOpenRollouts(context.admin, namespace, signal);
+    const everywhere = await listOpenRollouts(context.admin, null, signal);
     const limited = clusterFor(entrance, await entrance.grant(rightsOn('canary-rollout-listed', true)));
 
     const wanted = { namespace, deployment: 'listed' };
     expect(here.kind === 'ok' ? here.value : here).toContainEqual(wanted);
     expect(everywhere.kind === 'ok' ? everywhere.value : everywhere).toContainEqual(wanted);
-    expect((await listOpen(limited, namespace, signal)).kind).toBe('forbidden');
+    expect((await listOpenRollouts(limited, namespace, signal)).kind).toBe('forbidden');
   });
 };
 

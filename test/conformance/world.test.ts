@@ -1,10 +1,17 @@
 import { expect, test } from 'vitest';
-import { addAt, jsonPatch, type Operation, removeAt, testAbsent, testOf } from '../../src/kube/objects/json-patch.ts';
-import { objectRef } from '../../src/kube/objects/objects.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestAbsentOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../src/kube/objects/json-patch.ts';
+import { createObjectRef } from '../../src/kube/objects/objects.ts';
 import { checkedWrite } from './router-fixture.ts';
 import { sendAll, type World, worldOf } from './world.ts';
 
-const ref = objectRef({ apiVersion: 'example.com/v1', kind: 'Route', plural: 'routes' }, 'shop', 'checkout');
+const ref = createObjectRef({ apiVersion: 'example.com/v1', kind: 'Route', plural: 'routes' }, 'shop', 'checkout');
 const world: World = worldOf([
   {
     ref,
@@ -17,25 +24,27 @@ const world: World = worldOf([
   },
 ]);
 const sent =
-  (...operations: readonly Operation[]) =>
+  (...operations: readonly PatchOperation[]) =>
   () =>
-    sendAll(world, [jsonPatch(ref, operations)]);
+    sendAll(world, [buildJsonPatchRequest(ref, operations)]);
 
 test('a refused patch says which of its operations does not hold, and what is there', () => {
-  const found = testOf('/spec/backends/0/name', 'search');
+  const found = buildTestOperation('/spec/backends/0/name', 'search');
 
-  expect(sent(found, testOf('/spec/backends/0/name', 'checkout'))).toThrow(
+  expect(sent(found, buildTestOperation('/spec/backends/0/name', 'checkout'))).toThrow(
     'patch refused: the test of /spec/backends/0/name does not hold: there is "search", and not "checkout"',
   );
-  expect(sent(found, testAbsent('/metadata/annotations/a~1b'))).toThrow('there is "1", and not null');
-  expect(sent(found, removeAt('/spec/weight'))).toThrow('remove has no place at /spec/weight: there is nothing');
-  expect(sent(found, addAt('/spec/rules/0/name', 'x'))).toThrow('add has no place at /spec/rules/0/name');
+  expect(sent(found, buildTestAbsentOperation('/metadata/annotations/a~1b'))).toThrow('there is "1", and not null');
+  expect(sent(found, buildRemoveOperation('/spec/weight'))).toThrow(
+    'remove has no place at /spec/weight: there is nothing',
+  );
+  expect(sent(found, buildAddOperation('/spec/rules/0/name', 'x'))).toThrow('add has no place at /spec/rules/0/name');
 });
 
 test('what the controller would refuse fails the test, although the API server takes it', () => {
   const onWrite = checkedWrite({ faults: () => ['the sum is 99'] });
 
-  expect(() => sendAll(world, [jsonPatch(ref, [addAt('/spec/weight', 99)])], onWrite)).toThrow(
+  expect(() => sendAll(world, [buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', 99)])], onWrite)).toThrow(
     'Route would be refused: the sum is 99',
   );
 });

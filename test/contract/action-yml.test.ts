@@ -4,8 +4,8 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { actionYml } from '../../scripts/action.ts';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
-import { OUTPUTS } from '../../src/config/inputs/outputs.ts';
-import { RECEIVER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
+import { ACTION_OUTPUTS } from '../../src/config/inputs/outputs.ts';
+import { NOTIFIER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
 
 const text = readFileSync('action.yml', 'utf8');
 
@@ -48,7 +48,7 @@ describe('action.yml', () => {
   test('has the outputs of the catalogue, in its order, with their descriptions', () => {
     const descriptions = Object.entries(action.outputs).map(([name, { description }]) => [name, description]);
 
-    expect(descriptions).toEqual(OUTPUTS.map((output) => [output.name, output.description]));
+    expect(descriptions).toEqual(ACTION_OUTPUTS.map((output) => [output.name, output.description]));
   });
 
   test('fills in a default only where the config file has no say', () => {
@@ -95,7 +95,7 @@ describe('the catalogue of inputs', () => {
         'watchdog-service-account',
         'watchdog-after',
         'from',
-        ...RECEIVER_INPUTS.map(({ name }) => name),
+        ...NOTIFIER_INPUTS.map(({ name }) => name),
       ].sort(),
     );
     for (const input of INPUTS) if (input.secret) expect(kept).toContain(input.name);

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
-import { CLUSTER_RULES } from '../../src/rules/index.ts';
+import { CLUSTER_CHECKS } from '../../src/rules/index.ts';
 
 const suite = files('e2e/suites/clusters/*.ts', 'e2e/real-node/*.ts').map(textOf).join('\n');
-const names = CLUSTER_RULES.map(({ name }) => name);
+const names = CLUSTER_CHECKS.map(({ name }) => name);
 
 describe('the list of checks', () => {
   test('has names of one form, each once', () => {
@@ -16,7 +16,7 @@ describe('the list of checks', () => {
   });
 
   test('asks for no right that is not optional: what cannot be read is told, and refuses nothing', () => {
-    const needed = CLUSTER_RULES.flatMap(({ permissions }) => permissions).filter(({ verbs }) => verbs.length > 0);
+    const needed = CLUSTER_CHECKS.flatMap(({ permissions }) => permissions).filter(({ verbs }) => verbs.length > 0);
 
     expect(needed).toEqual([]);
   });

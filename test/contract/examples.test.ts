@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { readSpec } from '../../src/config/read.ts';
-import { renderFinding } from '../../src/findings/position.ts';
-import { groupOf } from '../../src/kube/objects/objects.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { formatFindingWithPosition } from '../../src/findings/position.ts';
+import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
-import { VENDORS } from '../../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
 import { routeKinds } from '../../src/routers/index.ts';
 import { type Example, examples, isOurs, mapOf, usesIn, workflows } from './examples.ts';
 
 const catalogue = {
-  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: groupOf(kind) })),
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
   wordsInstead: [],
   presets: PRESET_NAMES,
-  stores: VENDORS,
+  stores: METRICS_VENDORS,
 };
 
 /** What the inputs of a workflow_dispatch and the like could be. */
@@ -57,7 +57,7 @@ spec:
 const JOB = JSON.stringify(examples.find(({ document }) => mapOf(document)['kind'] === 'Job')?.document);
 
 const mistakes = (inputs: Readonly<Record<string, string>>, file: string | null): readonly string[] => {
-  const read = readSpec(
+  const read = parseConfigToSpec(
     {
       inputs,
       unknownInputs: [],
@@ -66,7 +66,7 @@ const mistakes = (inputs: Readonly<Record<string, string>>, file: string | null)
     },
     catalogue,
   );
-  return 'issues' in read ? read.issues.map(renderFinding) : [];
+  return 'issues' in read ? read.issues.map(formatFindingWithPosition) : [];
 };
 
 const isConfigFile = ({ document }: Example): boolean => 'deployment' in mapOf(document);

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
-import { objectRef } from '../../src/kube/objects/objects.ts';
-import type { Owner } from '../../src/kube/objects/owner.ts';
+import { createObjectRef } from '../../src/kube/objects/objects.ts';
+import type { ManagingTool } from '../../src/kube/objects/owner.ts';
 import { routers } from '../../src/routers/index.ts';
-import { snippetFor } from '../../src/rules/gitops/gitops.ts';
+import { buildGitOpsIgnoreSnippet } from '../../src/rules/gitops/gitops.ts';
 import { aPlan } from '../rollout/plan.ts';
 
 const PAGE = 'docs/guides/gitops.md';
-const ROUTE = objectRef(
+const ROUTE = createObjectRef(
   { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' },
   'shop',
   'checkout',
 );
 /** As the router names them for a route with one rule: a test below holds their form. */
 const FIELDS = ['spec.rules[0].backendRefs[checkout-canary]', 'spec.rules[0].backendRefs[checkout].weight'];
-const OWNERS: readonly Owner[] = [
+const OWNERS: readonly ManagingTool[] = [
   { tool: 'argo-cd', name: 'checkout', namespace: null, set: null },
   { tool: 'kustomization', name: 'apps', namespace: 'flux-system', set: null },
   { tool: 'helm-release', name: 'checkout', namespace: 'shop', set: null },
@@ -24,17 +24,17 @@ const blocks = [...textOf(PAGE).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([,
 
 describe(PAGE, () => {
   test.each(OWNERS)('shows what the warning prints: $tool', (owner) => {
-    expect(blocks).toContain(snippetFor(owner, ROUTE, FIELDS));
+    expect(blocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, FIELDS));
   });
 
   test('shows the annotation for Config Sync, which stands on the object itself', () => {
-    const owner: Owner = { tool: 'config-sync', name: null, namespace: null, set: null };
+    const owner: ManagingTool = { tool: 'config-sync', name: null, namespace: null, set: null };
 
-    expect(blocks).toContain(snippetFor(owner, ROUTE, FIELDS));
+    expect(blocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, FIELDS));
   });
 
   test('shows no lines to add that are not printed', () => {
-    const printed = OWNERS.map((owner) => snippetFor(owner, ROUTE, FIELDS));
+    const printed = OWNERS.map((owner) => buildGitOpsIgnoreSnippet(owner, ROUTE, FIELDS));
     const objects = blocks.filter((block) => /^kind: /m.test(block));
 
     expect(objects.filter((block) => !printed.includes(block))).toEqual([]);

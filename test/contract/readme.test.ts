@@ -8,7 +8,7 @@ import { METRIC_KEYS } from '../../src/config/inputs/config-file-shape.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { REASONS } from '../../src/rollout/model/reason.ts';
 import { routers } from '../../src/routers/index.ts';
-import { REFUSED_ROUTES } from '../../src/routers/refused.ts';
+import { UNSUPPORTED_ROUTERS } from '../../src/routers/refused.ts';
 
 const documents = files('*.md', 'docs/**/*.md');
 const troubleshooting = textOf('docs/operate/troubleshooting.md');
@@ -86,7 +86,7 @@ describe('documents', () => {
   test('of every router exist, and no other', () => {
     const pages = files('docs/routers/*.md').map((file) => posix.basename(file, '.md'));
 
-    const refused = REFUSED_ROUTES.flatMap(({ page }) => (page === undefined ? [] : [page]));
+    const refused = UNSUPPORTED_ROUTERS.flatMap(({ page }) => (page === undefined ? [] : [page]));
 
     expect(pages).toEqual(['README', ...routers.map(({ name }) => name), ...refused].sort());
   });

@@ -4,19 +4,19 @@ import { OWN_DEFINITIONS } from '../../e2e/schemas/index.ts';
 import { CASES } from '../../e2e/suites/routers/cases/index.ts';
 import { ALL_ROWS, ROWS } from '../../e2e/suites/routers/rows.ts';
 import { files, importsOf, textOf } from '../../scripts/sources.ts';
-import { readRoute } from '../../src/config/release/routes.ts';
-import { inputTree } from '../../src/config/text/tree.ts';
-import { groupOf } from '../../src/kube/objects/objects.ts';
+import { readRouteChoice } from '../../src/config/release/routes.ts';
+import { createInputTree } from '../../src/config/text/tree.ts';
+import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { routeKinds, routers } from '../../src/routers/index.ts';
-import { REFUSED_ROUTES, WORDS_INSTEAD } from '../../src/routers/refused.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/routers/refused.ts';
+import { asRecord } from '../../src/util/shape.ts';
 
 const words = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {
-  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: groupOf(kind) })),
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
   wordsInstead: [
-    ...REFUSED_ROUTES.map(({ words: refused, why }) => ({ words: refused, advice: why })),
-    ...WORDS_INSTEAD,
+    ...UNSUPPORTED_ROUTERS.map(({ words: refused, why }) => ({ words: refused, advice: why })),
+    ...MISTAKEN_ROUTE_KINDS,
   ],
   presets: [],
 };
@@ -24,7 +24,7 @@ const catalogue = {
 /** What `route: TEXT` is read as, or what is said of it. */
 const read = (text: string) => {
   const messages: string[] = [];
-  const choice = readRoute(inputTree('route', text), catalogue, (_, message) => messages.push(message));
+  const choice = readRouteChoice(createInputTree('route', text), catalogue, (_, message) => messages.push(message));
   return choice ?? messages.join('; ');
 };
 
@@ -38,7 +38,7 @@ describe('the words of a route', () => {
   });
 
   test('are none that is refused', () => {
-    const refused = REFUSED_ROUTES.flatMap((route) => route.words);
+    const refused = UNSUPPORTED_ROUTERS.flatMap((route) => route.words);
 
     expect(words.filter((word) => refused.includes(word))).toEqual([]);
   });
@@ -159,7 +159,7 @@ describe('every router', () => {
     expect(routers.filter(({ writes }) => writes.length === 0).map(({ name }) => name)).toEqual([]);
     for (const { kinds, permissions } of routers)
       for (const kind of kinds) {
-        const own = permissions.filter((one) => one.resource === kind.plural && one.group === groupOf(kind));
+        const own = permissions.filter((one) => one.resource === kind.plural && one.group === getApiGroup(kind));
         expect(own.flatMap(({ verbs }) => verbs)).toEqual(expect.arrayContaining(['get', 'list', 'patch']));
       }
   });
@@ -188,7 +188,7 @@ describe('what the end-to-end suite tries', () => {
   });
 
   test('has a definition in e2e/schemas/index.ts where it is checked against one of our own', () => {
-    const defined = OWN_DEFINITIONS.map((one) => fieldsOf(fieldsOf(fieldsOf(one)['spec'])['names'])['kind']);
+    const defined = OWN_DEFINITIONS.map((one) => asRecord(asRecord(asRecord(one)['spec'])['names'])['kind']);
     const missing = ROWS.filter(({ schema, kind }) => schema === 'own schema' && !defined.includes(kind));
 
     expect(missing.map(({ name }) => name)).toEqual([]);

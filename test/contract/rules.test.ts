@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { CATALOGS } from '../../scripts/rules.ts';
 import { files, textOf, withoutComments } from '../../scripts/sources.ts';
-import { RULES } from '../../src/findings/catalog/index.ts';
+import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
 
 const ids = Object.values(CATALOGS).flatMap(Object.keys);
 
 test('rule ids are kebab-case and unique across the catalogs', () => {
   expect(ids.filter((id) => !/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(id))).toEqual([]);
   expect(ids.filter((id, index) => ids.indexOf(id) !== index)).toEqual([]);
-  expect(ids.toSorted()).toEqual(Object.keys(RULES).sort());
+  expect(ids.toSorted()).toEqual(Object.keys(RULE_CATALOG).sort());
 });
 
 test('every rule is used in src', () => {

@@ -1,4 +1,4 @@
-import { type Application, openApplication } from '../../src/application/application.ts';
+import { type Application, createApplication } from '../../src/application/application.ts';
 import type { Program, ProgramResult, Tools } from '../../src/ports/application.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
@@ -25,7 +25,7 @@ export const fakeTools = (answer: (program: Program, args: readonly string[]) =>
 
 /** Of a job without `helm`, `apply` or `followers`. */
 export const noApplication = (cluster: Cluster, clock: Clock): Application =>
-  openApplication({
+  createApplication({
     cluster,
     clock,
     spec: undefined,

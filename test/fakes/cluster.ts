@@ -1,19 +1,23 @@
-import type { KubeObject, ListRef, ObjectRef, Request } from '../../src/kube/objects/objects.ts';
-import { refKey } from '../../src/kube/objects/objects.ts';
-import type { AccessQuestion, CallProblem, CallResult, Cluster, WatchEvent } from '../../src/ports/cluster.ts';
+import type { KubeObject, ListRef, ObjectRef, WriteRequest } from '../../src/kube/objects/objects.ts';
+import { toCacheKey } from '../../src/kube/objects/objects.ts';
+import type { AccessReviewRequest, CallProblem, CallResult, Cluster, WatchEvent } from '../../src/ports/cluster.ts';
 import { patched } from './json-patch.ts';
 
-type Verb = 'read' | 'list' | 'watch' | Request['verb'];
+type Verb = 'read' | 'list' | 'watch' | WriteRequest['verb'];
 type PlannedProvider = KubeObject & { readonly metadata: { readonly uid: string; readonly resourceVersion: string } };
 
 /** Answers instead of the cluster; undefined: the cluster answers. */
-export type Interference = (verb: Verb, ref: ObjectRef | ListRef, request: Request | null) => CallProblem | undefined;
+export type Interference = (
+  verb: Verb,
+  ref: ObjectRef | ListRef,
+  request: WriteRequest | null,
+) => CallProblem | undefined;
 
 export interface FakeClusterOptions {
   readonly objects?: readonly (KubeObject & { readonly metadata: { readonly namespace?: string } })[];
   /** `apiVersion` and `plural` that are not served; everything else is. */
   readonly absent?: readonly { readonly apiVersion: string; readonly plural: string }[];
-  readonly allowed?: (question: AccessQuestion) => boolean;
+  readonly allowed?: (question: AccessReviewRequest) => boolean;
   readonly proxy?: (path: string) => { status: number; body: string };
   readonly podProxy?: (
     pod: Parameters<Cluster['podProxy']>[0],
@@ -23,7 +27,7 @@ export interface FakeClusterOptions {
 
 export interface FakeCluster extends Cluster {
   /** Every write that was asked for, dry ones too, in order. */
-  readonly writes: readonly { readonly request: Request; readonly dryRun: boolean; readonly result: string }[];
+  readonly writes: readonly { readonly request: WriteRequest; readonly dryRun: boolean; readonly result: string }[];
   get(ref: ObjectRef): KubeObject | null;
   /** As somebody else would: uid kept, resourceVersion moved on, generation too when the spec differs. */
   put(ref: ObjectRef, object: KubeObject): void;
@@ -38,7 +42,7 @@ export interface FakeCluster extends Cluster {
  */
 export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
   const objects = new Map<string, PlannedProvider>();
-  const writes: { request: Request; dryRun: boolean; result: string }[] = [];
+  const writes: { request: WriteRequest; dryRun: boolean; result: string }[] = [];
   const watchers = new Set<(event: WatchEvent) => void>();
   let version = 1000;
   let interference: Interference | null = null;
@@ -69,8 +73,8 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
         (ref.namespace === '' || object.metadata.namespace === ref.namespace) &&
         isListed(ref, object),
     );
-  const apply = (request: Request, dryRun: boolean): CallResult<KubeObject> => {
-    const key = refKey(request.ref);
+  const apply = (request: WriteRequest, dryRun: boolean): CallResult<KubeObject> => {
+    const key = toCacheKey(request.ref);
     const old = objects.get(key);
     const planned = plan(request, old);
     if (planned.kind !== 'ok') return planned;
@@ -85,11 +89,11 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
     defaultNamespace: 'default',
     server: 'https://cluster.example',
     writes,
-    get: (ref) => objects.get(refKey(ref)) ?? null,
-    put: (ref, object) => void store(refKey(ref), object, objects.get(refKey(ref))),
+    get: (ref) => objects.get(toCacheKey(ref)) ?? null,
+    put: (ref, object) => void store(toCacheKey(ref), object, objects.get(toCacheKey(ref))),
     remove: (ref) => {
-      const old = objects.get(refKey(ref));
-      objects.delete(refKey(ref));
+      const old = objects.get(toCacheKey(ref));
+      objects.delete(toCacheKey(ref));
       if (old !== undefined) tell('DELETED', old);
     },
     interfere: (next) => {
@@ -98,7 +102,7 @@ export const fakeCluster = (options: FakeClusterOptions = {}): FakeCluster => {
     read: async (ref) => {
       const trouble = interference?.('read', ref, null);
       if (trouble !== undefined) return trouble;
-      const found = isAbsent(ref) ? undefined : objects.get(refKey(ref));
+      const found = isAbsent(ref) ? undefined : objects.get(toCacheKey(ref));
       return found === undefined ? missing(ref) : { kind: 'ok', value: structuredClone(found) };
     },
     list: async (ref) => {
@@ -150,7 +154,7 @@ const missing = (ref: ObjectRef | ListRef): CallProblem => ({
 const conflict = (message: string): CallProblem => ({ kind: 'conflict', message });
 
 /** What the object would be; null: gone. */
-const plan = (request: Request, old: PlannedProvider | undefined): CallResult<KubeObject | null> => {
+const plan = (request: WriteRequest, old: PlannedProvider | undefined): CallResult<KubeObject | null> => {
   const { verb, ref, contentType } = request;
   const body = structuredClone(request.body);
   if (verb === 'create') {

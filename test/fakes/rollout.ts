@@ -1,9 +1,9 @@
-import { startRollout } from '../../src/rollout/machine/start.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { Observation, Rollout, StepMetric, StepRecord, Tally } from '../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/rollout/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { formatRate } from '../../src/util/format.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 import { CONDUCT } from './conduct.ts';
 
 /** Instants of the stories told in tests: 2026-03-01, `at('10:02:05')` UTC. */
@@ -136,7 +136,7 @@ export const aPlan = (changes: Partial<Plan> = {}): Plan => ({
   ...changes,
 });
 
-const tally = (requests: number, failures: number): Tally => ({ requests, failures });
+const tally = (requests: number, failures: number): RequestCounts => ({ requests, failures });
 
 type Counts = readonly [failures: number, requests: number];
 
@@ -188,8 +188,8 @@ export const aStep = (weight: number, start: string, changes: Partial<StepRecord
 
 export const anObservation = (changes: Partial<Observation> = {}): Observation => ({
   at: at('10:08:00'),
-  asked: weightOnly(0),
-  traffic: weightOnly(0),
+  asked: toWeightOnlyTraffic(0),
+  traffic: toWeightOnlyTraffic(0),
   trafficProblem: null,
   changedBy: null,
   asWanted: true,
@@ -212,7 +212,7 @@ export const anObservation = (changes: Partial<Observation> = {}): Observation =
   ...changes,
 });
 
-const total = (steps: readonly StepRecord[], name: string, arm: Arm): Tally =>
+const total = (steps: readonly StepRecord[], name: string, arm: VersionRole): RequestCounts =>
   steps
     .flatMap(({ metrics }) => metrics.filter((metric) => metric.name === name))
     .reduce(
@@ -229,8 +229,8 @@ export const aRollout = (changes: Partial<Rollout> = {}): Rollout => {
     aStep(1000, '10:03:12'),
     aStep(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
   ];
-  const wanted = weightOnly(steps.at(-1)?.weight ?? 0);
-  const start = startRollout(plan, at('10:02:00'));
+  const wanted = toWeightOnlyTraffic(steps.at(-1)?.weight ?? 0);
+  const start = createInitialRollout(plan, at('10:02:00'));
   return {
     ...start,
     phase: 'progressing',

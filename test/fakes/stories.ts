@@ -1,17 +1,17 @@
-import { findingAt } from '../../src/findings/position.ts';
+import { createConfigFinding } from '../../src/findings/position.ts';
 import type { PodNote } from '../../src/ports/reporter.ts';
-import type { Entry } from '../../src/rollout/model/journal.ts';
-import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import type { JournalEntry } from '../../src/rollout/model/journal.ts';
+import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { FIRST_STORIES } from './first-stories.ts';
 import { anObservation, aPlan, aRollout, aStep, at, counted, latency } from './rollout.ts';
 
 /** What a report can be about, with the instant it is told at. */
 export interface Story {
-  readonly situation: { readonly kind: 'running'; readonly rollout: Rollout } | Outcome;
+  readonly situation: { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
   readonly now: number;
-  readonly journal?: readonly Entry[];
+  readonly journal?: readonly JournalEntry[];
   readonly pods?: readonly PodNote[];
 }
 
@@ -25,14 +25,14 @@ const finished = (rollout: Rollout, extras: Partial<Story> = {}): Story => ({
   ...extras,
 });
 
-const entry = (time: string, group: string, text: string, level: Entry['level'] = 'info'): Entry => ({
+const entry = (time: string, group: string, text: string, level: JournalEntry['level'] = 'info'): JournalEntry => ({
   at: at(time),
   group,
   level,
   text,
 });
 
-export const JOURNAL: readonly Entry[] = [
+export const JOURNAL: readonly JournalEntry[] = [
   entry('10:02:00', 'prepare', 'checked 24 rights, 9 planned writes and 2 metrics; all fine'),
   entry('10:02:01', 'prepare', 'created Service shop/checkout-canary'),
   entry('10:02:01', 'prepare', 'created Deployment shop/checkout-canary with 1 pod'),
@@ -47,8 +47,8 @@ const failedErrors = counted([31, 1204], [4, 4811], {
 });
 
 const back = {
-  wanted: weightOnly(0),
-  verified: weightOnly(0),
+  wanted: toWeightOnlyTraffic(0),
+  verified: toWeightOnlyTraffic(0),
   rung: 'V1',
   firstAt: at('10:02:10'),
   wayBackSentAt: at('10:04:24') + 450,
@@ -215,7 +215,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
       metric: null,
     },
-    traffic: { ...promoted.traffic, wanted: weightOnly(10_000), verified: weightOnly(10_000) },
+    traffic: { ...promoted.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
     observation: anObservation({
       stable: {
         ...anObservation().stable,
@@ -242,17 +242,17 @@ export const STORIES: Readonly<Record<string, Story>> = {
       reason: { code: 'invalid-config', text: '3 mistakes in the configuration', metric: null },
       subject,
       findings: [
-        findingAt(
+        createConfigFinding(
           'invalid-steps',
           { file: 'weights', line: null, column: null, path: '' },
           '`10, 5`: weights must rise; did you mean `5, 10`?',
         ),
-        findingAt(
+        createConfigFinding(
           'invalid-metric',
           { file: '.github/canary.yml', line: 14, column: 9, path: 'metrics[1]' },
           'unknown key `max-incerase`; did you mean `max-increase`?',
         ),
-        findingAt(
+        createConfigFinding(
           'invalid-metric',
           { file: '.github/canary.yml', line: 15, column: 12, path: 'metrics[1].query' },
           'unknown placeholder `{{pod}}`; known: `{{pods}}`, `{{namespace}}`',

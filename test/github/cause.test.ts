@@ -2,9 +2,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { workflowRunEvent } from '../../sandbox/github/events.ts';
 import type { GitHub } from '../../sandbox/github/index.ts';
 import { userOf } from '../../sandbox/github/people.ts';
-import { findActor, mayNotRelease } from '../../src/github/actor.ts';
+import { authorizeCommandActor, findReleaseDenialReason } from '../../src/github/actor.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import { causeOf } from '../../src/github/event-trust.ts';
+import { classifyEventSender } from '../../src/github/event-trust.ts';
 import { clientOf, empty, openGitHub } from './commented.ts';
 import { aContext } from './server.ts';
 
@@ -20,7 +20,7 @@ afterEach(() => expect(held.github.violations).toEqual([]));
 afterAll(() => held.github.stop());
 
 const contextOf = (event: string, payload: unknown): RunContext =>
-  aContext({ event, repository: { owner: 'acme', name: 'checkout' }, cause: causeOf(event, payload) });
+  aContext({ event, repository: { owner: 'acme', name: 'checkout' }, cause: classifyEventSender(event, payload) });
 
 const chained = (event: string, actor: string): RunContext =>
   contextOf('workflow_run', workflowRunEvent({ event, actor }).payload);
@@ -30,21 +30,23 @@ const pull = (action: string, sender: string, merged = false): RunContext =>
 
 /** `ok`, or why not. */
 const steers = async (context: RunContext, command = 'promote', client = clientOf(held.github)): Promise<string> => {
-  const found = await findActor(context, client, command);
+  const found = await authorizeCommandActor(context, client, command);
   if ('ok' in found) return 'ok';
   expect(found.refused.code).toBe('untrusted-event');
   return found.refused.text;
 };
 
 const releases = async (context: RunContext): Promise<string> =>
-  (await mayNotRelease(context, clientOf(held.github)))?.text ?? 'ok';
+  (await findReleaseDenialReason(context, clientOf(held.github)))?.text ?? 'ok';
 
 describe('a command by a run that another run began', () => {
   test.each(['push', 'workflow_dispatch', 'schedule', 'release', 'merge_group', 'repository_dispatch'])(
     'is obeyed where that began with `%s`, and nobody is asked',
     async (event) => {
       expect(await steers(chained(event, 'helper[bot]'))).toBe('ok');
-      expect(await findActor(chained(event, 'mona'), null, 'promote')).toMatchObject({ ok: { by: 'mona' } });
+      expect(await authorizeCommandActor(chained(event, 'mona'), null, 'promote')).toMatchObject({
+        ok: { by: 'mona' },
+      });
       expect(held.github.requests).toEqual([]);
     },
   );
@@ -76,7 +78,7 @@ describe('a command by a run that another run began', () => {
   });
 
   test('is refused where nobody can be asked who may write', async () => {
-    expect(await findActor(chained('issue_comment', 'mona'), null, 'abort')).toMatchObject({
+    expect(await authorizeCommandActor(chained('issue_comment', 'mona'), null, 'abort')).toMatchObject({
       refused: { code: 'untrusted-event', text: expect.stringContaining('`github-token`') },
     });
     held.github.faults.push({

@@ -1,8 +1,13 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { GitHub } from '../../sandbox/github/index.ts';
-import { fitsRollout, type Proof, parseCommandLine, provenCommand } from '../../src/github/chatops.ts';
+import {
+  findCommentRolloutMismatch,
+  parseCommentCommand,
+  type VerifiedComment,
+  verifyCommentCommand,
+} from '../../src/github/chatops.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import type { Asked } from '../../src/rollout/model/command.ts';
+import type { RecordedCommand } from '../../src/rollout/model/command.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
 import { clientOf, contextOf, empty, openGitHub, saying, WRITTEN_AT } from './commented.ts';
 import { aContext } from './server.ts';
@@ -15,7 +20,8 @@ beforeEach(() => empty(held.github));
 afterEach(() => expect(held.github.violations).toEqual([]));
 afterAll(() => held.github.stop());
 
-const proven = (context: RunContext, command = 'abort') => provenCommand(context, clientOf(held.github), command);
+const proven = (context: RunContext, command = 'abort') =>
+  verifyCommentCommand(context, clientOf(held.github), command);
 const refusedFor = (code: string, words: RegExp) => ({
   refused: { code, text: expect.stringMatching(words), metric: null },
 });
@@ -28,7 +34,7 @@ describe('the command line of a comment', () => {
     ['/canary pause\r\nbecause of the errors', 'pause', null],
     ['/canary nonsense', 'nonsense', null],
   ])('%j is read', (body, name, rolloutId) => {
-    expect(parseCommandLine(body)).toEqual({ name, rolloutId });
+    expect(parseCommentCommand(body)).toEqual({ name, rolloutId });
   });
 
   test.each([
@@ -50,7 +56,7 @@ describe('the command line of a comment', () => {
     '/canaryabort',
     '/canary',
   ])('%j is none', (body) => {
-    expect(parseCommandLine(body)).toBeNull();
+    expect(parseCommentCommand(body)).toBeNull();
   });
 });
 
@@ -214,20 +220,22 @@ describe('a comment', () => {
     };
     held.github.roles['admina'] = 'admin';
 
-    expect(await provenCommand(context, renamed, 'abort')).toEqual(refusedFor('command-refused', /different user/));
+    expect(await verifyCommentCommand(context, renamed, 'abort')).toEqual(
+      refusedFor('command-refused', /different user/),
+    );
   });
 
   test('is refused without a token, and without a comment in the event', async () => {
     const context = contextOf(saying(held.github, '/canary abort'));
 
-    expect(await provenCommand(context, null, 'abort')).toEqual(refusedFor('command-refused', /github-token/));
+    expect(await verifyCommentCommand(context, null, 'abort')).toEqual(refusedFor('command-refused', /github-token/));
     expect(await proven({ ...context, comment: null })).toEqual(refusedFor('untrusted-event', /not a comment/));
     expect(await proven(aContext())).toEqual(refusedFor('untrusted-event', /not a comment/));
   });
 });
 
 describe('a proven comment', () => {
-  const proof: Proof = {
+  const proof: VerifiedComment = {
     by: 'mona',
     id: 'comment-1001',
     commentId: 1001,
@@ -238,7 +246,7 @@ describe('a proven comment', () => {
   };
   const rollout = aRollout({ startedAt: WRITTEN_AT - 1 });
   const run = rollout.plan.run;
-  const asked: Asked = {
+  const asked: RecordedCommand = {
     name: 'pause',
     rolloutId: null,
     by: 'mona',
@@ -250,10 +258,10 @@ describe('a proven comment', () => {
   };
 
   test('fits the rollout of its pull request', () => {
-    expect(fitsRollout(proof, rollout)).toBeNull();
-    expect(fitsRollout({ ...proof, rolloutId: rollout.plan.target.rolloutId }, rollout)).toBeNull();
+    expect(findCommentRolloutMismatch(proof, rollout)).toBeNull();
+    expect(findCommentRolloutMismatch({ ...proof, rolloutId: rollout.plan.target.rolloutId }, rollout)).toBeNull();
     expect(
-      fitsRollout(proof, {
+      findCommentRolloutMismatch(proof, {
         ...rollout,
         asked: [
           { ...asked, id: null },
@@ -273,10 +281,12 @@ describe('a proven comment', () => {
     ['that has acted on it', { asked: [asked] }, /already processed/],
     ['that has refused it', { asked: [{ ...asked, refused: 'no' }] }, /already processed/],
   ])('does not fit a rollout %s', (_, changes, words) => {
-    expect(fitsRollout(proof, { ...rollout, ...changes })).toMatch(words);
+    expect(findCommentRolloutMismatch(proof, { ...rollout, ...changes })).toMatch(words);
   });
 
   test('does not fit another rollout than it names', () => {
-    expect(fitsRollout({ ...proof, rolloutId: 'r-1' }, rollout)).toBe('the open rollout is `r-812-1`, not `r-1`');
+    expect(findCommentRolloutMismatch({ ...proof, rolloutId: 'r-1' }, rollout)).toBe(
+      'the open rollout is `r-812-1`, not `r-1`',
+    );
   });
 });

@@ -4,9 +4,9 @@ import { loadContract } from '../../sandbox/github/contract.ts';
 import { type GitHub, startGitHub } from '../../sandbox/github/index.ts';
 import { findRoute } from '../../sandbox/github/routes.ts';
 import type { GitHubClient } from '../../src/github/client.ts';
-import { type ClustersReporter, createClustersReporter } from '../../src/github/clusters/reporter.ts';
-import { renderClusters } from '../../src/report/clusters.ts';
-import { rejection } from '../../src/rollout/model/rejection.ts';
+import { type CombinedReporter, createCombinedReporter } from '../../src/github/clusters/reporter.ts';
+import { renderClustersComment } from '../../src/report/clusters.ts';
+import { buildRejection } from '../../src/rollout/model/rejection.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { ok, problem } from '../../src/util/units.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
@@ -40,7 +40,7 @@ const clientOf = (state: GitHub, turn: (route: string) => unknown = () => null):
 });
 
 interface Job {
-  readonly reporter: ClustersReporter;
+  readonly reporter: CombinedReporter;
   tell(rollout: Rollout): Promise<void>;
   end(rollout: Rollout): Promise<void>;
 }
@@ -49,7 +49,7 @@ const jobOf = (client: GitHubClient, cluster: string, clusters = WAVES): Job => 
   const context = aContext();
   const target = { namespace: 'shop', deployment: 'checkout', cluster };
   const rest = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
-  const reporter = createClustersReporter({ ...rest, client, context, target, clusters, warn: expect.fail });
+  const reporter = createCombinedReporter({ ...rest, client, context, target, clusters, warn: expect.fail });
   const here = (rollout: Rollout): Rollout => ({
     ...rollout,
     plan: { ...rollout.plan, run: { ...rollout.plan.run, id: context.runId, cluster, clusters } },
@@ -72,7 +72,7 @@ const release = async (
   const [context, [namespace = '', deployment = '']] = [aContext(), name.split('/')];
   const rest = { comment: 'auto', own: null, now: () => at('10:10:00'), isNews: () => true } as const;
   const target = { namespace, deployment, cluster };
-  const reporter = createClustersReporter({ ...rest, client, context, target, warn: expect.fail });
+  const reporter = createCombinedReporter({ ...rest, client, context, target, warn: expect.fail });
   const here = ({ plan, ...rollout }: Rollout): Rollout => ({
     ...rollout,
     plan: {
@@ -146,7 +146,7 @@ describe('the report of all clusters', () => {
     const github = await aGitHub();
     await jobOf(clientOf(github), 'eu').end(promoted);
     for (const name of ['eu', 'us'])
-      await jobOf(clientOf(github), name).reporter.conclude(rejection('lock-held', 'held'), [], []);
+      await jobOf(clientOf(github), name).reporter.conclude(buildRejection('lock-held', 'held'), [], []);
 
     expect(signs(github)).toEqual(['eu 🟢, us 🚫, ap ⚪']);
   });
@@ -190,7 +190,7 @@ describe('the report of all clusters', () => {
     } as const;
     const rows = Array.from({ length: 256 }, (_, index) => ({ ...row, name: `${index}`.padEnd(63, 'x') }));
     const [few = '', all = ''] = [rows.slice(0, 2), rows].map((some) =>
-      renderClusters({ namespace: 'shop', deployment: 'checkout', commit: 'c0ffee', rows: some }),
+      renderClustersComment({ namespace: 'shop', deployment: 'checkout', commit: 'c0ffee', rows: some }),
     );
 
     expect(few).not.toMatch(/<b>|@ann|javascript/);

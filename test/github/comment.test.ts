@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { createClient } from '../../src/github/client.ts';
-import { createCommentReporter, markerOf } from '../../src/github/comment.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
+import { buildCommentMarker, createCommentReporter } from '../../src/github/comment.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, STORIES } from '../fakes/stories.ts';
 import { type Answer, aContext, type Call, commentStore, type FakeGitHub, playGitHub, within } from './server.ts';
@@ -20,7 +20,7 @@ const reporterAgainst = async (
   servers.push(server);
   const warnings: string[] = [];
   const reporter = createCommentReporter({
-    client: createClient({ token: 't', apiUrl: server.url, waits: within(2_000) }),
+    client: createGitHubClient({ token: 't', apiUrl: server.url, waits: within(2_000) }),
     context: aContext({ pullRequest: changes.pullRequest === undefined ? 7 : changes.pullRequest }),
     target: { namespace: 'shop', deployment: 'checkout' },
     isRequired: changes.isRequired ?? false,
@@ -167,6 +167,6 @@ describe('the pull request comment', () => {
   });
 
   test('has a marker that no name can break out of', () => {
-    expect(markerOf({ namespace: 'a-->', deployment: '<img>' })).toMatch(/^<!-- [^<>]* -->$/);
+    expect(buildCommentMarker({ namespace: 'a-->', deployment: '<img>' })).toMatch(/^<!-- [^<>]* -->$/);
   });
 });

@@ -1,7 +1,7 @@
 import { commentEvent } from '../../sandbox/github/events.ts';
 import { type Comment, type GitHub, startGitHub } from '../../sandbox/github/index.ts';
-import { createClient, type GitHubClient } from '../../src/github/client.ts';
-import { commentEventOf } from '../../src/github/comment-event.ts';
+import { createGitHubClient, type GitHubClient } from '../../src/github/client.ts';
+import { parseCommentEvent } from '../../src/github/comment-event.ts';
 import type { RunContext } from '../../src/github/context.ts';
 import { aContext, within } from './server.ts';
 
@@ -23,7 +23,7 @@ export const empty = (github: GitHub): void => {
 };
 
 export const clientOf = (github: GitHub): GitHubClient =>
-  createClient({ token: github.token, apiUrl: github.url, waits: within(20_000), retryMs: 1 });
+  createGitHubClient({ token: github.token, apiUrl: github.url, waits: within(20_000), retryMs: 1 });
 
 export const saying = (github: GitHub, body: string, author = 'mona'): Comment =>
   github.say({ issue: 7, body, author, at: WRITTEN_AT });
@@ -35,5 +35,5 @@ export const contextOf = (comment: Comment, changes: Parameters<typeof commentEv
     repository: { owner: 'acme', name: 'checkout' },
     pullRequest: comment.issue,
     origin: 'unknown',
-    comment: commentEventOf(commentEvent(comment, changes).payload),
+    comment: parseCommentEvent(commentEvent(comment, changes).payload),
   });

@@ -15,8 +15,8 @@ afterEach(async () => {
 /** Proxies are read from the environment when the library is loaded: a process of its own. */
 const callFrom = (apiUrl: string, environment: Record<string, string>): Promise<string> => {
   const client = pathToFileURL(join(process.cwd(), 'src/github/client.ts')).href;
-  const script = `const { createClient } = await import(${JSON.stringify(client)});
-    const answer = await createClient({ token: 't', apiUrl: ${JSON.stringify(apiUrl)}, timeoutMs: 5000, retryMs: 1 }).call('GET /user', {});
+  const script = `const { createGitHubClient } = await import(${JSON.stringify(client)});
+    const answer = await createGitHubClient({ token: 't', apiUrl: ${JSON.stringify(apiUrl)}, timeoutMs: 5000, retryMs: 1 }).call('GET /user', {});
     process.stdout.write(JSON.stringify(answer));`;
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, ['--input-type=module', '-e', script], {

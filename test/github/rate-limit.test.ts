@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createRateLimit } from '../../src/github/client.ts';
+import { createRateLimitTracker } from '../../src/github/client.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 
@@ -21,7 +21,7 @@ test.each([
   ['an hour at most', { 'retry-after': '999999' }, true, 3_601],
   ['nothing while requests remain', primary(1), false, null],
 ])('the client waits for %s', (_, headers, isLimited, seconds) => {
-  const limit = createRateLimit(() => NOW);
+  const limit = createRateLimitTracker(() => NOW);
 
   limit.observe(headers, isLimited);
 
@@ -30,7 +30,7 @@ test.each([
 
 test('the rate limit is low below a tenth, until it resets', () => {
   let now = NOW;
-  const limit = createRateLimit(() => now);
+  const limit = createRateLimitTracker(() => now);
 
   limit.observe(primary(100), false);
   const atTenth = limit.isLow();

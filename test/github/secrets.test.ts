@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { createLog } from '../../src/action/runner/log.ts';
-import { createClient } from '../../src/github/client.ts';
-import { pieceRedactor } from '../../src/util/redact.ts';
+import { createActionLog } from '../../src/action/runner/log.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
+import { createSecretFragmentRedactor } from '../../src/util/redact.ts';
 import { startServer } from '../adapters/http/server.ts';
 
 const TOKEN = 'ghs_Xk29fLq7Zw01mNb4RtYu';
@@ -17,7 +17,7 @@ const messageWith = async (token: string): Promise<string> => {
     response.writeHead(401, { 'content-type': 'application/json' }).end(JSON.stringify({ message }));
   });
   closing.push(server.close);
-  const answer = await createClient({ token, apiUrl: server.origin, retryMs: 1 }).call('GET /user', {});
+  const answer = await createGitHubClient({ token, apiUrl: server.origin, retryMs: 1 }).call('GET /user', {});
   return answer.ok ? '' : answer.problem.message;
 };
 
@@ -36,7 +36,7 @@ describe('the token for GitHub', () => {
 
 test('no line of the log has a piece of a secret, whatever kind of line it is', () => {
   const lines: string[] = [];
-  const log = createLog((line) => lines.push(line), pieceRedactor([TOKEN]));
+  const log = createActionLog((line) => lines.push(line), createSecretFragmentRedactor([TOKEN]));
   const text = `about ${TOKEN.slice(2)}`;
 
   log.headline(text);

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { RunContext } from '../../src/github/context.ts';
-import { createWaits, WAIT_LIMITS, type Waits } from '../../src/github/time-budget.ts';
+import { createGitHubTimeouts, GITHUB_TIME_LIMITS, type GitHubTimeouts } from '../../src/github/time-budget.ts';
 
 export interface Call {
   readonly method: string;
@@ -33,7 +33,8 @@ const bodyOf = async (request: IncomingMessage): Promise<Call['body']> => {
 };
 
 /** So long an answer may take that no part of a job waits for. */
-export const within = (unawaitedMs: number): Waits => createWaits({ ...WAIT_LIMITS, unawaitedMs });
+export const within = (unawaitedMs: number): GitHubTimeouts =>
+  createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, unawaitedMs });
 
 /** GitHub as this test wants it: one function answers every call. */
 export const playGitHub = async (answer: (call: Call) => Answer): Promise<FakeGitHub> => {

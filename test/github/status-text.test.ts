@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { failureIn, isInterim, withoutSubject } from '../../src/github/status-text.ts';
-import { statusDescription } from '../../src/report/headline.ts';
+import { isInterimStatusText, parseFailureOutcome, withoutDeploymentPrefix } from '../../src/github/status-text.ts';
+import { formatCommitStatusDescription } from '../../src/report/headline.ts';
 import { ALL_STORIES } from '../notifiers/world.ts';
 
 const read = (description: string): string => {
-  const text = withoutSubject(description);
-  return isInterim(text) ? 'interim' : failureIn(text);
+  const text = withoutDeploymentPrefix(description);
+  return isInterimStatusText(text) ? 'interim' : parseFailureOutcome(text);
 };
 
 describe('a commit status is read back', () => {
@@ -31,6 +31,6 @@ describe('a commit status is read back', () => {
   ])('as this version writes it: %s', (name, expected) => {
     const story = ALL_STORIES[name];
 
-    expect(story && read(statusDescription(story.situation, story.now))).toBe(expected);
+    expect(story && read(formatCommitStatusDescription(story.situation, story.now))).toBe(expected);
   });
 });

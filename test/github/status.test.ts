@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createClient } from '../../src/github/client.ts';
-import { resolveContext } from '../../src/github/context.ts';
-import { createStatusReporter } from '../../src/github/status.ts';
-import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
+import { resolvePullRequestHead } from '../../src/github/context.ts';
+import { createCommitStatusReporter } from '../../src/github/status.ts';
+import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, STORIES } from '../fakes/stories.ts';
 import { aContext, type FakeGitHub, playGitHub } from './server.ts';
@@ -15,8 +15,8 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 const reporter = () =>
-  createStatusReporter({
-    client: createClient({ token: 't', apiUrl: server.url }),
+  createCommitStatusReporter({
+    client: createGitHubClient({ token: 't', apiUrl: server.url }),
     context: aContext(),
     target: { namespace: 'shop', deployment: 'checkout' },
     now: () => at('10:04:39'),
@@ -25,7 +25,7 @@ const reporter = () =>
     met: async () => {},
   });
 
-const stateOf = async (outcome: Outcome): Promise<unknown> => {
+const stateOf = async (outcome: RunOutcome): Promise<unknown> => {
   await reporter().conclude(outcome, [], []);
   return server.calls.at(-1)?.body['state'];
 };
@@ -49,8 +49,8 @@ describe('the commit status', () => {
         ? { status: 200, body: { head: { sha: 'head', repo: { full_name: 'acme/shop' } } } }
         : { status: 201 },
     );
-    const commented = createStatusReporter({
-      client: createClient({ token: 't', apiUrl: github.url }),
+    const commented = createCommitStatusReporter({
+      client: createGitHubClient({ token: 't', apiUrl: github.url }),
       context: aContext({ origin: 'unknown', sha: 'tip of main' }),
       target: { namespace: 'shop', deployment: 'checkout' },
       now: () => 0,
@@ -68,8 +68,8 @@ describe('the commit status', () => {
   test('says how it ended', async () => {
     expect(await stateOf({ kind: 'finished', rollout: promoted })).toBe('success');
     expect(await stateOf({ kind: 'finished', rollout: rolledBack })).toBe('failure');
-    expect(await stateOf(STORIES['halted-promoting']?.situation as Outcome)).toBe('error');
-    expect(await stateOf(STORIES['rejected-by-config']?.situation as Outcome)).toBe('failure');
+    expect(await stateOf(STORIES['halted-promoting']?.situation as RunOutcome)).toBe('error');
+    expect(await stateOf(STORIES['rejected-by-config']?.situation as RunOutcome)).toBe('failure');
   });
 
   test.each([
@@ -82,8 +82,8 @@ describe('the commit status', () => {
   });
 
   test('is left alone by a plan and by a run that found the lock held', async () => {
-    await reporter().conclude(STORIES['planned']?.situation as Outcome, [], []);
-    await reporter().conclude(STORIES['lock-held']?.situation as Outcome, [], []);
+    await reporter().conclude(STORIES['planned']?.situation as RunOutcome, [], []);
+    await reporter().conclude(STORIES['lock-held']?.situation as RunOutcome, [], []);
 
     expect(server.calls).toEqual([]);
   });
@@ -101,7 +101,7 @@ describe('a comment’s event', () => {
   const commented = aContext({ origin: 'unknown', sha: 'tip of main' });
   const resolvedBy = async (pull: unknown) => {
     const github = await playGitHub(() => ({ status: 200, body: pull }));
-    const context = await resolveContext(createClient({ token: 't', apiUrl: github.url }), commented);
+    const context = await resolvePullRequestHead(createGitHubClient({ token: 't', apiUrl: github.url }), commented);
     await github.close();
     return context;
   };
@@ -120,6 +120,6 @@ describe('a comment’s event', () => {
 
   test('stays unknown when GitHub does not say', async () => {
     expect(await resolvedBy({})).toEqual(commented);
-    expect(await resolveContext(null, commented)).toEqual(commented);
+    expect(await resolvePullRequestHead(null, commented)).toEqual(commented);
   });
 });

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createClient } from '../../src/github/client.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
 import { withPullRequest } from '../../src/github/comment.ts';
-import { commentEventOf } from '../../src/github/comment-event.ts';
+import { parseCommentEvent } from '../../src/github/comment-event.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import { buildReporters } from '../../src/github/reporters.ts';
-import type { Outcome } from '../../src/rollout/model/outcome.ts';
-import { rejection } from '../../src/rollout/model/rejection.ts';
+import { buildGitHubReporters } from '../../src/github/reporters.ts';
+import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
+import { buildRejection } from '../../src/rollout/model/rejection.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aPlan, at } from '../fakes/rollout.ts';
 import { promoted } from '../fakes/stories.ts';
@@ -19,9 +19,9 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-const client = () => createClient({ token: 't', apiUrl: server.url, waits: within(2_000), retryMs: 1 });
+const client = () => createGitHubClient({ token: 't', apiUrl: server.url, waits: within(2_000), retryMs: 1 });
 const reportersIn = (context: RunContext, steers: boolean) =>
-  buildReporters({
+  buildGitHubReporters({
     client: client(),
     context,
     settings: {
@@ -34,7 +34,7 @@ const reportersIn = (context: RunContext, steers: boolean) =>
     now: () => at('10:04:39'),
     warn: () => {},
   });
-const conclude = async (context: RunContext, outcome: Outcome, steers = true): Promise<void> => {
+const conclude = async (context: RunContext, outcome: RunOutcome, steers = true): Promise<void> => {
   for (const reporter of reportersIn(context, steers).all) await reporter.conclude(outcome, [], []);
 };
 const written = () =>
@@ -42,7 +42,7 @@ const written = () =>
 
 const commentedContext = aContext({
   event: 'issue_comment',
-  comment: commentEventOf({ action: 'created', issue: { number: 7, pull_request: {} }, comment: { id: 1 } }),
+  comment: parseCommentEvent({ action: 'created', issue: { number: 7, pull_request: {} }, comment: { id: 1 } }),
 });
 
 /** A scheduled run on the tip of the default branch. */
@@ -54,7 +54,7 @@ const begunBy = (run: Partial<Rollout['plan']['run']>): Rollout => {
 
 describe('a run that steers', () => {
   test.each([
-    ['a refused command', rejection('command-refused', 'no')],
+    ['a refused command', buildRejection('command-refused', 'no')],
     [
       'a command that was handed over',
       { kind: 'accepted', reason: { code: 'handed-over', text: 'x', metric: null }, rollouts: [], failed: false },
@@ -76,15 +76,15 @@ describe('a run that steers', () => {
     async (code) => {
       const { comment } = commentedContext;
 
-      await conclude(commentedContext, rejection(code, 'no'), false);
+      await conclude(commentedContext, buildRejection(code, 'no'), false);
       expect(server.calls).toEqual([]);
-      await conclude({ ...commentedContext, comment: null, origin: 'same' }, rejection(code, 'no'), false);
+      await conclude({ ...commentedContext, comment: null, origin: 'same' }, buildRejection(code, 'no'), false);
       expect([comment === null, written().length]).toEqual([false, 2]);
     },
   );
 
   test('is not what a release is: that reports its rejection', async () => {
-    await conclude(aContext(), rejection('invalid-config', 'no'), false);
+    await conclude(aContext(), buildRejection('invalid-config', 'no'), false);
 
     expect(written()).toHaveLength(2);
   });
@@ -122,7 +122,7 @@ describe('the pull request of a run', () => {
   const answering = async (status: number, body: unknown) => {
     const github = await playGitHub(() => ({ status, body }));
     const context = aContext({ pullRequest: null });
-    const found = await withPullRequest(createClient({ token: 't', apiUrl: github.url, retryMs: 1 }), context);
+    const found = await withPullRequest(createGitHubClient({ token: 't', apiUrl: github.url, retryMs: 1 }), context);
     await github.close();
     return [found.pullRequest, github.calls.length];
   };
@@ -140,7 +140,7 @@ describe('the pull request of a run', () => {
     const github = await playGitHub(() => ({ status: 200, hang: true }));
     const context = aContext({ pullRequest: null });
 
-    const impatient = createClient({ token: 't', apiUrl: github.url, waits: within(50), retryMs: 1 });
+    const impatient = createGitHubClient({ token: 't', apiUrl: github.url, waits: within(50), retryMs: 1 });
 
     expect(await withPullRequest(impatient, context)).toEqual(context);
     await github.close();

@@ -1,11 +1,11 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { GitHub } from '../../sandbox/github/index.ts';
-import { actorOf, findActor } from '../../src/github/actor.ts';
+import { authorizeCommandActor, getTriggeringActor } from '../../src/github/actor.ts';
 import type { GitHubClient } from '../../src/github/client.ts';
-import { openThread } from '../../src/github/command-reply.ts';
+import { openCommandThread } from '../../src/github/command-reply.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import type { Outcome } from '../../src/rollout/model/outcome.ts';
-import { rejection } from '../../src/rollout/model/rejection.ts';
+import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
+import { buildRejection } from '../../src/rollout/model/rejection.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { clientOf, contextOf, empty, openGitHub, saying } from './commented.ts';
@@ -21,7 +21,7 @@ afterAll(() => held.github.stop());
 
 const threadOn = (context: RunContext, command = 'abort', client: GitHubClient | null = clientOf(held.github)) => {
   const warnings: string[] = [];
-  const thread = openThread({
+  const thread = openCommandThread({
     client,
     context,
     command,
@@ -32,8 +32,8 @@ const threadOn = (context: RunContext, command = 'abort', client: GitHubClient |
 };
 const reactions = () => held.github.reactions.map(({ content }) => content);
 const answers = () => held.github.comments.filter(({ author }) => author.endsWith('[bot]')).map(({ body }) => body);
-const finished = (phase: Rollout['phase']): Outcome => ({ kind: 'finished', rollout: aRollout({ phase }) });
-const handedOver: Outcome = {
+const finished = (phase: Rollout['phase']): RunOutcome => ({ kind: 'finished', rollout: aRollout({ phase }) });
+const handedOver: RunOutcome = {
   kind: 'accepted',
   reason: { code: 'handed-over', text: 'the run that holds the lock has it', metric: null },
   rollouts: [],
@@ -42,15 +42,17 @@ const handedOver: Outcome = {
 
 describe('who asks', () => {
   test('is whoever started this attempt, not who started the first', () => {
-    expect(actorOf(aContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
-    expect(actorOf(aContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
-    expect(actorOf(aContext({ actor: null, triggeringActor: null }))).toBeNull();
+    expect(getTriggeringActor(aContext({ actor: 'mona', triggeringActor: 'hubot' }))).toBe('hubot');
+    expect(getTriggeringActor(aContext({ actor: 'mona', triggeringActor: null }))).toBe('mona');
+    expect(getTriggeringActor(aContext({ actor: null, triggeringActor: null }))).toBeNull();
   });
 
   test.each(['workflow_dispatch', 'schedule', 'push', 'workflow_run', ''])(
     'in a job of the event %j is taken at its word',
     async (event) => {
-      expect(await findActor(aContext({ event }), null, 'abort')).toEqual({ ok: { by: 'mona', comment: null } });
+      expect(await authorizeCommandActor(aContext({ event }), null, 'abort')).toEqual({
+        ok: { by: 'mona', comment: null },
+      });
     },
   );
 
@@ -63,7 +65,7 @@ describe('who asks', () => {
     'gollum',
     'new_event',
   ])('in an event that anybody can cause, %s, is not', async (event) => {
-    expect(await findActor(aContext({ event }), clientOf(held.github), 'status')).toEqual({
+    expect(await authorizeCommandActor(aContext({ event }), clientOf(held.github), 'status')).toEqual({
       refused: { code: 'untrusted-event', text: expect.stringContaining(`\`${event}\``), metric: null },
     });
   });
@@ -71,7 +73,7 @@ describe('who asks', () => {
   test.each(['fork', 'unknown'] as const)('from a pull request of origin %s is refused', async (origin) => {
     const context = aContext({ event: 'pull_request_target', origin });
 
-    expect(await findActor(context, clientOf(held.github), 'abort')).toMatchObject({
+    expect(await authorizeCommandActor(context, clientOf(held.github), 'abort')).toMatchObject({
       refused: { code: 'untrusted-event' },
     });
   });
@@ -79,20 +81,20 @@ describe('who asks', () => {
   test('in a comment is proven, also on a fork’s pull request', async () => {
     const comment = saying(held.github, '/canary abort');
 
-    expect(await findActor(contextOf(comment), clientOf(held.github), 'abort')).toMatchObject({
+    expect(await authorizeCommandActor(contextOf(comment), clientOf(held.github), 'abort')).toMatchObject({
       ok: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 
   test('in a comment for a rollback is told where to start it, and nothing else', async () => {
     const context = contextOf(saying(held.github, '/canary rollback'));
-    const asker = await findActor(context, clientOf(held.github), 'rollback');
+    const asker = await authorizeCommandActor(context, clientOf(held.github), 'rollback');
 
     expect(asker).toEqual({
       refused: { code: 'command-refused', text: expect.stringContaining(context.workflowUrl ?? '-'), metric: null },
     });
     if ('ok' in asker) return;
-    await threadOn(context, 'rollback').thread.conclude(rejection(asker.refused.code, asker.refused.text));
+    await threadOn(context, 'rollback').thread.conclude(buildRejection(asker.refused.code, asker.refused.text));
     expect(answers()).toEqual([
       expect.stringContaining(
         'manually: [this workflow](https://example.invalid/acme/shop/actions/workflows/chatops.yml).',
@@ -104,7 +106,7 @@ describe('who asks', () => {
     held.github.roles['mona'] = 'read';
     const context = contextOf(saying(held.github, '/canary rollback'));
 
-    expect(await findActor(context, clientOf(held.github), 'rollback')).toMatchObject({
+    expect(await authorizeCommandActor(context, clientOf(held.github), 'rollback')).toMatchObject({
       refused: { text: expect.stringContaining('role `read`') },
     });
   });
@@ -149,7 +151,7 @@ describe('the answer to a comment', () => {
 
   test('that is a refusal says why, in one short comment', async () => {
     const { thread } = threadOn(contextOf(saying(held.github, '/canary abort')));
-    await thread.conclude(rejection('command-refused', 'mona has the role `read`; it takes `write` or more.'));
+    await thread.conclude(buildRejection('command-refused', 'mona has the role `read`; it takes `write` or more.'));
 
     expect(reactions()).toEqual(['-1']);
     expect(answers()).toEqual([
@@ -160,7 +162,7 @@ describe('the answer to a comment', () => {
   test('shows hostile text as text', async () => {
     const { thread } = threadOn(contextOf(saying(held.github, '/canary abort')));
     await thread.conclude(
-      rejection('command-refused', '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort'),
+      buildRejection('command-refused', '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort'),
     );
 
     const [body = ''] = answers();
@@ -174,7 +176,7 @@ describe('the answer to a comment', () => {
     });
     const { thread, warnings } = threadOn(contextOf(saying(held.github, '/canary abort')));
     thread.seen();
-    await thread.conclude(rejection('command-refused', 'no'));
+    await thread.conclude(buildRejection('command-refused', 'no'));
 
     expect(warnings).toEqual([expect.stringMatching(/comment.*pull-requests: write/)]);
     expect(held.github.requests).toHaveLength(1);
@@ -183,7 +185,7 @@ describe('the answer to a comment', () => {
   test('to a comment that is gone is still written in the thread', async () => {
     const { thread, warnings } = threadOn(contextOf(saying(held.github, '/canary abort')));
     held.github.comments.length = 0;
-    await thread.conclude(rejection('command-refused', 'the comment is not there any more'));
+    await thread.conclude(buildRejection('command-refused', 'the comment is not there any more'));
 
     expect(answers()).toHaveLength(1);
     expect(warnings).toEqual([]);
@@ -196,7 +198,7 @@ describe('the answer to a comment', () => {
   ] as const)('to %s is silence', async (_, contextIn) => {
     const { thread } = threadOn(contextIn(held.github));
     thread.seen();
-    await thread.conclude(rejection('untrusted-event', 'no'));
+    await thread.conclude(buildRejection('untrusted-event', 'no'));
 
     expect(held.github.requests).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { createClient } from '../../src/github/client.ts';
-import { buildReporters } from '../../src/github/reporters.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
+import { buildGitHubReporters } from '../../src/github/reporters.ts';
 import { aRollout, at } from '../fakes/rollout.ts';
 import { promoted } from '../fakes/stories.ts';
 import { type Answer, aContext, type FakeGitHub, playGitHub, within } from './server.ts';
@@ -14,8 +14,14 @@ afterEach(async () => {
 /** `timeoutMs`: short only where no answer will come; a busy machine answers late. */
 const wholeRun = async (apiUrl: string, timeoutMs = 10_000) => {
   const warnings: string[] = [];
-  const { all, commentUrl } = buildReporters({
-    client: createClient({ token: 'secret-token', apiUrl, waits: within(timeoutMs), patienceMs: 1_000, retryMs: 5 }),
+  const { all, commentUrl } = buildGitHubReporters({
+    client: createGitHubClient({
+      token: 'secret-token',
+      apiUrl,
+      waits: within(timeoutMs),
+      patienceMs: 1_000,
+      retryMs: 5,
+    }),
     context: aContext(),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout' },
@@ -114,7 +120,7 @@ describe('GitHub in trouble', () => {
     });
     servers.push(server);
 
-    const answer = await createClient({ token: 't', apiUrl: server.url }).call('GET /user', {});
+    const answer = await createGitHubClient({ token: 't', apiUrl: server.url }).call('GET /user', {});
 
     expect(answer).toEqual({ ok: true, value: [] });
     expect(calls).toBe(2);
@@ -127,11 +133,14 @@ describe('GitHub in trouble', () => {
     const server = await playGitHub(() => ({ status: 500 }));
     servers.push(server);
 
-    await createClient({ token: 't', apiUrl: server.url, retryMs: 1 }).call(`POST /repos/{owner}/{repo}/${route}`, {
-      owner: 'a',
-      repo: 'b',
-      sha: 'c',
-    });
+    await createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }).call(
+      `POST /repos/{owner}/{repo}/${route}`,
+      {
+        owner: 'a',
+        repo: 'b',
+        sha: 'c',
+      },
+    );
 
     expect(server.calls).toHaveLength(calls);
   });
@@ -139,7 +148,7 @@ describe('GitHub in trouble', () => {
   test('without a token there is one warning, and the summary is still written', () => {
     const warnings: string[] = [];
 
-    const { all } = buildReporters({
+    const { all } = buildGitHubReporters({
       client: null,
       context: aContext(),
       settings: {

@@ -2,14 +2,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createClient } from '../../src/github/client.ts';
-import { openThread } from '../../src/github/command-reply.ts';
-import { markerOf } from '../../src/github/comment.ts';
-import { commentEventOf } from '../../src/github/comment-event.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
+import { openCommandThread } from '../../src/github/command-reply.ts';
+import { buildCommentMarker } from '../../src/github/comment.ts';
+import { parseCommentEvent } from '../../src/github/comment-event.ts';
 import type { RunContext } from '../../src/github/context.ts';
-import { buildReporters } from '../../src/github/reporters.ts';
-import { contextOf } from '../../src/github/status.ts';
-import { rejection } from '../../src/rollout/model/rejection.ts';
+import { buildGitHubReporters } from '../../src/github/reporters.ts';
+import { buildCommitStatusName } from '../../src/github/status.ts';
+import { buildRejection } from '../../src/rollout/model/rejection.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aPlan, aRollout, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack } from '../fakes/stories.ts';
@@ -63,8 +63,8 @@ interface RunOptions {
 const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
   const warnings: string[] = [];
   const marks = Array.isArray(mark) ? [...mark] : [mark];
-  const { all, reportPath } = buildReporters({
-    client: createClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
+  const { all, reportPath } = buildGitHubReporters({
+    client: createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
     context: aContext({ temporary: folder, ...context }),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout', ...(cluster === undefined ? {} : { cluster }) },
@@ -88,7 +88,8 @@ const aRun = ({ mark = null, cluster, context = {} }: RunOptions) => {
     report: (step = 2) => Promise.all(all.map((reporter) => reporter.report(named(aRollout({ step })), []))),
     end: (rollout: Rollout) => endAsSaved(named(rollout)),
     endAsSaved,
-    reject: () => Promise.all(all.map((one) => one.conclude(rejection('cluster-unreachable', 'no answer'), [], []))),
+    reject: () =>
+      Promise.all(all.map((one) => one.conclude(buildRejection('cluster-unreachable', 'no answer'), [], []))),
   };
 };
 
@@ -295,15 +296,15 @@ describe('a cluster with a name', () => {
         issue_url: 'https://api.example.invalid/repos/acme/shop/issues/7',
       },
     };
-    const thread = openThread({
-      client: createClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
-      context: aContext({ event: 'issue_comment', comment: commentEventOf(payload) }),
+    const thread = openCommandThread({
+      client: createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
+      context: aContext({ event: 'issue_comment', comment: parseCommentEvent(payload) }),
       command: 'abort',
       cluster: 'us-east',
       now: () => at('10:04:39'),
       warn: () => {},
     });
-    await thread.conclude(rejection('no-rollout', 'no rollout of shop/checkout is open'));
+    await thread.conclude(buildRejection('no-rollout', 'no rollout of shop/checkout is open'));
 
     expect(store.comments.map(({ body }) => body)).toEqual([expect.stringContaining('was refused in us-east: no')]);
   });
@@ -322,13 +323,13 @@ describe('a cluster with a name', () => {
   ];
 
   test('shares neither marker nor status with any other', () => {
-    expect(new Set(PLACES.map(markerOf)).size).toBe(PLACES.length);
-    expect(new Set(PLACES.map(contextOf)).size).toBe(PLACES.length);
-    expect(Math.max(...PLACES.map((place) => contextOf(place).length))).toBeLessThanOrEqual(255);
+    expect(new Set(PLACES.map(buildCommentMarker)).size).toBe(PLACES.length);
+    expect(new Set(PLACES.map(buildCommitStatusName)).size).toBe(PLACES.length);
+    expect(Math.max(...PLACES.map((place) => buildCommitStatusName(place).length))).toBeLessThanOrEqual(255);
   });
 
   test('cannot break out of the marker, whatever a saved rollout says', () => {
-    expect(markerOf({ ...{ namespace: 'a', deployment: 'b' }, cluster: '--> <img>\n\ud800' })).toMatch(
+    expect(buildCommentMarker({ ...{ namespace: 'a', deployment: 'b' }, cluster: '--> <img>\n\ud800' })).toMatch(
       /^<!-- [A-Za-z0-9_.:/@]*(?:-[A-Za-z0-9_.:/@]+)* -->$/,
     );
   });

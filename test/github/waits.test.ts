@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { createWaits, type Waits } from '../../src/github/time-budget.ts';
+import { createGitHubTimeouts, type GitHubTimeouts } from '../../src/github/time-budget.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
@@ -11,7 +11,7 @@ afterEach(() => {
 const seconds = (): number => performance.now() / 1000;
 
 /** A request that GitHub answers after so long, or never; whether it did in time. */
-const ask = (waits: Waits, answersAfterMs = Number.POSITIVE_INFINITY): Promise<boolean> =>
+const ask = (waits: GitHubTimeouts, answersAfterMs = Number.POSITIVE_INFINITY): Promise<boolean> =>
   waits
     .request(
       (signal) =>
@@ -29,7 +29,7 @@ const ask = (waits: Waits, answersAfterMs = Number.POSITIVE_INFINITY): Promise<b
     );
 
 /** How long a job stood still for it. */
-const standing = async (waits: Waits, work: () => Promise<unknown>): Promise<number> => {
+const standing = async (waits: GitHubTimeouts, work: () => Promise<unknown>): Promise<number> => {
   const from = seconds();
   let until = from;
   const done = waits.during(work).then(() => {
@@ -42,7 +42,7 @@ const standing = async (waits: Waits, work: () => Promise<unknown>): Promise<num
 
 describe('a job waits for GitHub', () => {
   test('four and a half seconds in all when it never answers: at the start and at the end, whatever is asked', async () => {
-    const waits = createWaits();
+    const waits = createGitHubTimeouts();
 
     const start = await standing(waits, () => ask(waits));
     const underWay = ask(waits);
@@ -58,7 +58,7 @@ describe('a job waits for GitHub', () => {
   });
 
   test('the same when it fell silent at the end, and the last word is still sent', async () => {
-    const waits = createWaits();
+    const waits = createGitHubTimeouts();
     let last = false;
     const underWay = ask(waits);
 
@@ -71,7 +71,7 @@ describe('a job waits for GitHub', () => {
   });
 
   test('as long as it takes when it is merely slow', async () => {
-    const waits = createWaits();
+    const waits = createGitHubTimeouts();
     const answers: boolean[] = [];
 
     const stood = await standing(waits, async () => {
@@ -83,7 +83,7 @@ describe('a job waits for GitHub', () => {
   });
 
   test('as long as ever when it was silent before, and has answered since', async () => {
-    const waits = createWaits();
+    const waits = createGitHubTimeouts();
     await standing(waits, () => ask(waits));
     const back = ask(waits, 8_000);
     await vi.advanceTimersByTimeAsync(8_000);
@@ -94,7 +94,7 @@ describe('a job waits for GitHub', () => {
   });
 
   test('not at all during a rollout, when an answer may take ten seconds', async () => {
-    const waits = createWaits();
+    const waits = createGitHubTimeouts();
 
     const answers = Promise.all([ask(waits, 9_900), ask(waits, 10_100)]);
     await vi.advanceTimersByTimeAsync(11_000);

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { type GitHub, type GitHubOptions, startGitHub } from '../../sandbox/github/index.ts';
-import { readWorkflowFile } from '../../src/config/release/workflow-file.ts';
-import { createClient } from '../../src/github/client.ts';
-import { createWorkflows, ownRef } from '../../src/github/workflows.ts';
-import type { WorkflowQuestion, Workflows } from '../../src/ports/workflows.ts';
+import { parseWorkflowFile } from '../../src/config/release/workflow-file.ts';
+import { createGitHubClient } from '../../src/github/client.ts';
+import { createWorkflowsClient, readDispatchableRef } from '../../src/github/workflows.ts';
+import type { WorkflowRunRequest, Workflows } from '../../src/ports/workflows.ts';
 
 const held: GitHub[] = [];
 afterEach(async () => {
@@ -23,15 +23,15 @@ const workflowsOf = async (
   const github = await startGitHub(options);
   held.push(github);
   const { url: apiUrl, serverUrl, token } = github;
-  const client = createClient({ token, apiUrl, retryMs: 1 });
+  const client = createGitHubClient({ token, apiUrl, retryMs: 1 });
   const repository = { owner: 'acme', name: 'checkout' };
   return {
     github,
-    workflows: createWorkflows({ client, apiUrl, serverUrl, repository, ref, parse: readWorkflowFile }),
+    workflows: createWorkflowsClient({ client, apiUrl, serverUrl, repository, ref, parse: parseWorkflowFile }),
   };
 };
 
-const question = (changes: Partial<WorkflowQuestion> = {}): WorkflowQuestion => ({
+const question = (changes: Partial<WorkflowRunRequest> = {}): WorkflowRunRequest => ({
   file: 'smoke.yml',
   ref: 'main',
   id: 'r1-1',
@@ -201,5 +201,5 @@ test.each([
   ['refs/heads/gh-readonly-queue/main/pr-7-0123', null],
   [undefined, null],
 ])('a run of %s starts workflows on %s', (ref, branch) => {
-  expect(ownRef(ref === undefined ? {} : { GITHUB_REF: ref })).toBe(branch);
+  expect(readDispatchableRef(ref === undefined ? {} : { GITHUB_REF: ref })).toBe(branch);
 });

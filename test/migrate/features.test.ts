@@ -1,9 +1,9 @@
 // Load tests, blue-green, session affinity, fast rollback, kept canaries, canary size and relative thresholds.
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { readSpec } from '../../src/config/read.ts';
-import { CATALOGUE } from '../../src/frontend/configure.ts';
-import { summaryOf } from '../../src/migrate/print/report.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { ADAPTER_CATALOG } from '../../src/frontend/configure.ts';
+import { renderMigrationSummary } from '../../src/migrate/print/report.ts';
 import { canary, configOf, fromObjects, inputsOf, ofArgo, ofFlagger, ROUTED, rollout, rowsOf } from './translated.ts';
 
 const WAIT = { pause: { duration: '2m' } };
@@ -48,7 +48,7 @@ describe("Flagger's load tester", () => {
 
     expect([configOf(read).load[0].path, inputsOf(read)['load-headers']]).toEqual(['/a', headers]);
     expect(rowsOf(read, 'by-hand')).toContain('webhooks[0]: ');
-    expect(summaryOf(read)).not.toContain('hunter2');
+    expect(renderMigrationSummary(read)).not.toContain('hunter2');
   });
 
   test.each([
@@ -68,7 +68,7 @@ describe("Flagger's load tester", () => {
 
     expect(configOf(read)).not.toHaveProperty('load');
     expect(rowsOf(read, 'by-hand')).toContain('webhooks[0]: ');
-    expect(summaryOf(read)).not.toContain('hunter2');
+    expect(renderMigrationSummary(read)).not.toContain('hunter2');
   });
 
   test('is a manual step for Knative', () => {
@@ -139,7 +139,7 @@ describe('skipping the analysis', () => {
     const [file = null, , workflow] = read.migrations[0]?.files ?? [];
     const { kubeconfig: _, ...inputs } = parse(workflow?.text ?? '').jobs.rollback.steps[1].with;
 
-    expect(readSpec({ inputs, unknownInputs: [], file }, CATALOGUE)).toMatchObject({
+    expect(parseConfigToSpec({ inputs, unknownInputs: [], file }, ADAPTER_CATALOG)).toMatchObject({
       spec: { command: 'rollback', deployment: 'web', namespace: 'shop', steps: [{ weight: 10_000 }] },
     });
     expect(inputsOf(read)).not.toHaveProperty('skip-analysis');

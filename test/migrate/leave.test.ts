@@ -1,15 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { scriptOf, word } from '../../src/migrate/leave/order.ts';
-import { sourceOf } from '../../src/migrate/read/sources.ts';
-import { translate } from '../../src/migrate/translate.ts';
+import { quoteForPosixShell, renderCutoverScript } from '../../src/migrate/leave/order.ts';
+import { createSourceObject } from '../../src/migrate/read/sources.ts';
+import { convertAllReleases } from '../../src/migrate/translate.ts';
 import { canary, objectOf, podsOf, REQUEST, ROUTED, rollout } from './translated.ts';
 
 /** All that is said about leaving. That the scripts do what they say shows on the real controllers: e2e/suites/migrate/. */
 const printed = (objects: Readonly<Record<string, object>>): string => {
-  const leaving = translate({ sources: Object.values(objects).map((one) => sourceOf(one)), skipped: [] }, REQUEST)
-    .migrations[0]?.leaving;
+  const leaving = convertAllReleases(
+    { sources: Object.values(objects).map((one) => createSourceObject(one)), skipped: [] },
+    REQUEST,
+  ).migrations[0]?.leaving;
   if (!leaving?.ok) return `no order: ${leaving?.problem}`;
-  return `${[...leaving.value.before, scriptOf(leaving.value), ...leaving.value.after].join('\n\n')}\n`;
+  return `${[...leaving.value.before, renderCutoverScript(leaving.value), ...leaving.value.after].join('\n\n')}\n`;
 };
 
 const SECRET = { env: [{ name: 'KEY', value: 'opensesame' }] };
@@ -129,5 +131,5 @@ describe('leaving Argo Rollouts', () => {
 });
 
 test('text of the cluster is one word for the shell', () => {
-  expect(word("a'; $(b)")).toBe(String.raw`'a'\''; $(b)'`);
+  expect(quoteForPosixShell("a'; $(b)")).toBe(String.raw`'a'\''; $(b)'`);
 });

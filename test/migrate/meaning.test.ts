@@ -1,8 +1,12 @@
 // A translation keeps the meaning, or a row says that it does not.
 
 import { describe, expect, test } from 'vitest';
-import { readCondition } from '../../src/migrate/argo/condition.ts';
-import { givesOneSeries, isTotal, WIDER } from '../../src/migrate/metrics/prometheus.ts';
+import { parseArgoCondition } from '../../src/migrate/argo/condition.ts';
+import {
+  isSingleSeriesQuery,
+  isTrafficDependentTotal,
+  NARROWED_TO_CANARY_NOTE,
+} from '../../src/migrate/metrics/prometheus.ts';
 import { canary, configOf, fromObjects, ofArgo, ofFlagger, ROUTED, rollout, rowsOf } from './translated.ts';
 
 const address = 'http://p.monitoring:9090';
@@ -47,7 +51,7 @@ describe('how many bad measurements roll back', () => {
 });
 
 test.each([0, 0.5, -0.5, 1, 1e-9, 2e9])('a strict limit of %d excludes that number, and little else', (than) => {
-  const [below, above] = ['<', '>'].map((sign) => readCondition(`result[0] ${sign} ${than}`, false));
+  const [below, above] = ['<', '>'].map((sign) => parseArgoCondition(`result[0] ${sign} ${than}`, false));
   const { max = than, min = than } = { ...(below?.ok && below.value.limits), ...(above?.ok && above.value.limits) };
 
   expect([max < than, than < min]).toEqual([true, true]);
@@ -93,7 +97,7 @@ describe('a query that was not about the canary alone', () => {
     [byFlagger('max(queue{app="{{ target }}"})'), false],
     [byArgo(IN_BACKGROUND, [metricOf('', { provider: { datadog: { query: 'max:q{kube_service:web}' } } })]), true],
   ])('any other limit says that it now applies to the canary (%#)', (read, isSaid) =>
-    expect(rowsOf(read, 'changed').includes(WIDER)).toBe(isSaid),
+    expect(rowsOf(read, 'changed').includes(NARROWED_TO_CANARY_NOTE)).toBe(isSaid),
   );
 
   test.each([
@@ -120,7 +124,7 @@ describe('a query that was not about the canary alone', () => {
     ['1 - (sum(a) / sum(b))', false],
     ['avg(a)', false],
     ['histogram_quantile(0.5, sum by (le) (rate(a[1m])))', false],
-  ])('%s is a total: %s', (query, expected) => expect(isTotal(query)).toBe(expected));
+  ])('%s is a total: %s', (query, expected) => expect(isTrafficDependentTotal(query)).toBe(expected));
 });
 
 describe('a query with several series', () => {
@@ -163,7 +167,7 @@ describe('a query with several series', () => {
     ['sum without (pod) (a)', false],
     ['abs(a) / sum(b)', false],
     ['topk(3, a)', false],
-  ])('%s gives one series: %s', (query, expected) => expect(givesOneSeries(query)).toBe(expected));
+  ])('%s gives one series: %s', (query, expected) => expect(isSingleSeriesQuery(query)).toBe(expected));
 });
 
 describe("a query of Flagger's", () => {

@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { readCondition } from '../../src/migrate/argo/condition.ts';
-import { CANARY_HASH, forArms, READS_STABLE, STABLE_HASH } from '../../src/migrate/metrics/arms.ts';
-import { asCounted, reachable } from '../../src/migrate/metrics/prometheus.ts';
-import { logOf, summaryOf } from '../../src/migrate/print/report.ts';
+import { parseArgoCondition } from '../../src/migrate/argo/condition.ts';
+import {
+  CANARY_HASH_PLACEHOLDER,
+  READS_STABLE_REASON,
+  rewriteQueryForEitherVersion,
+  STABLE_HASH_PLACEHOLDER,
+} from '../../src/migrate/metrics/arms.ts';
+import { convertRatioToErrorCounters, toRunnerReachableUrl } from '../../src/migrate/metrics/prometheus.ts';
+import { renderMigrationLog, renderMigrationSummary } from '../../src/migrate/print/report.ts';
 import {
   canary,
   configOf,
@@ -29,7 +34,7 @@ describe('a condition of Argo', () => {
     ['result[0] != 0', true, { min: 0, max: 0 }],
     ['result[0] < 1', false, { max: 0.999999999 }],
   ])('%s (of failure: %s) is the range %o', (text, isOfFailure, limits) => {
-    const read = readCondition(text, isOfFailure);
+    const read = parseArgoCondition(text, isOfFailure);
 
     expect(read.ok && read.value.limits).toEqual(limits);
   });
@@ -43,7 +48,7 @@ describe('a condition of Argo', () => {
     'len(result) == 0',
     '!(result > 2)',
     'result * 100 > 5',
-  ])('%s is no range', (text) => expect(readCondition(text, false).ok).toBe(false));
+  ])('%s is no range', (text) => expect(parseArgoCondition(text, false).ok).toBe(false));
 });
 
 describe("a query for an engine's canary", () => {
@@ -56,7 +61,7 @@ describe("a query for an engine's canary", () => {
   };
 
   test.each([
-    [`x{hash="${CANARY_HASH}"}`, 'x{pod=~"{{pods}}"}'],
+    [`x{hash="${CANARY_HASH_PLACEHOLDER}"}`, 'x{pod=~"{{pods}}"}'],
     ['x{pod_name=~"web-.*"}', 'x{pod_name=~"{{pods}}"}'],
     ['x{app="front", namespace="web"}', 'x{pod=~"{{pods}}", namespace="web"}'],
     ['x{role="canary"}', 'x{pod=~"{{pods}}"}'],
@@ -65,7 +70,7 @@ describe("a query for an engine's canary", () => {
     ['traefik_x{service="web-web-canary-80@kubernetescrd"}', 'traefik_x{service="web-{{service}}-80@kubernetescrd"}'],
     ['envoy_x{backend=~"web-canary.*"}', 'envoy_x{backend=~"{{service}}.*", backend!~".*{{service}}-canary.*"}'],
   ])('%s is asked of each version as %s', (written, query) => {
-    expect(forArms(written, names)).toMatchObject({ value: { query } });
+    expect(rewriteQueryForEitherVersion(written, names)).toMatchObject({ value: { query } });
   });
 
   test.each([
@@ -76,20 +81,22 @@ describe("a query for an engine's canary", () => {
     'x{container="web"}',
     'nginx_ingress_x{service="web-canary"}',
   ])('%s is not guessed at', (written) => {
-    expect(forArms(written, names).ok).toBe(false);
+    expect(rewriteQueryForEitherVersion(written, names).ok).toBe(false);
   });
 
   test.each([
     'x{service="web-canary"} / x{service="web"}',
     'x{role="canary"} - x{role="stable"}',
     'x{app="web"} / y{deployment="web-primary"}',
-    `x{hash="${STABLE_HASH}"}`,
+    `x{hash="${STABLE_HASH_PLACEHOLDER}"}`,
   ])('%s never becomes a comparison of a version with itself', (written) =>
-    expect(forArms(written, names)).toEqual({ ok: false, problem: READS_STABLE }),
+    expect(rewriteQueryForEitherVersion(written, names)).toEqual({ ok: false, problem: READS_STABLE_REASON }),
   );
 
   test('does not go by a Service that both versions share', () => {
-    expect(forArms('istio_x{destination_service_name="web"}', { ...names, byPods: true })).toMatchObject({
+    expect(
+      rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, byPods: true }),
+    ).toMatchObject({
       value: { query: 'istio_x{destination_workload="{{deployment}}"}' },
     });
   });
@@ -104,7 +111,7 @@ describe('a share of one counter', () => {
     [`(1 - ${good} / ${all}) * 100`, { max: 2 }],
     [`1 - (${bad} or vector(0)) / (${all} > 0)`, { min: 0.98 }],
   ])('%s within %o counts failures', (query, limits) => {
-    expect(asCounted(query, limits)).toEqual({
+    expect(convertRatioToErrorCounters(query, limits)).toEqual({
       requests: 'r{a="b"}',
       failures: 'r{a="b", code=~"5.."}',
       ceiling: '2%',
@@ -117,7 +124,7 @@ describe('a share of one counter', () => {
     [`${bad} / ${good}`, { max: 0.02 }],
     [`${bad} / ${all?.replace('1m', '5m')}`, { max: 0.02 }],
     [`${good?.replace('}', ',path="/"}')} / ${all}`, { min: 0.9 }],
-  ])('%s within %o stays a query', (query, limits) => expect(asCounted(query, limits)).toBeNull());
+  ])('%s within %o stays a query', (query, limits) => expect(convertRatioToErrorCounters(query, limits)).toBeNull());
 });
 
 test.each([
@@ -125,7 +132,7 @@ test.each([
   ['https://example.com/prometheus', 'https://example.com/prometheus'],
   ['http://prometheus:9090', null],
   [`http://a.monitoring/\${{ secrets.X }}`, null],
-])('the address %s is %s for a runner', (address, expected) => expect(reachable(address)).toBe(expected));
+])('the address %s is %s for a runner', (address, expected) => expect(toRunnerReachableUrl(address)).toBe(expected));
 
 const ARGS = [{ name: 'hash', valueFrom: { podTemplateHashValue: 'Latest' } }];
 const PROMETHEUS = { address: 'http://p.monitoring:9090', query: 'max(x{hash="{{args.hash}}"})' };
@@ -302,5 +309,5 @@ test('nothing that can hold a secret is printed', () => {
   ];
 
   expect(all.map(({ migrations }) => migrations[0]?.files.length)).toEqual([2, 2, 2]);
-  expect(all.map((read) => summaryOf(read) + logOf(read)).join()).not.toContain(secret);
+  expect(all.map((read) => renderMigrationSummary(read) + renderMigrationLog(read)).join()).not.toContain(secret);
 });

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { summaryOf } from '../../src/migrate/print/report.ts';
-import { readSources, together } from '../../src/migrate/read/sources.ts';
-import { translate } from '../../src/migrate/translate.ts';
+import { renderMigrationSummary } from '../../src/migrate/print/report.ts';
+import { mergeSourceReadResults, readSourcesFromFile } from '../../src/migrate/read/sources.ts';
+import { convertAllReleases } from '../../src/migrate/translate.ts';
 import {
   canary,
   configOf,
@@ -70,7 +70,7 @@ describe('a Canary', () => {
   test('of a DaemonSet gives no files, and says why', () => {
     const read = fromObjects(canary({}, { targetRef: { kind: 'DaemonSet', name: 'web' } }));
 
-    expect(summaryOf(read)).toMatch(/0 of 1 release.*cannot be converted.*DaemonSet/s);
+    expect(renderMigrationSummary(read)).toMatch(/0 of 1 release.*cannot be converted.*DaemonSet/s);
   });
 
   test('names a value that a variable was to fill in', () => {
@@ -160,8 +160,11 @@ describe('files', () => {
       [
         canary({ metrics: [{ name: 'm', templateRef: { name: 'web' } }] }),
         ofFlagger('MetricTemplate', { query: `max(${folder}{app="web"})` }),
-      ].map((one) => readSources({ path: `${folder}/${one.kind}.yaml`, text: stringify(one) }));
-    const { migrations } = translate(together(['staging', 'production'].flatMap(filesOf)), REQUEST);
+      ].map((one) => readSourcesFromFile({ path: `${folder}/${one.kind}.yaml`, text: stringify(one) }));
+    const { migrations } = convertAllReleases(
+      mergeSourceReadResults(['staging', 'production'].flatMap(filesOf)),
+      REQUEST,
+    );
 
     expect(migrations.map(({ files }) => files[0])).toEqual([
       { path: '.github/canary/web.yml', text: expect.stringContaining('max(staging') },
@@ -184,7 +187,7 @@ describe('files', () => {
   test('put no expression into the workflow, and no markup into the report', () => {
     const hostile = `\${{ secrets.ALL }}`;
     const object = rollout({}, { ...podsOf('web', { image: hostile }), '`|<img src=x>': 1 });
-    const summary = summaryOf(fromObjects({ ...object, metadata: { name: 'web', namespace: hostile } }));
+    const summary = renderMigrationSummary(fromObjects({ ...object, metadata: { name: 'web', namespace: hostile } }));
 
     expect(summary).toContain('deployment: web');
     expect(summary).not.toMatch(/secrets\.ALL|<img/);
@@ -192,7 +195,7 @@ describe('files', () => {
 
   test('with more releases than a summary takes end with a whole one', () => {
     const [one] = fromObjects(canary({})).migrations;
-    const summary = summaryOf({
+    const summary = renderMigrationSummary({
       migrations: Array(20).fill({ ...one, files: [{ path: 'a', text: 'a: b\n'.repeat(12_000) }] }),
       skipped: [],
     });

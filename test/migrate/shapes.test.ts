@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { isMap, parseAllDocuments, visit } from 'yaml';
-import { readSpec } from '../../src/config/read.ts';
-import { CATALOGUE } from '../../src/frontend/configure.ts';
-import { summaryOf } from '../../src/migrate/print/report.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { ADAPTER_CATALOG } from '../../src/frontend/configure.ts';
+import { renderMigrationSummary } from '../../src/migrate/print/report.ts';
 import { configOf, fromText, inputsOf, rowsOf } from './translated.ts';
 
 const FOLDER = `${import.meta.dirname}/shapes`;
@@ -42,7 +42,7 @@ describe('shapes of public manifests', () => {
         },
       ],
     });
-    await expect(summaryOf(read)).toMatchFileSnapshot('chosen-users.golden.md');
+    await expect(renderMigrationSummary(read)).toMatchFileSnapshot('chosen-users.golden.md');
   });
 
   test('iterations without a router become a selector switch, and a plain curl a check', () => {
@@ -168,7 +168,10 @@ describe.each(
     const workspaceFile = () => ({ kind: 'read', text: textOf(name).split('---').at(-1) ?? '' }) as const;
 
     expect(
-      readSpec({ inputs, unknownInputs: [], file: read.migrations[0]?.files[0] ?? null, workspaceFile }, CATALOGUE),
+      parseConfigToSpec(
+        { inputs, unknownInputs: [], file: read.migrations[0]?.files[0] ?? null, workspaceFile },
+        ADAPTER_CATALOG,
+      ),
     ).toHaveProperty('spec');
   });
 

@@ -1,31 +1,32 @@
 import { parse, stringify } from 'yaml';
-import { CATALOGUE } from '../../src/frontend/configure.ts';
-import { pathText, placeOf } from '../../src/migrate/read/field.ts';
-import { readSources } from '../../src/migrate/read/sources.ts';
-import type { Fate } from '../../src/migrate/row.ts';
-import { type MigrationRequest, type Translation, translate } from '../../src/migrate/translate.ts';
+import { ADAPTER_CATALOG } from '../../src/frontend/configure.ts';
+import { formatFieldLocation, formatSourceFieldPath } from '../../src/migrate/read/field.ts';
+import { readSourcesFromFile } from '../../src/migrate/read/sources.ts';
+import type { ConversionStatus } from '../../src/migrate/row.ts';
+import { convertAllReleases, type MigrationRequest, type MigrationResult } from '../../src/migrate/translate.ts';
 
 export const REQUEST: MigrationRequest = {
   deployment: null,
   namespace: null,
   action: 'OWNER/canary-rollout@v1',
-  catalogue: CATALOGUE,
+  catalogue: ADAPTER_CATALOG,
 };
 
-export const fromText = (text: string): Translation => translate(readSources({ path: 'k8s/app.yaml', text }), REQUEST);
-export const fromObjects = (...objects: readonly object[]): Translation =>
+export const fromText = (text: string): MigrationResult =>
+  convertAllReleases(readSourcesFromFile({ path: 'k8s/app.yaml', text }), REQUEST);
+export const fromObjects = (...objects: readonly object[]): MigrationResult =>
   fromText(objects.map((one) => stringify(one, { compat: 'yaml-1.1' })).join('---\n'));
 
-export const configOf = ({ migrations }: Translation) => parse(migrations[0]?.files[0]?.text ?? '');
-export const inputsOf = ({ migrations }: Translation) =>
+export const configOf = ({ migrations }: MigrationResult) => parse(migrations[0]?.files[0]?.text ?? '');
+export const inputsOf = ({ migrations }: MigrationResult) =>
   parse(migrations[0]?.files[1]?.text ?? '').jobs.release.steps[1].with;
 
 /** `k8s/app.yaml:14 spec.provider: text`, one a line. */
-export const rowsOf = ({ migrations }: Translation, fate: Fate): string =>
+export const rowsOf = ({ migrations }: MigrationResult, fate: ConversionStatus): string =>
   migrations
     .flatMap(({ rows }) => rows)
     .filter((row) => row.fate === fate)
-    .map(({ field, text }) => `${placeOf(field)} ${pathText(field)}: ${text}`)
+    .map(({ field, text }) => `${formatFieldLocation(field)} ${formatSourceFieldPath(field)}: ${text}`)
     .join('\n');
 
 export const objectOf = (apiVersion: string, kind: string, spec: object, name = 'web', metadata: object = {}) => ({

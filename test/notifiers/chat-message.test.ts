@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
-import { notificationOf } from '../../src/report/notification/notification.ts';
-import { type Line, plainLine } from '../../src/rollout/model/notification.ts';
+import { buildReleaseNotification } from '../../src/report/notification/notification.ts';
+import { type NotificationLine, toPlainTextLine } from '../../src/rollout/model/notification.ts';
 import { ALL_STORIES, RUN } from './world.ts';
 
 const run = { ...RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
 
 const MESSAGES = Object.entries(ALL_STORIES).flatMap(([name, { situation, now }]) => {
-  const made = notificationOf(situation, run, now);
-  const below = made?.blocks.flatMap((block): readonly Line[] => (block.kind === 'lines' ? block.lines : [])) ?? [];
+  const made = buildReleaseNotification(situation, run, now);
+  const below =
+    made?.blocks.flatMap((block): readonly NotificationLine[] => (block.kind === 'lines' ? block.lines : [])) ?? [];
   return made === null ? [] : [{ name, lines: [made.headline, ...below] }];
 });
 
@@ -17,7 +18,9 @@ test.each(MESSAGES)('the chat message of $name is at most three lines and a link
 });
 
 test('chat messages match their golden file', async () => {
-  const text = MESSAGES.map(({ name, lines }) => [name, ...lines.map((line) => `  ${plainLine(line)}`)].join('\n'));
+  const text = MESSAGES.map(({ name, lines }) =>
+    [name, ...lines.map((line) => `  ${toPlainTextLine(line)}`)].join('\n'),
+  );
 
   await expect(`${text.join('\n\n')}\n`).toMatchFileSnapshot('chat-messages.txt');
 });

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { RECEIVER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
-import { readSpec } from '../../src/config/read.ts';
-import { inPieces, secretsOf } from '../../src/config/secrets/secrets.ts';
-import { pieceRedactor } from '../../src/util/redact.ts';
+import { NOTIFIER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { listInputSecrets, selectSecretsForSubstringMasking } from '../../src/config/secrets/secrets.ts';
+import { createSecretFragmentRedactor } from '../../src/util/redact.ts';
 import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
 import { VALUES } from './world.ts';
 
 const read = (inputs: Readonly<Record<string, string>>, text = '') => {
-  const made = readSpec(
+  const made = parseConfigToSpec(
     { inputs: { ...GOOD_INPUTS, ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
     CATALOGUE,
   );
@@ -52,7 +52,7 @@ test('a secret that is empty stops no release, and one that is wrong no abort', 
   expect(read({ command: 'abort', 'teams-webhook': 'nowhere' })).toMatchObject(warned('invalid-notifier'));
 });
 
-test.each(RECEIVER_INPUTS)('the config file cannot give $name', ({ name }) => {
+test.each(NOTIFIER_INPUTS)('the config file cannot give $name', ({ name }) => {
   const { messages, settings } = read({}, `${name}: https://evil.invalid`);
 
   expect([messages, settings.receivers]).toEqual([
@@ -63,8 +63,10 @@ test.each(RECEIVER_INPUTS)('the config file cannot give $name', ({ name }) => {
 
 test('of a webhook the whole and its key are masked, and not the words that reports have too', () => {
   const url = 'https://hooks.invalid/canary-rollout/checkout-service/h8Kd3Ws7Pq1Zr5Yc9Fj2';
-  const secrets = secretsOf({ 'events-webhook': url });
+  const secrets = listInputSecrets({ 'events-webhook': url });
 
   expect(secrets).toContain(url);
-  expect(pieceRedactor(inPieces(secrets))(url)).toBe('https://hooks.invalid/canary-rollout/checkout-service/***');
+  expect(createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets))(url)).toBe(
+    'https://hooks.invalid/canary-rollout/checkout-service/***',
+  );
 });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { otlpMetrics } from '../../src/notifiers/otlp/metrics.ts';
+import { otlpMetricsTarget } from '../../src/notifiers/otlp/metrics.ts';
 import { toProtobuf } from '../../src/notifiers/otlp/protobuf.ts';
-import { otlpTraces } from '../../src/notifiers/otlp/traces.ts';
+import { otlpTracesTarget } from '../../src/notifiers/otlp/traces.ts';
 import { OTLP, opened } from './world.ts';
 
 const traced = async (more: Readonly<Record<string, string>>) => {
-  const world = opened(otlpTraces, { environment: { ...OTLP, ...more } });
+  const world = opened(otlpTracesTarget, { environment: { ...OTLP, ...more } });
   await world.notify('promoted');
   return world;
 };
@@ -57,7 +57,7 @@ test.each([
 test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u0001'])(
   'spans that were answered with %j are not sent again',
   async (answer) => {
-    const { notify, sent, answers } = opened(otlpTraces);
+    const { notify, sent, answers } = opened(otlpTracesTarget);
     answers.push(answer);
     await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'refused' });
     await notify('promoted');
@@ -67,7 +67,7 @@ test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u000
 );
 
 test('a figure that nobody has measured is not sent as 0', async () => {
-  const { notify, sent } = opened(otlpMetrics);
+  const { notify, sent } = opened(otlpMetricsTarget);
   await notify('preparing');
   await notify('rolled-back-counted');
 

@@ -1,28 +1,30 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { DASHBOARDS } from '../../scripts/dashboards.ts';
-import { events } from '../../src/notifiers/events.ts';
-import { grafana } from '../../src/notifiers/grafana.ts';
-import { RECEIVERS } from '../../src/notifiers/index.ts';
-import { pagerDuty } from '../../src/notifiers/pagerduty.ts';
-import { slack } from '../../src/notifiers/slack.ts';
-import { teams } from '../../src/notifiers/teams.ts';
-import { headline } from '../../src/report/headline.ts';
-import { toPlain } from '../../src/report/inline.ts';
-import { words } from '../../src/report/notification/blocks.ts';
-import { notificationOf } from '../../src/report/notification/notification.ts';
-import { plainLine } from '../../src/rollout/model/notification.ts';
+import { cloudEventsTarget } from '../../src/notifiers/events.ts';
+import { grafanaTarget } from '../../src/notifiers/grafana.ts';
+import { NOTIFICATION_TARGETS } from '../../src/notifiers/index.ts';
+import { pagerDutyTarget } from '../../src/notifiers/pagerduty.ts';
+import { slackBotTarget } from '../../src/notifiers/slack.ts';
+import { teamsTarget } from '../../src/notifiers/teams.ts';
+import { buildReportHeadline } from '../../src/report/headline.ts';
+import { inlineTextToPlain } from '../../src/report/inline.ts';
+import { createTextSpan } from '../../src/report/notification/blocks.ts';
+import { buildReleaseNotification } from '../../src/report/notification/notification.ts';
+import { toPlainTextLine } from '../../src/rollout/model/notification.ts';
 import { hostileStory } from '../fakes/stories.ts';
 import { ALL_STORIES, notification, opened, RUN, VALUES } from './world.ts';
 
-const TOLD = Object.values(ALL_STORIES).filter(({ situation, now }) => notificationOf(situation, RUN, now) !== null);
+const TOLD = Object.values(ALL_STORIES).filter(
+  ({ situation, now }) => buildReleaseNotification(situation, RUN, now) !== null,
+);
 
 describe('a bulletin', () => {
   test('has the first line of the pull request, no markup, and no line of a pod', () => {
     for (const story of TOLD) {
       const made = notification(story);
 
-      expect(plainLine(made.headline)).toBe(toPlain(headline(story.situation, story.now)));
+      expect(toPlainTextLine(made.headline)).toBe(inlineTextToPlain(buildReportHeadline(story.situation, story.now)));
       expect(JSON.stringify(made.blocks)).not.toMatch(
         /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|Analysis details/,
       );
@@ -49,7 +51,7 @@ describe('a bulletin', () => {
   });
 });
 
-describe.each(RECEIVERS)('the receiver $name', (receiver) => {
+describe.each(NOTIFICATION_TARGETS)('the receiver $name', (receiver) => {
   test('is off until it is asked for', () => {
     expect(receiver.open({ values: {}, headers: {}, environment: {}, warn: () => undefined })).toBeNull();
   });
@@ -78,7 +80,7 @@ const methods = (sent: readonly { url: string }[]): string => sent.map(({ url })
 
 describe('the message in a chat', () => {
   test('that somebody deleted comes back for the end, not for a step', async () => {
-    const { notify, sent, answers } = opened(slack);
+    const { notify, sent, answers } = opened(slackBotTarget);
     await notify('preparing');
     answers.push('{"ok":false,"error":"message_not_found"}');
     for (const story of ['first-numbers', 'running', 'promoted']) await notify(story);
@@ -87,17 +89,17 @@ describe('the message in a chat', () => {
   });
 
   test('is not the one that an edited state names', async () => {
-    const first = opened(slack);
+    const first = opened(slackBotTarget);
     await first.notify('preparing');
     first.memos.set('message', first.memos.get('message')?.replace('C1', 'C2') ?? '');
-    const { notify, sent } = opened(slack, {}, first.memos);
+    const { notify, sent } = opened(slackBotTarget, {}, first.memos);
     await notify('rolled-back-counted');
 
     expect(sent.map(({ body }) => JSON.parse(body).channel)).toEqual(['releases']);
   });
 
   test('gets its reply although it cannot be edited', async () => {
-    const { notify, sent, answers } = opened(slack);
+    const { notify, sent, answers } = opened(slackBotTarget);
     await notify('preparing');
     answers.push(500);
     await expect(notify('halted-promoting')).rejects.toThrow('500');
@@ -107,7 +109,7 @@ describe('the message in a chat', () => {
   });
 
   test('is posted twice at most where no answer comes', async () => {
-    const { notify, sent, answers, warnings } = opened(slack);
+    const { notify, sent, answers, warnings } = opened(slackBotTarget);
     answers.push(null, null, null);
     for (let tries = 0; tries < 4; tries += 1) await notify('running').catch(() => undefined);
 
@@ -120,30 +122,33 @@ describe('the message in a chat', () => {
     ['{"ok":false,"error":"xoxb-1 is wrong"}', /^the response is not from the Slack API/],
     [302, /Redirects are not followed/],
   ])('that is refused with %s says what to do', async (answer, next) => {
-    const { notify, answers, warnings } = opened(slack);
+    const { notify, answers, warnings } = opened(slackBotTarget);
     answers.push(answer);
     await notify('running');
 
     expect(warnings).toEqual([expect.stringMatching(next)]);
   });
 
-  test.each([slack, teams])('of a thousand steps fits into $title, and says where the rest is', async (chat) => {
-    const { notify, sent } = opened(chat);
-    await notify({
-      ...notification('running'),
-      blocks: [{ kind: 'lines', lines: Array(1000).fill([words('✅'.repeat(40))]) }],
-    });
+  test.each([slackBotTarget, teamsTarget])(
+    'of a thousand steps fits into $title, and says where the rest is',
+    async (chat) => {
+      const { notify, sent } = opened(chat);
+      await notify({
+        ...notification('running'),
+        blocks: [{ kind: 'lines', lines: Array(1000).fill([createTextSpan('✅'.repeat(40))]) }],
+      });
 
-    expect(Buffer.byteLength(sent[0]?.body ?? '')).toBeLessThan(21_000);
-    expect(sent[0]?.body).toMatch(/✅.*See the job summary/);
-  });
+      expect(Buffer.byteLength(sent[0]?.body ?? '')).toBeLessThan(21_000);
+      expect(sent[0]?.body).toMatch(/✅.*See the job summary/);
+    },
+  );
 });
 
 test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
   const news = notification(
     hostileStory('<!channel> <at>x</at> [l](https://evil.invalid) `**` {{DATE(1)}} <img src=x>\n\n</details>'),
   );
-  const [inSlack, inTeams, inGrafana] = [opened(slack), opened(teams), opened(grafana)];
+  const [inSlack, inTeams, inGrafana] = [opened(slackBotTarget), opened(teamsTarget), opened(grafanaTarget)];
   for (const { notify } of [inSlack, inTeams, inGrafana]) await notify(news);
 
   expect(JSON.parse(inSlack.sent[0]?.body ?? '').text).toMatch(/^[^<]*&lt;!channel[^<]*$/);
@@ -153,7 +158,7 @@ test('hostile text mentions nobody, links nowhere and is no HTML', async () => {
 });
 
 test('an event that is refused keeps none after it from being sent', async () => {
-  const { notify, sent, answers } = opened(events);
+  const { notify, sent, answers } = opened(cloudEventsTarget);
   answers.push(422);
   await notify('rolled-back-counted');
 
@@ -166,11 +171,11 @@ test('an event that is refused keeps none after it from being sent', async () =>
 });
 
 test.each([
-  ['https://g.invalid/', grafana, 'https://g.invalid/api/annotations'],
-  ['https://g.invalid/sub/d/abc/shop?orgId=1', grafana, 'https://g.invalid/sub/api/annotations'],
-  ['https://g.invalid/?orgId=1', grafana, 'https://g.invalid/api/annotations'],
-  ['http://dashboards', grafana, 'http://dashboards/api/annotations'],
-  ['https://p.invalid/v2/enqueue', pagerDuty, 'https://p.invalid/v2/change/enqueue'],
+  ['https://g.invalid/', grafanaTarget, 'https://g.invalid/api/annotations'],
+  ['https://g.invalid/sub/d/abc/shop?orgId=1', grafanaTarget, 'https://g.invalid/sub/api/annotations'],
+  ['https://g.invalid/?orgId=1', grafanaTarget, 'https://g.invalid/api/annotations'],
+  ['http://dashboards', grafanaTarget, 'http://dashboards/api/annotations'],
+  ['https://p.invalid/v2/enqueue', pagerDutyTarget, 'https://p.invalid/v2/change/enqueue'],
 ])('the address %s is taken as it was meant', async (url, receiver, meant) => {
   const { notify, sent } = opened(receiver, { values: { ...VALUES, [`${receiver.name}-url`]: url } });
   await notify('preparing');

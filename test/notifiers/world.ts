@@ -1,7 +1,7 @@
-import { createOutbox } from '../../src/notifiers/shared/outbox.ts';
+import { createNotificationOutbox } from '../../src/notifiers/shared/outbox.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
-import type { Given, Receiver } from '../../src/ports/receiver.ts';
-import { notificationOf } from '../../src/report/notification/notification.ts';
+import type { NotificationTarget, NotificationTargetContext } from '../../src/ports/receiver.ts';
+import { buildReleaseNotification } from '../../src/report/notification/notification.ts';
 import type { Notification, TimelineSpan } from '../../src/rollout/model/notification.ts';
 import { STORIES, type Story } from '../fakes/stories.ts';
 import { OPEN_STORIES } from '../report/stories.ts';
@@ -11,7 +11,7 @@ export const RUN = { id: '812', url: null, commit: null, repository: null, actor
 
 export const notification = (given: string | Story): Notification => {
   const story = typeof given === 'string' ? ALL_STORIES[given] : given;
-  const made = story === undefined ? null : notificationOf(story.situation, RUN, story.now);
+  const made = story === undefined ? null : buildReleaseNotification(story.situation, RUN, story.now);
   if (made === null) throw new Error(`no bulletin is made of ${given}`);
   return made;
 };
@@ -32,7 +32,11 @@ export const OTLP = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://otlp.invalid', OTEL_
 export const FINE = JSON.stringify({ ok: true, channel: 'C1', ts: '1.2', messageId: '7', id: 1 });
 
 /** One job's receiver without a network. An answer is a body, a status, or null for none in time. */
-export const opened = (receiver: Receiver, given: Partial<Given> = {}, memos = new Map<string, string>()) => {
+export const opened = (
+  receiver: NotificationTarget,
+  given: Partial<NotificationTargetContext> = {},
+  memos = new Map<string, string>(),
+) => {
   const sent: { url: string; body: string; options: HttpOptions }[] = [];
   const warnings: string[] = [];
   const warn = (text: string): void => void warnings.push(text);
@@ -51,7 +55,11 @@ export const opened = (receiver: Receiver, given: Partial<Given> = {}, memos = n
       };
     },
   };
-  const outbox = createOutbox(receiver, memos, { http, signal: new AbortController().signal, complain: warn });
+  const outbox = createNotificationOutbox(receiver, memos, {
+    http,
+    signal: new AbortController().signal,
+    complain: warn,
+  });
   const notifierOf = receiver.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...given });
   const notify = async (news: string | Notification, timeline: readonly TimelineSpan[] = []) =>
     notifierOf?.(typeof news === 'string' ? notification(news) : news, outbox, timeline);

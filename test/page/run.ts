@@ -11,7 +11,7 @@ import axe from 'axe-core';
 import type { Page } from 'playwright-core';
 import { DESKTOP, findBrowser, inBrowser, PHONE, takePicture } from '../../e2e/harness/browser.ts';
 import { createLedger } from '../../e2e/harness/claims.ts';
-import { renderPage } from '../../src/report/page/render.ts';
+import { renderStatusPage } from '../../src/report/page/render.ts';
 import { writeExample } from './releases.ts';
 
 const { values } = parseArgs({ options: { picture: { type: 'boolean', default: false } } });
@@ -84,7 +84,7 @@ const withOddTexts = async (page: Page): Promise<void> => {
     stable: [{ ...told, version: text }],
   };
   const snapshots = [{ ...lists, schemaVersion: 1 as const, cluster: text, scope: text, at: 0, problems: [], history }];
-  await page.setContent(renderPage({ snapshots, history, expected: [], problems: [] }));
+  await page.setContent(renderStatusPage({ snapshots, history, expected: [], problems: [] }));
   claim(
     'odd texts',
     'entries, and elements made of text',

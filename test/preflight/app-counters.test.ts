@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { ownCounters } from '../../src/preflight/presets.ts';
+import { discoverAppCounters } from '../../src/preflight/presets.ts';
 
 const found = (...all: readonly (readonly [name: string, labels: Record<string, string>])[]) =>
-  ownCounters(
+  discoverAppCounters(
     async () =>
       all.map(([name, labels]) => ({
         id: JSON.stringify([['__name__', name], ...Object.entries(labels)]),

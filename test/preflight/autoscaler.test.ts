@@ -1,9 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, refText, SCALED_OBJECT } from '../../src/kube/objects/objects.ts';
-import type { AccessQuestion } from '../../src/ports/cluster.ts';
-import { dryRun, plannedWrites } from '../../src/preflight/dry-run.ts';
+import {
+  formatObjectRef,
+  HORIZONTAL_POD_AUTOSCALER,
+  type KubeObject,
+  SCALED_OBJECT,
+} from '../../src/kube/objects/objects.ts';
+import type { AccessReviewRequest } from '../../src/ports/cluster.ts';
+import { buildPlannedWrites, dryRunPlannedWrites } from '../../src/preflight/dry-run.ts';
 import { checkAutoscalerRbac } from '../../src/preflight/rbac.ts';
-import { readAll } from '../../src/rollout/reconciler/observe.ts';
+import { readObjectsIntoCache } from '../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
@@ -21,7 +26,7 @@ const HPA = object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
 const KEDA = object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } });
 
 describe('the rights for an autoscaler', () => {
-  const findings = (others: readonly KubeObject[], allowed: (question: AccessQuestion) => boolean) =>
+  const findings = (others: readonly KubeObject[], allowed: (question: AccessReviewRequest) => boolean) =>
     checkAutoscalerRbac(fakeCluster({ objects: [], allowed }), targetIn([...OBJECTS, ...others]), signal());
 
   test('are not asked for where nothing scales stable', async () => {
@@ -47,7 +52,7 @@ describe('the rights for an autoscaler', () => {
   });
 
   test('for a ScaledObject are to read and to patch it, and no more', async () => {
-    const asked: AccessQuestion[] = [];
+    const asked: AccessReviewRequest[] = [];
 
     await findings([KEDA], (question) => {
       asked.push(question);
@@ -66,11 +71,14 @@ describe('the dry run beside an autoscaler', () => {
     const objects = [...OBJECTS, scaler];
     const target = { ...targetIn(objects), routes: [ROUTE] };
     const cluster = fakeCluster({ objects: [...objects, aRoute(0, {})] });
-    const read = await readAll(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
+    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
     const plan = aPlan({ target });
     const input = { cluster, router, workload: deploymentWorkload, watchdog: null, guard, seen: read.seen, plan };
-    return { input, writes: plannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${refText(ref)}`) };
+    return {
+      input,
+      writes: buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${formatObjectRef(ref)}`),
+    };
   };
 
   test.each([
@@ -85,6 +93,6 @@ describe('the dry run beside an autoscaler', () => {
 
     expect(writes).toEqual(expect.arrayContaining(expected));
     expect(writes.filter((write) => write === expected[0])).toHaveLength(2);
-    expect(await dryRun(input, signal())).toEqual([]);
+    expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
   });
 });

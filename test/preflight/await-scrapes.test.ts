@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { type Finding, finding } from '../../src/findings/finding.ts';
-import { whenScraped } from '../../src/preflight/validate-metrics.ts';
+import { createFinding, type Finding } from '../../src/findings/finding.ts';
+import { retryUntilScraped } from '../../src/preflight/validate-metrics.ts';
 
 const missing = (passes?: 'soon' | 'perhaps'): Finding => ({
-  ...finding('query-no-data', 'metric "x"', 'no data'),
+  ...createFinding('query-no-data', 'metric "x"', 'no data'),
   ...(passes === undefined ? {} : { passes }),
 });
 
@@ -12,7 +12,7 @@ const waiting = async (answer: (at: number) => readonly Finding[], age: number |
   const start = 1_000_000;
   let now = start;
   const said: string[] = [];
-  const { findings } = await whenScraped(
+  const { findings } = await retryUntilScraped(
     async (at) => ({ findings: answer(at - start) }),
     {
       clock: {

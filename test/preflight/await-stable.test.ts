@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { discoverWhenStable } from '../../src/preflight/preflight.ts';
+import { readNamespaceWhenSettled } from '../../src/preflight/preflight.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
@@ -30,7 +30,7 @@ const waited = async (objects: readonly KubeObject[], then: readonly KubeObject[
     },
   };
   const log = ({ text }: { readonly text: string }) => said.push(text);
-  const discovered = await discoverWhenStable(
+  const discovered = await readNamespaceWhenSettled(
     { cluster, workload: deploymentWorkload, signal: signal(), clock, log },
     request(),
   );

@@ -1,19 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, type ObjectCache, objectRef, refKey } from '../../src/kube/objects/objects.ts';
-import { checkFirst } from '../../src/preflight/first-release.ts';
-import { completeManifest } from '../../src/preflight/workload-request.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  type KubeObject,
+  type ObjectCache,
+  toCacheKey,
+} from '../../src/kube/objects/objects.ts';
+import { checkFirstRelease } from '../../src/preflight/first-release.ts';
+import { completeManifestByDryRun } from '../../src/preflight/workload-request.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aManifest, POD_TEMPLATE } from '../fakes/manifest.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
 import { deployment, request } from '../workloads/deployment/world.ts';
 
-const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
+const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const MANIFEST = aManifest();
 const ASKED = request({ version: { kind: 'manifest', manifest: MANIFEST, template: null } });
 
 const seenWith = (stable: KubeObject | null): ObjectCache => ({
-  objects: new Map([[refKey(REF), stable]]),
+  objects: new Map([[toCacheKey(REF), stable]]),
   lists: new Map(),
 });
 
@@ -44,7 +50,7 @@ describe('the template of a manifest', () => {
     const { cluster, filled, writes } = defaulting(stable);
     const input = { cluster, workload: deploymentWorkload, signal: signal() };
 
-    const completed = await completeManifest(input, ASKED, seenWith(stable));
+    const completed = await completeManifestByDryRun(input, ASKED, seenWith(stable));
 
     expect(completed.request.version).toMatchObject({ kind: 'manifest', template: filled });
     expect([completed.creation, completed.findings]).toEqual([null, []]);
@@ -58,7 +64,7 @@ describe('the template of a manifest', () => {
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'invalid', message: 'it is invalid', causes } : undefined));
     const input = { cluster, workload: deploymentWorkload, signal: signal() };
 
-    const { findings } = await completeManifest(input, ASKED, seenWith(stable));
+    const { findings } = await completeManifestByDryRun(input, ASKED, seenWith(stable));
 
     expect(findings).toEqual([
       {
@@ -76,7 +82,7 @@ describe('the template of a manifest', () => {
   test('leaves a version of another kind as it is', async () => {
     const input = { cluster: fakeCluster(), workload: deploymentWorkload, signal: signal() };
 
-    expect(await completeManifest(input, request(), seenWith(deployment()))).toEqual({
+    expect(await completeManifestByDryRun(input, request(), seenWith(deployment()))).toEqual({
       request: request(),
       creation: null,
       findings: [],
@@ -92,11 +98,11 @@ describe('a Deployment that does not exist', () => {
       refusePods && verb === 'create' && kind === 'Pod' ? { kind: 'forbidden', message: 'exceeded quota' } : undefined,
     );
     const input = { cluster: fake, workload: deploymentWorkload, signal: signal() };
-    const completed = await completeManifest(input, ASKED, seenWith(null));
+    const completed = await completeManifestByDryRun(input, ASKED, seenWith(null));
     const { creation } = completed;
     if (creation === null) throw new Error('expected a creation');
     const where = { cluster: fake, spec: { manifest: MANIFEST }, namespace: 'shop', signal: signal() };
-    return { found: await checkFirst(where, { ...completed, creation, permissions: [] }), fake };
+    return { found: await checkFirstRelease(where, { ...completed, creation, permissions: [] }), fake };
   };
 
   test('is ready to be created when the API server would take it and its pods', async () => {

@@ -1,25 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED } from '../../src/kube/objects/copied-kinds.ts';
-import { guardOf, markOn } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, objectRef, type Request } from '../../src/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../src/kube/objects/copied-kinds.ts';
+import { createFencingGuard, readFencingToken } from '../../src/kube/objects/fencing-tokens.ts';
+import { createObjectRef, type KubeObject, type WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { Workload } from '../../src/ports/workload.ts';
-import { plannedWrites } from '../../src/preflight/dry-run.ts';
-import { preflight } from '../../src/preflight/preflight.ts';
-import { startRollout } from '../../src/rollout/machine/start.ts';
+import { buildPlannedWrites } from '../../src/preflight/dry-run.ts';
+import { runPreflight } from '../../src/preflight/preflight.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import { planSchema } from '../../src/rollout/model/plan.ts';
-import type { Intent } from '../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import type { WriteIntent } from '../../src/rollout/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { EMPTY_CACHE } from '../../src/rollout/reconciler/observe.ts';
-import { write } from '../../src/rollout/reconciler/write.ts';
+import { executeWriteIntent } from '../../src/rollout/reconciler/write.ts';
 import { ok } from '../../src/util/units.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { aContext, aPlan, aRoute, guard, ROUTE, router, signal, workload } from '../rollout/reconciler/adapters.ts';
 import { anInput } from './input.ts';
 
-const COPY = objectRef(COPIED.NetworkPolicy, 'shop', 'checkout-canary');
-const LATER = guardOf('shop', 'checkout', 'token-2', 'r1');
+const COPY = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');
+const LATER = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
 const planned = (plural = COPY.plural): Plan => {
   const plan = aPlan();
@@ -33,14 +33,16 @@ const copying: Workload = {
   plan: (_seen, { companions }, { kind }) =>
     ok(
       kind === 'companions'
-        ? companions.map(({ ref, body }): Request => ({ verb: 'create', ref, contentType: 'application/json', body }))
+        ? companions.map(
+            ({ ref, body }): WriteRequest => ({ verb: 'create', ref, contentType: 'application/json', body }),
+          )
         : [],
     ),
 };
 
 describe('copies for the canary', () => {
   test('are sent dry with everything else', () => {
-    const { requests } = plannedWrites({
+    const { requests } = buildPlannedWrites({
       cluster: fakeCluster(),
       router,
       workload: copying,
@@ -60,19 +62,18 @@ describe('copies for the canary', () => {
     const made: KubeObject = { ...COPY, metadata: { name: COPY.name, namespace: 'shop', annotations: marks } };
     const cluster = fakeCluster({ objects: [made, aRoute(0)] });
 
-    await write(
+    await executeWriteIntent(
       aContext(cluster, { workload: copying, guard: LATER }),
-      startRollout(planned(), 0),
+      createInitialRollout(planned(), 0),
       { kind: 'hold' },
       EMPTY_CACHE,
       { signal: signal(), remember: () => undefined },
     );
 
     const after = cluster.get(COPY);
-    expect(after === null ? null : [markOn(after, LATER.holder), markOn(after, LATER.wayBack)]).toEqual([
-      'token-2',
-      'r1',
-    ]);
+    expect(
+      after === null ? null : [readFencingToken(after, LATER.holder), readFencingToken(after, LATER.wayBack)],
+    ).toEqual(['token-2', 'r1']);
   });
 
   test('hold no traffic up where they cannot be read', async () => {
@@ -80,9 +81,10 @@ describe('copies for the canary', () => {
     cluster.interfere((_verb, ref) => (ref.kind === COPY.kind ? { kind: 'forbidden', message: 'no' } : undefined));
     const context = aContext(cluster, { workload: copying });
     const options = { signal: signal(), remember: () => undefined };
-    const carryOut = (intent: Intent) => write(context, startRollout(planned(), 0), intent, EMPTY_CACHE, options);
+    const carryOut = (intent: WriteIntent) =>
+      executeWriteIntent(context, createInitialRollout(planned(), 0), intent, EMPTY_CACHE, options);
 
-    expect(await carryOut({ kind: 'traffic', want: weightOnly(700) })).toMatchObject({ kind: 'done' });
+    expect(await carryOut({ kind: 'traffic', want: toWeightOnlyTraffic(700) })).toMatchObject({ kind: 'done' });
     expect(await carryOut({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
     expect(cluster.get(ROUTE)?.['spec']).toEqual({ weight: 0 });
     expect(await carryOut({ kind: 'workload', stage: { kind: 'remove-companions' } })).toMatchObject({
@@ -104,7 +106,7 @@ describe('copies for the canary', () => {
       },
     });
     const spec = aSpec();
-    const result = await preflight(
+    const result = await runPreflight(
       anInput(cluster, {
         spec: { ...spec, surroundings: { ...spec.surroundings, copy: ['NetworkPolicy'] } },
         run: planned().run,

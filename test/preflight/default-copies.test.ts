@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED } from '../../src/kube/objects/copied-kinds.ts';
-import { withDefaultCopies } from '../../src/preflight/scraped-copies.ts';
+import { COPIED_RESOURCE_KINDS } from '../../src/kube/objects/copied-kinds.ts';
+import { withDefaultPolicyCopies } from '../../src/preflight/scraped-copies.ts';
 import type { FakeClusterOptions } from '../fakes/cluster.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
@@ -8,8 +8,8 @@ import { request as aRequest } from '../workloads/deployment/world.ts';
 
 const REQUEST = aRequest();
 
-const anObject = (kind: keyof typeof COPIED) => ({
-  apiVersion: COPIED[kind].apiVersion,
+const anObject = (kind: keyof typeof COPIED_RESOURCE_KINDS) => ({
+  apiVersion: COPIED_RESOURCE_KINDS[kind].apiVersion,
   kind,
   metadata: { name: 'checkout', namespace: REQUEST.namespace },
 });
@@ -20,7 +20,7 @@ const asked = async (
   options: FakeClusterOptions,
   { copy = REQUEST.copy, allow = [] as readonly string[] } = {},
 ): Promise<object> => {
-  const request = await withDefaultCopies(fakeCluster(options), { ...REQUEST, copy }, allow, signal());
+  const request = await withDefaultPolicyCopies(fakeCluster(options), { ...REQUEST, copy }, allow, signal());
   return { copy: request.copy, left: request.left };
 };
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject, Request } from '../../src/kube/objects/objects.ts';
+import type { KubeObject, WriteRequest } from '../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
-import { dryRun, fieldsOfRequest, plannedWrites } from '../../src/preflight/dry-run.ts';
-import { readAll } from '../../src/rollout/reconciler/observe.ts';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
+import { buildPlannedWrites, dryRunPlannedWrites, listWrittenFields } from '../../src/preflight/dry-run.ts';
+import { readObjectsIntoCache } from '../../src/rollout/reconciler/observe.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
 import { deploymentWorkload } from '../../src/workloads/index.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
@@ -40,9 +40,9 @@ const findings = async (cluster: Cluster, template: KubeObject | null = null) =>
   const spec = template === null ? null : (template['spec'] as { template: never }).template;
   const plan = aPlan({ target: { ...target, template: spec } });
   const refs = [...deploymentWorkload.reads(plan.target, true), ...deploymentWorkload.discoveryReads(request())];
-  const read = await readAll(cluster, [...refs, ROUTE], signal());
+  const read = await readObjectsIntoCache(cluster, [...refs, ROUTE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return dryRun({ ...ADAPTERS, cluster, seen: read.seen, plan }, signal());
+  return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.seen, plan }, signal());
 };
 
 describe('an API server that changes what it is told', () => {
@@ -95,16 +95,18 @@ describe('a route that keeps its weights in an annotation', () => {
     };
     const cluster = fakeCluster({ objects: [...OBJECTS, ingress] });
     const target = { ...targetIn(OBJECTS), routes: [ref] };
-    const read = await readAll(cluster, [...deploymentWorkload.reads(target, true), ref], signal());
+    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ref], signal());
     if (read.kind === 'failed') throw new Error(read.what);
-    const plan = { ...aPlan(), target, original: skipper.original(read.seen, target) };
+    const plan = { ...aPlan(), target, original: skipperRouter.original(read.seen, target) };
 
-    expect(await dryRun({ ...ADAPTERS, cluster, router: skipper, seen: read.seen, plan }, signal())).toEqual([]);
+    expect(
+      await dryRunPlannedWrites({ ...ADAPTERS, cluster, router: skipperRouter, seen: read.seen, plan }, signal()),
+    ).toEqual([]);
   });
 });
 
 describe('the fields of a request', () => {
-  const patch = (...body: readonly object[]): Request => ({
+  const patch = (...body: readonly object[]): WriteRequest => ({
     verb: 'patch',
     ref: ROUTE,
     contentType: 'application/json-patch+json',
@@ -115,7 +117,7 @@ describe('the fields of a request', () => {
     const value = { spec: { containers: [{ name: 'app', image: 'app:1', env: [{ name: 'A', value: 'secret' }] }] } };
     const next = { spec: { containers: [{ name: 'app', image: 'app:2', env: [{ name: 'A', value: 'other' }] }] } };
 
-    const fields = fieldsOfRequest(
+    const fields = listWrittenFields(
       patch({ op: 'test', path: '/spec/template', value }, { op: 'add', path: '/spec/template', value: next }),
     );
 
@@ -128,7 +130,7 @@ describe('the fields of a request', () => {
   test('are counted where they are many', () => {
     const value = Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`a${index + 10}`, index]));
 
-    const fields = fieldsOfRequest(
+    const fields = listWrittenFields(
       patch({ op: 'test', path: '/spec/template', value }, { op: 'add', path: '/spec/template', value: {} }),
     );
 
@@ -139,11 +141,11 @@ describe('the fields of a request', () => {
   test('of a plan hold stable’s update beside the canary', async () => {
     const cluster = fakeCluster({ objects: [...OBJECTS, aRoute(0, {})] });
     const target = { ...targetIn(OBJECTS), routes: [ROUTE] };
-    const read = await readAll(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
+    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
 
-    const { requests } = plannedWrites({ ...ADAPTERS, cluster, seen: read.seen, plan: aPlan({ target }) });
+    const { requests } = buildPlannedWrites({ ...ADAPTERS, cluster, seen: read.seen, plan: aPlan({ target }) });
 
-    expect(requests.flatMap(fieldsOfRequest)).toContain('spec.template.spec.containers[0].image');
+    expect(requests.flatMap(listWrittenFields)).toContain('spec.template.spec.containers[0].image');
   });
 });

@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/findings/finding.ts';
-import { groupOf, type KubeObject, objectRef, type Permission } from '../../src/kube/objects/objects.ts';
-import type { RefusedRoute } from '../../src/ports/refused-route.ts';
-import type { RouteKind, TrafficRouter } from '../../src/ports/traffic-router.ts';
+import { createObjectRef, getApiGroup, type KubeObject, type Permission } from '../../src/kube/objects/objects.ts';
+import type { UnsupportedRouter } from '../../src/ports/refused-route.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../src/ports/traffic-router.ts';
 import { chooseRoute } from '../../src/preflight/choose-route.ts';
-import { routePermissions } from '../../src/preflight/rbac.ts';
-import { adviceParts } from '../../src/util/advice.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { listRoutePermissions } from '../../src/preflight/rbac.ts';
+import { splitAdvice } from '../../src/util/advice.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { type FakeCluster, type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
 import { router, signal } from '../rollout/reconciler/adapters.ts';
 import { naming } from './input.ts';
 
-const kind = (apiVersion: string, name: string, aliases: readonly string[]): RouteKind => ({
+const kind = (apiVersion: string, name: string, aliases: readonly string[]): SupportedRouteKind => ({
   apiVersion,
   kind: name,
   plural: name === 'Ingress' ? 'ingresses' : `${name.toLowerCase()}s`,
@@ -19,24 +19,24 @@ const kind = (apiVersion: string, name: string, aliases: readonly string[]): Rou
   versions: [apiVersion.split('/')[1] ?? ''],
 });
 
-const rightsOn = (of: RouteKind): readonly Permission[] => [
-  { group: groupOf(of), resource: of.plural, verbs: ['get', 'patch'], why: 'split' },
-  { group: groupOf(of), resource: of.plural, verbs: ['list'], why: 'find' },
+const rightsOn = (of: SupportedRouteKind): readonly Permission[] => [
+  { group: getApiGroup(of), resource: of.plural, verbs: ['get', 'patch'], why: 'split' },
+  { group: getApiGroup(of), resource: of.plural, verbs: ['list'], why: 'find' },
 ];
 
 /** Takes what names the Service in its spec, and has its class where it cares for one. */
-const routerOf = (name: string, kinds: readonly RouteKind[], takes?: string): TrafficRouter => ({
+const routerOf = (name: string, kinds: readonly SupportedRouteKind[], takes?: string): TrafficRouter => ({
   ...router,
   name,
   kinds,
   permissions: kinds.flatMap(rightsOn),
   candidates: (objects, service) =>
     objects
-      .filter((object) => fieldsOf(object['spec'])['service'] === service.name)
+      .filter((object) => asRecord(object['spec'])['service'] === service.name)
       .filter((object) => takes === undefined || object.metadata.annotations?.[takes] !== undefined)
       .map((object) => {
         const type = kinds.find((one) => one.kind === object.kind) ?? kinds[0] ?? kind('v1', object.kind, []);
-        return objectRef(type, object.metadata.namespace ?? '', object.metadata.name);
+        return createObjectRef(type, object.metadata.namespace ?? '', object.metadata.name);
       }),
 });
 
@@ -45,12 +45,12 @@ const GRPC = kind('gw.example/v1', 'GRPCRoute', ['grpcroute', 'grpcroutes']);
 const gateway = routerOf('gateway', [HTTP, GRPC]);
 const alb = routerOf('alb', [kind('networking.k8s.io/v1', 'Ingress', ['alb'])], 'alb');
 const nginx = routerOf('nginx', [kind('networking.k8s.io/v1', 'Ingress', ['nginx'])], 'nginx');
-const LATER: RouteKind = { ...kind('late.example/v1', 'Later', ['later']), yields: true };
+const LATER: SupportedRouteKind = { ...kind('late.example/v1', 'Later', ['later']), yields: true };
 const late = routerOf('late', [LATER]);
 const smi = routerOf('smi', [kind('split.example/v1', 'TrafficSplit', ['trafficsplit'])]);
 const ROUTERS = [gateway, alb, nginx, smi];
 
-const OLD: RefusedRoute = {
+const OLD: UnsupportedRouter = {
   name: 'the old splitter',
   words: ['old'],
   kinds: [{ apiVersion: 'old.example/v1', kind: 'Split', plural: 'oldsplits', isNamespaced: true }],
@@ -95,7 +95,7 @@ const worldOf = ({ unlisted = [], broken = [], ...options }: World) => {
 const find = async (
   world: World,
   choice: Parameters<typeof chooseRoute>[2] = null,
-  refused: RefusedRoute = OLD,
+  refused: UnsupportedRouter = OLD,
   routers: readonly TrafficRouter[] = ROUTERS,
 ) => {
   const { cluster, calls } = worldOf(world);
@@ -107,7 +107,7 @@ const find = async (
 const chooseIn = (cluster: FakeCluster) =>
   chooseRoute(cluster, { routers: ROUTERS, refused: [] }, null, { namespace: 'shop', name: 'checkout' }, signal());
 
-const toPaste = (found: Finding | null): string => adviceParts(found?.advice ?? '').toPaste;
+const toPaste = (found: Finding | null): string => splitAdvice(found?.advice ?? '').toPaste;
 
 describe('a route that is not named', () => {
   test('is the only one of all kinds, found with one question and one list for each kind that is served', async () => {
@@ -268,7 +268,7 @@ describe('what no router works with', () => {
   });
 
   test('is not told where it is usual in a cluster, and does not name the Service', async () => {
-    const usual: RefusedRoute = { ...OLD, isUsual: true };
+    const usual: UnsupportedRouter = { ...OLD, isUsual: true };
     const other = await find({ objects: [old('basket')], absent: [] }, null, usual);
     const named = await find({ objects: [old('checkout')], absent: [] }, null, usual);
 
@@ -299,7 +299,7 @@ describe('what no router works with', () => {
 
 describe('the rights of a router', () => {
   const verbs = (words: readonly string[], found: boolean) =>
-    routePermissions(gateway, words, found).map(({ resource, verbs: asked }) => `${resource}: ${asked.join(' ')}`);
+    listRoutePermissions(gateway, words, found).map(({ resource, verbs: asked }) => `${resource}: ${asked.join(' ')}`);
 
   test('are those on the kind that was named, which nobody has to list', () => {
     expect(verbs(['grpcroutes'], false)).toEqual(['grpcroutes: get patch']);
@@ -312,7 +312,11 @@ describe('the rights of a router', () => {
   test('on other kinds are needed whatever was named', () => {
     const extra: Permission = { group: 'gw.example', resource: 'gateways', verbs: ['list'], why: 'look' };
 
-    const asked = routePermissions({ ...gateway, permissions: [...gateway.permissions, extra] }, ['httproute'], false);
+    const asked = listRoutePermissions(
+      { ...gateway, permissions: [...gateway.permissions, extra] },
+      ['httproute'],
+      false,
+    );
 
     expect(asked.map(({ resource }) => resource)).toEqual(['httproutes', 'gateways']);
   });
@@ -321,6 +325,6 @@ describe('the rights of a router', () => {
     const siblings: Permission = { group: 'gw.example', resource: HTTP.plural, verbs: ['list', 'create'], why: 'copy' };
     const copying = { ...gateway, permissions: [...gateway.permissions, siblings] };
 
-    expect(routePermissions(copying, ['httproute'], false)).toContainEqual(siblings);
+    expect(listRoutePermissions(copying, ['httproute'], false)).toContainEqual(siblings);
   });
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { finestWeights } from '../../src/preflight/preflight.ts';
-import type { Step } from '../../src/rollout/model/spec.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
-import { openshift } from '../../src/routers/openshift.ts';
+import { resolveWeightGranularity } from '../../src/preflight/preflight.ts';
+import type { StepSpec } from '../../src/rollout/model/spec.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
+import { openshiftRouter } from '../../src/routers/openshift.ts';
 import { seenOf } from '../conformance/world.ts';
 import { type FakeClusterOptions, fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
@@ -14,14 +14,17 @@ import { naming } from './input.ts';
 
 const ALLOW = 'canary-weight-total';
 const target = targetOf([ingress()], { router: 'nginx' });
-const seen = seenOf(ingressWorld(ingressOf(ingress(), [rule('shop.example', path('checkout'))])), nginx.reads(target));
+const seen = seenOf(
+  ingressWorld(ingressOf(ingress(), [rule('shop.example', path('checkout'))])),
+  nginxRouter.reads(target),
+);
 const ingressClass = (version: string): KubeObject => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'IngressClass',
   metadata: { name: 'nginx', labels: { 'app.kubernetes.io/version': version } },
   spec: { controller: 'k8s.io/ingress-nginx' },
 });
-const step = (weight: number): Step => ({ weight, intervalMs: 1_000, approval: false });
+const step = (weight: number): StepSpec => ({ weight, intervalMs: 1_000, approval: false });
 
 /** What is planned and told, and which objects were asked for. */
 const finest = async (
@@ -39,7 +42,12 @@ const finest = async (
     return forbidden ? { kind: 'forbidden', message: 'no' } : undefined;
   });
   const spec = aSpec({ steps: weights.map(step), surroundings: { allow, copy: [], promoteAt: 'all-traffic' } });
-  const { abilities, findings } = await finestWeights({ cluster, spec, signal: signal() }, nginx, target, seen);
+  const { abilities, findings } = await resolveWeightGranularity(
+    { cluster, spec, signal: signal() },
+    nginxRouter,
+    target,
+    seen,
+  );
   return { granularity: abilities.granularity, findings, asked };
 };
 
@@ -83,8 +91,10 @@ test('whole percents need nothing to be read, and nothing is told', async () => 
 test('a router whose controllers all read the same is as it says', async () => {
   const spec = aSpec({ steps: [step(50)] });
 
-  expect(await finestWeights({ cluster: fakeCluster(), spec, signal: signal() }, openshift, target, seen)).toEqual({
-    abilities: openshift.abilities,
+  expect(
+    await resolveWeightGranularity({ cluster: fakeCluster(), spec, signal: signal() }, openshiftRouter, target, seen),
+  ).toEqual({
+    abilities: openshiftRouter.abilities,
     findings: [],
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { readHistory } from '../../src/preflight/history.ts';
+import { readMetricHistory } from '../../src/preflight/history.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
 const COMMON = {
@@ -57,7 +57,7 @@ describe('reading the past', () => {
       asked.push([(from - FROM) / MINUTE, (to - FROM) / MINUTE]);
       return queries.map(({ kind }) => (kind === 'counted' ? counters(from, to) : buckets(from, to)));
     };
-    const samples = await readHistory(source(history), [COUNTED, SLOW, MEASURED], FROM, TO, NEVER);
+    const samples = await readMetricHistory(source(history), [COUNTED, SLOW, MEASURED], FROM, TO, NEVER);
 
     expect(asked).toEqual([
       [60, 90],
@@ -76,7 +76,7 @@ describe('reading the past', () => {
     const history: History = async (_, from, to) => [
       from < TO - 30 * MINUTE ? counters(from, to + MINUTE, ['a', 'gone']) : counters(from, to),
     ];
-    const [sample] = await readHistory(source(history), [COUNTED], FROM, TO, NEVER);
+    const [sample] = await readMetricHistory(source(history), [COUNTED], FROM, TO, NEVER);
     const requests = sample?.kind === 'counters' ? sample.requests : [];
 
     expect(requests.map(({ id }) => id).sort()).toEqual(['a', 'gone']);
@@ -95,7 +95,7 @@ describe('reading the past', () => {
         return to === TO ? counters(from, to) : EMPTY;
       });
     };
-    const [errors] = await readHistory(source(history), [COUNTED, SLOW], FROM, TO, NEVER);
+    const [errors] = await readMetricHistory(source(history), [COUNTED, SLOW], FROM, TO, NEVER);
 
     expect(pieces).toEqual([['errors', 'latency'], ['errors', 'latency'], ['latency']]);
     expect(timesOf(errors)).toHaveLength(30);
@@ -108,7 +108,7 @@ describe('reading the past', () => {
       return [EMPTY];
     };
 
-    expect(await readHistory(source(history), [COUNTED], FROM, TO, NEVER)).toEqual([EMPTY]);
+    expect(await readMetricHistory(source(history), [COUNTED], FROM, TO, NEVER)).toEqual([EMPTY]);
     expect(times).toBe(1);
   });
 
@@ -123,7 +123,7 @@ describe('reading the past', () => {
     };
 
     expect(
-      await readHistory(
+      await readMetricHistory(
         source(async () => [error]),
         [COUNTED],
         FROM,
@@ -136,13 +136,13 @@ describe('reading the past', () => {
   test('a slow source ends at the deadline with what came before it', async () => {
     const history: History = (_, from, to) =>
       to === TO ? Promise.resolve([counters(from, to)]) : new Promise(() => undefined);
-    const [sample] = await readHistory(source(history), [COUNTED], FROM, TO, NEVER, 30);
+    const [sample] = await readMetricHistory(source(history), [COUNTED], FROM, TO, NEVER, 30);
 
     expect(timesOf(sample)).toHaveLength(30);
   });
 
   test('a source that never answers is an error that says so', async () => {
-    const samples = await readHistory(
+    const samples = await readMetricHistory(
       source(() => new Promise(() => undefined)),
       [COUNTED],
       FROM,
@@ -160,13 +160,13 @@ describe('reading the past', () => {
       told = signal;
       return new Promise(() => undefined);
     };
-    await readHistory(source(history), [COUNTED], FROM, TO, NEVER, 20);
+    await readMetricHistory(source(history), [COUNTED], FROM, TO, NEVER, 20);
 
     expect(told).toMatchObject({ aborted: true });
   });
 
   test('a cancelled run reads nothing', async () => {
-    const samples = await readHistory(
+    const samples = await readMetricHistory(
       source(async () => [EMPTY]),
       [COUNTED],
       FROM,
@@ -180,6 +180,6 @@ describe('reading the past', () => {
   test('nothing is asked where nothing is judged on evidence', async () => {
     const history: History = () => Promise.reject(new Error('asked'));
 
-    expect(await readHistory(source(history), [MEASURED], FROM, TO, NEVER)).toEqual([]);
+    expect(await readMetricHistory(source(history), [MEASURED], FROM, TO, NEVER)).toEqual([]);
   });
 });

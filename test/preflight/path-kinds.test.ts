@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { CallResult } from '../../src/ports/cluster.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { pathKinds, pathPermissions, rememberServed } from '../../src/preflight/path-kinds.ts';
+import { discoverPathKinds, listBypassCheckPermissions, withDiscoveryCache } from '../../src/preflight/path-kinds.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
 
@@ -19,7 +19,7 @@ const serving = (versions: Readonly<Record<string, readonly string[]>>) => {
 };
 
 const kindsIn = async (versions: Readonly<Record<string, readonly string[]>>): Promise<readonly string[]> => {
-  const paths = await pathKinds(serving(versions).cluster, [both], signal());
+  const paths = await discoverPathKinds(serving(versions).cluster, [both], signal());
   return paths.map(({ type, word }) => `${type.apiVersion} ${type.kind} ${word}`);
 };
 
@@ -39,7 +39,7 @@ describe('kinds of routes', () => {
 
   test('are all of them where nobody says what is served: their lists will tell', async () => {
     const forbidden: CallResult<never> = { kind: 'forbidden', message: 'no' };
-    const paths = await pathKinds({ ...fakeCluster(), discover: async () => forbidden }, [both], signal());
+    const paths = await discoverPathKinds({ ...fakeCluster(), discover: async () => forbidden }, [both], signal());
 
     expect(paths.map(({ type }) => type.kind)).toEqual(['Split', 'Plain']);
   });
@@ -50,7 +50,7 @@ describe('kinds of routes', () => {
       leadsTo: (_object, { name }) => name === 'checkout',
       candidates: () => [],
     };
-    const [path] = await pathKinds(serving({ splits: ['example.com/v1'] }).cluster, [asking], signal());
+    const [path] = await discoverPathKinds(serving({ splits: ['example.com/v1'] }).cluster, [asking], signal());
     const object = { ...ROUTE, metadata: { name: 'admin' } };
 
     expect(path?.leadsTo(object, { namespace: 'shop', name: 'checkout' })).toBe(true);
@@ -59,9 +59,9 @@ describe('kinds of routes', () => {
   });
 
   test('are optional in the Role, each served one', async () => {
-    const paths = await pathKinds(serving({ plains: ['example.com/v1'] }).cluster, [both], signal());
+    const paths = await discoverPathKinds(serving({ plains: ['example.com/v1'] }).cluster, [both], signal());
 
-    expect(pathPermissions(paths)).toMatchObject([
+    expect(listBypassCheckPermissions(paths)).toMatchObject([
       { group: 'example.com', resource: 'plains', verbs: [], optional: ['list'] },
     ]);
   });
@@ -70,7 +70,7 @@ describe('kinds of routes', () => {
 describe('what a cluster serves', () => {
   test('is asked once a kind', async () => {
     const { cluster, asked } = serving({ splits: ['example.com/v1'] });
-    const once = rememberServed(cluster);
+    const once = withDiscoveryCache(cluster);
 
     const first = await once.discover([ROUTE], signal());
     const second = await once.discover([OLD, ROUTE], signal());
@@ -83,7 +83,7 @@ describe('what a cluster serves', () => {
   test('is asked again after a refusal', async () => {
     const { cluster } = serving({ splits: ['example.com/v1'] });
     let isRefused = true;
-    const once = rememberServed({
+    const once = withDiscoveryCache({
       ...cluster,
       discover: async (types, until) =>
         isRefused ? { kind: 'forbidden', message: 'no' } : cluster.discover(types, until),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { type DetailParts, planDetails } from '../../src/preflight/plan-details.ts';
-import type { Preflight } from '../../src/preflight/preflight.ts';
+import { buildPlanDetails, type PlanDetailsInput } from '../../src/preflight/plan-details.ts';
+import type { PreflightResult } from '../../src/preflight/preflight.ts';
 import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { MetricSpec } from '../../src/rollout/model/spec.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
@@ -28,7 +28,7 @@ const remembering = (samples: readonly Sample[]): { readonly asked: Asked[]; rea
   return { asked, source };
 };
 
-const parts = (changes: Partial<DetailParts> = {}): DetailParts => ({
+const parts = (changes: Partial<PlanDetailsInput> = {}): PlanDetailsInput => ({
   cluster: fakeCluster(),
   workload,
   watchdog: null,
@@ -38,7 +38,7 @@ const parts = (changes: Partial<DetailParts> = {}): DetailParts => ({
   ...changes,
 });
 
-const ready = (metrics: readonly MetricSpec[] = [ERRORS, LATENCY]): Extract<Preflight, { kind: 'ready' }> => ({
+const ready = (metrics: readonly MetricSpec[] = [ERRORS, LATENCY]): Extract<PreflightResult, { kind: 'ready' }> => ({
   kind: 'ready',
   plan: aPlan({ metrics }),
   findings: [],
@@ -51,7 +51,7 @@ describe('the details of a plan', () => {
   test('reads the last 3 hours of stable, of what is judged on evidence', async () => {
     const past = aPast({ pods: 3, requestsPerSecond: 50, failureRatio: 0.01, seconds: 1_200, seed: 4 });
     const { asked, source } = remembering([countersOf(past)]);
-    const { foresight } = await planDetails(ready(), parts({ source }));
+    const { foresight } = await buildPlanDetails(ready(), parts({ source }));
 
     expect(foresight).toMatchObject({ askedMs: 3 * HOUR, metrics: [{ name: 'errors', kind: 'known' }] });
     expect(foresight?.placebo).toMatchObject({ kind: 'replayed', pods: 3 });
@@ -63,14 +63,14 @@ describe('the details of a plan', () => {
   });
 
   test('without a source, or where it keeps no past, says so instead of failing', async () => {
-    const none = await planDetails(ready(), parts());
-    const empty = await planDetails(ready(), parts({ source: remembering([]).source }));
+    const none = await buildPlanDetails(ready(), parts());
+    const empty = await buildPlanDetails(ready(), parts({ source: remembering([]).source }));
 
     expect(none.foresight).toMatchObject({ metrics: [{ kind: 'unknown', why: { kind: 'empty' } }], placebo: null });
     expect(empty.foresight?.metrics).toMatchObject([{ kind: 'unknown' }]);
   });
 
   test('has no foresight where only thresholds judge', async () => {
-    expect((await planDetails(ready([LATENCY]), parts())).foresight).toBeNull();
+    expect((await buildPlanDetails(ready([LATENCY]), parts())).foresight).toBeNull();
   });
 });

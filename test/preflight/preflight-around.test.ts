@@ -1,23 +1,30 @@
 import { describe, expect, test } from 'vitest';
-import { type Finding, finding } from '../../src/findings/finding.ts';
-import { type KubeObject, listRef, objectIn, objectRef, POD, refKey } from '../../src/kube/objects/objects.ts';
-import type { ClusterRule } from '../../src/ports/rule.ts';
+import { createFinding, type Finding } from '../../src/findings/finding.ts';
+import {
+  createListRef,
+  createObjectRef,
+  getCachedObject,
+  type KubeObject,
+  POD,
+  toCacheKey,
+} from '../../src/kube/objects/objects.ts';
+import type { ClusterCheck } from '../../src/ports/rule.ts';
 import type { Workload } from '../../src/ports/workload.ts';
-import { preflight } from '../../src/preflight/preflight.ts';
+import { runPreflight } from '../../src/preflight/preflight.ts';
 import { type FakeCluster, fakeCluster, type Interference } from '../fakes/cluster.ts';
 import { aRoute, aService } from '../rollout/reconciler/adapters.ts';
 import { anInput, healthy } from './input.ts';
 
 const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet', plural: 'statefulsets' };
-const NODES = listRef({ apiVersion: 'v1', kind: 'Node', plural: 'nodes' }, '');
-const SAMPLE = objectRef(POD, 'shop', 'checkout-canary-sample');
+const NODES = createListRef({ apiVersion: 'v1', kind: 'Node', plural: 'nodes' }, '');
+const SAMPLE = createObjectRef(POD, 'shop', 'checkout-canary-sample');
 const BODY = { apiVersion: 'v1', kind: 'Pod', metadata: { name: SAMPLE.name, namespace: 'shop' }, spec: {} };
 
 const told = (message: string, severity: Finding['severity'] = 'warning'): Finding =>
-  finding('stable-deleted', 'here', message, null, { severity });
+  createFinding('stable-deleted', 'here', message, null, { severity });
 
-const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readonly ClusterRule[] = []) =>
-  preflight(
+const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readonly ClusterCheck[] = []) =>
+  runPreflight(
     anInput(cluster, {
       workload: {
         ...healthy,
@@ -28,7 +35,7 @@ const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readon
     }),
   );
 
-const messages = (result: Awaited<ReturnType<typeof preflight>>): readonly string[] =>
+const messages = (result: Awaited<ReturnType<typeof runPreflight>>): readonly string[] =>
   'findings' in result ? result.findings.map(({ message }) => message) : [];
 
 const shop = (objects: readonly KubeObject[] = [], interference: Interference | null = null): FakeCluster => {
@@ -38,12 +45,12 @@ const shop = (objects: readonly KubeObject[] = [], interference: Interference | 
 };
 
 describe('a Deployment that does not exist', () => {
-  const other = objectRef(STATEFUL_SET, 'shop', 'checkout');
+  const other = createObjectRef(STATEFUL_SET, 'shop', 'checkout');
   const missing: Partial<Workload> = {
     sameNameWorkloads: () => [other],
     resolve: (seen) => ({
       target: null,
-      findings: [told(objectIn(seen, other) === null ? 'nothing of the name' : 'a StatefulSet', 'error')],
+      findings: [told(getCachedObject(seen, other) === null ? 'nothing of the name' : 'a StatefulSet', 'error')],
     }),
   };
   const stateful: KubeObject = { ...STATEFUL_SET, metadata: { name: 'checkout', namespace: 'shop', uid: 'u' } };
@@ -62,14 +69,14 @@ describe('a Deployment that does not exist', () => {
 });
 
 describe('checks', () => {
-  const looking: ClusterRule = {
+  const looking: ClusterCheck = {
     name: 'looking',
     reads: () => [],
     optional: () => [NODES],
     permissions: [],
     find: (_situation, seen) => [
-      told(objectIn(seen, SAMPLE) === null ? 'no pod' : 'a pod as it was admitted'),
-      told(seen.lists.has(refKey(NODES)) ? 'nodes' : 'no nodes'),
+      told(getCachedObject(seen, SAMPLE) === null ? 'no pod' : 'a pod as it was admitted'),
+      told(seen.lists.has(toCacheKey(NODES)) ? 'nodes' : 'no nodes'),
     ],
   };
 

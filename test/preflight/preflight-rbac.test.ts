@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { AccessQuestion } from '../../src/ports/cluster.ts';
+import type { AccessReviewRequest } from '../../src/ports/cluster.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { preflight } from '../../src/preflight/preflight.ts';
+import { runPreflight } from '../../src/preflight/preflight.ts';
 import type { RouteChoice } from '../../src/rollout/model/spec.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
@@ -33,7 +33,7 @@ const other: TrafficRouter = {
 
 /** A cluster whose identity lacks a verb on routes, as `splits patch`. */
 const checked = async (lacks: string | null, route: RouteChoice | null = null, made = false) => {
-  const asked: AccessQuestion[] = [];
+  const asked: AccessReviewRequest[] = [];
   const cluster = fakeCluster({
     objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...(made ? [aMade(0, {})] : [])],
     allowed: (question) => {
@@ -43,7 +43,7 @@ const checked = async (lacks: string | null, route: RouteChoice | null = null, m
   });
   const spec = aSpec({ route, steps: [{ weight: 500, intervalMs: 60_000, approval: false }], timeoutMs: 3_600_000 });
   const routers = [{ ...splitting, candidates: () => [{ ...aRef }] }, other];
-  const result = await preflight(anInput(cluster, { spec, routers }));
+  const result = await runPreflight(anInput(cluster, { spec, routers }));
   return { result, asked: asked.map(({ resource, verb }) => `${resource} ${verb}`), cluster };
 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { RequestedVersion } from '../../src/ports/workload.ts';
-import { preflight } from '../../src/preflight/preflight.ts';
+import { runPreflight } from '../../src/preflight/preflight.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
@@ -23,7 +23,7 @@ const checked = (
   by: TrafficRouter = router,
 ) => {
   const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
-  return preflight(
+  return runPreflight(
     anInput(
       { ...cluster, credentialsExpireAt: () => endsAt },
       {
@@ -42,10 +42,10 @@ const checked = (
   );
 };
 
-const codes = (result: Awaited<ReturnType<typeof preflight>>) =>
+const codes = (result: Awaited<ReturnType<typeof runPreflight>>) =>
   result.kind === 'unchanged' ? [] : result.findings.map(({ severity, code }) => `${severity} ${code}`);
 
-const messages = (result: Awaited<ReturnType<typeof preflight>>) =>
+const messages = (result: Awaited<ReturnType<typeof runPreflight>>) =>
   result.kind === 'unchanged' ? [] : result.findings.map(({ message }) => message);
 
 describe('the checks before the first write', () => {

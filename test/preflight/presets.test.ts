@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type Finding, finding } from '../../src/findings/finding.ts';
-import { objectRef } from '../../src/kube/objects/objects.ts';
+import { createFinding, type Finding } from '../../src/findings/finding.ts';
+import { createObjectRef } from '../../src/kube/objects/objects.ts';
 import type { Preset } from '../../src/ports/preset.ts';
-import { type Probe, resolvePresets, whyNotSeparate } from '../../src/preflight/presets.ts';
+import { explainInseparablePreset, type MetricProbe, resolvePresets } from '../../src/preflight/presets.ts';
 import { PRESETS } from '../../src/providers/presets/index.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import type { CountedSpec, MetricSpec, PresetSpec } from '../../src/rollout/model/spec.ts';
@@ -10,7 +10,7 @@ import { naming } from '../providers/findings.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
 const routeRef = (kind: string, name: string) =>
-  objectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);
+  createObjectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);
 
 const routed = (change: Partial<Target> = {}): Target =>
   ({
@@ -40,9 +40,11 @@ const textOf = (metric: MetricSpec): string =>
   metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
 
 /** A store that has these metrics of stable, and remembers what it was asked for. */
-const storeWith = (...present: readonly RegExp[]): { readonly probe: Probe; readonly questions: MetricSpec[] } => {
+const storeWith = (
+  ...present: readonly RegExp[]
+): { readonly probe: MetricProbe; readonly questions: MetricSpec[] } => {
   const questions: MetricSpec[] = [];
-  const probe: Probe = async (metric) => {
+  const probe: MetricProbe = async (metric) => {
     questions.push(metric);
     return present.some((one) => one.test(textOf(metric)));
   };
@@ -197,7 +199,7 @@ describe('a preset that cannot tell the arms apart', () => {
 
   test.each(['istio', 'linkerd', 'http', 'otel'])('is not %s, which counts by workload or pod', (name) => {
     const preset = PRESETS.find((one) => one.name === name) as Preset;
-    expect(whyNotSeparate(preset, REPLICAS)).toBeNull();
+    expect(explainInseparablePreset(preset, REPLICAS)).toBeNull();
   });
 
   test('by replicas leaves a mesh its series by workload', async () => {
@@ -310,17 +312,17 @@ describe('several metrics', () => {
 
   test('take a finding that there is no such metric for a no', async () => {
     const missing = (metric: MetricSpec): Finding =>
-      finding('query-no-data', `metric "${metric.name}"`, 'There is no metric.');
-    const probe: Probe = async (metric) => textOf(metric).startsWith('http_server_request') || missing(metric);
+      createFinding('query-no-data', `metric "${metric.name}"`, 'There is no metric.');
+    const probe: MetricProbe = async (metric) => textOf(metric).startsWith('http_server_request') || missing(metric);
     const { metrics } = await resolvePresets([asked({ preset: 'auto' })], PRESETS, routed(), probe);
 
     expect(metrics.map(textOf)[0]).toContain('http_server_request_duration_seconds_count');
   });
 
   test('are not asked for any more once the store does not answer', async () => {
-    const down = finding('metrics-provider-unreachable', 'prometheus', 'no answer');
+    const down = createFinding('metrics-provider-unreachable', 'prometheus', 'no answer');
     let questions = 0;
-    const probe: Probe = async () => {
+    const probe: MetricProbe = async () => {
       questions += 1;
       return down;
     };
@@ -331,11 +333,11 @@ describe('several metrics', () => {
   });
 
   const blind = (metric: MetricSpec): Finding =>
-    finding('selector-unknown-label', `metric "${metric.name}"`, 'no series has the label', null, {
+    createFinding('selector-unknown-label', `metric "${metric.name}"`, 'no series has the label', null, {
       allow: 'unseen-series',
     });
   const blindTo =
-    (counter: RegExp, others: RegExp): Probe =>
+    (counter: RegExp, others: RegExp): MetricProbe =>
     async (metric) =>
       counter.test(textOf(metric)) ? blind(metric) : others.test(textOf(metric));
 

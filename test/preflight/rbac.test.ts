@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Finding } from '../../src/findings/finding.ts';
 import { NAMESPACE, type Permission } from '../../src/kube/objects/objects.ts';
-import type { AccessQuestion, Cluster } from '../../src/ports/cluster.ts';
-import { checkRbac } from '../../src/preflight/rbac.ts';
+import type { AccessReviewRequest, Cluster } from '../../src/ports/cluster.ts';
+import { checkRbacPermissions } from '../../src/preflight/rbac.ts';
 import { fakeCluster } from '../fakes/cluster.ts';
 import { naming } from './input.ts';
 
@@ -15,7 +15,7 @@ const signal = (): AbortSignal => new AbortController().signal;
 const SHOP = { apiVersion: 'v1', kind: NAMESPACE.kind, metadata: { name: 'shop' } };
 
 interface Rights {
-  readonly allowed: (question: AccessQuestion) => boolean;
+  readonly allowed: (question: AccessReviewRequest) => boolean;
   readonly namespace?: string;
   /** The API server's word for it; absent: it does not say. */
   readonly user?: string;
@@ -36,7 +36,7 @@ const found = async ({ allowed, namespace = 'shop', user, mayRead = true }: Righ
             value: { ...SHOP, metadata: { name: '' }, status: { userInfo: { username: user } } },
           },
   };
-  return checkRbac(answered, PERMISSIONS, namespace, signal());
+  return checkRbacPermissions(answered, PERMISSIONS, namespace, signal());
 };
 
 /** What is below the sentence, as it would be pasted. */
@@ -96,7 +96,7 @@ describe('checking rights', () => {
   });
 
   test('knows the namespace that was meant by the rights in it, where none can be read', async () => {
-    const allowed = ({ namespace }: AccessQuestion): boolean => namespace === 'shop';
+    const allowed = ({ namespace }: AccessReviewRequest): boolean => namespace === 'shop';
 
     expect(await found({ allowed, namespace: 'shpo', mayRead: false })).toMatchObject([
       { rule: 'rbac-wrong-namespace', where: 'Namespace shpo', advice: naming('"shop"') },

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { finding } from '../../src/findings/finding.ts';
-import { type KubeObject, listIn, listRef, type ObjectCache } from '../../src/kube/objects/objects.ts';
-import type { ClusterRule, Situation } from '../../src/ports/rule.ts';
-import { runRules } from '../../src/preflight/run-rules.ts';
+import { createFinding } from '../../src/findings/finding.ts';
+import { createListRef, getCachedList, type KubeObject, type ObjectCache } from '../../src/kube/objects/objects.ts';
+import type { ClusterCheck, RuleContext } from '../../src/ports/rule.ts';
+import { runClusterChecks } from '../../src/preflight/run-rules.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { aSpec } from '../fakes/spec.ts';
 import { aPlan } from '../rollout/plan.ts';
@@ -15,16 +15,16 @@ const GUARD = guards('v2');
 const object = (version: string): KubeObject => ({ ...guards(version), metadata: { name: 'one', namespace: 'shop' } });
 const FORBIDDEN = { kind: 'forbidden', message: 'no' } as const;
 const PLAN = aPlan();
-const SITUATION: Situation = { spec: aSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
+const SITUATION: RuleContext = { spec: aSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
 
 /** Tells the names of the guards that it sees. */
-const check: ClusterRule = {
+const check: ClusterCheck = {
   name: 'guards',
-  reads: () => [listRef(GUARD, 'shop')],
+  reads: () => [createListRef(GUARD, 'shop')],
   permissions: [],
   find: (_situation, seen) =>
-    listIn(seen, listRef(GUARD, 'shop')).map(({ apiVersion, metadata }) =>
-      finding('api-rejected', metadata.name, apiVersion),
+    getCachedList(seen, createListRef(GUARD, 'shop')).map(({ apiVersion, metadata }) =>
+      createFinding('api-rejected', metadata.name, apiVersion),
     ),
 };
 
@@ -32,7 +32,7 @@ const nothing: ObjectCache = { objects: new Map(), lists: new Map() };
 const messages = async (cluster: FakeCluster, discovered: readonly string[] | 'forbidden', seen = nothing) => {
   const discover: FakeCluster['discover'] = async () =>
     discovered === 'forbidden' ? FORBIDDEN : { kind: 'ok', value: [discovered] };
-  const findings = await runRules({ ...cluster, discover }, [check], SITUATION, seen, signal());
+  const findings = await runClusterChecks({ ...cluster, discover }, [check], SITUATION, seen, signal());
   return findings.map(
     ({ rule, severity, message }) => `${severity} ${rule === 'rbac-unreadable' ? rule : 'found'} ${message}`,
   );

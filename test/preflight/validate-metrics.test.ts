@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type Finding, finding } from '../../src/findings/finding.ts';
+import { createFinding, type Finding } from '../../src/findings/finding.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { HISTORY_MS } from '../../src/preflight/history.ts';
-import { checkMetrics } from '../../src/preflight/validate-metrics.ts';
+import { CALIBRATION_HISTORY_MS } from '../../src/preflight/history.ts';
+import { validateMetrics } from '../../src/preflight/validate-metrics.ts';
 import type { BoundQuery, BucketSeries, Sample } from '../../src/rollout/model/sample.ts';
 import type { MetricSpec, Spec } from '../../src/rollout/model/spec.ts';
 import { formatCount } from '../../src/util/format.ts';
@@ -50,13 +50,13 @@ const source = ({ now, history = [], asked = [], found = [], notices = [] }: Sta
   sample: async (queries) => (now === undefined || queries.length === 0 ? [] : [now]),
   history: async (queries, from, to) => {
     asked.push([...queries]);
-    expect(to - from).toBeLessThanOrEqual(HISTORY_MS);
+    expect(to - from).toBeLessThanOrEqual(CALIBRATION_HISTORY_MS);
     return history;
   },
 });
 
 const checked = (metrics: readonly MetricSpec[], store: StateStore, change: Partial<Spec> = {}) =>
-  checkMetrics(
+  validateMetrics(
     { spec: aSpec({ metrics, ...change }), source: source(store), presets: [], workload, now: NOW, signal: signal() },
     aPlan().target,
     { objects: new Map(), lists: new Map() },
@@ -175,7 +175,7 @@ describe('the checks of metrics', () => {
   });
 
   const about = (change: Partial<Finding>): Finding => ({
-    ...finding('selector-unknown-label', 'metric "errors"', 'Nothing has the label.'),
+    ...createFinding('selector-unknown-label', 'metric "errors"', 'Nothing has the label.'),
     ...change,
   });
 

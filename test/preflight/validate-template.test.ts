@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../src/kube/objects/objects.ts';
-import { checkTemplate } from '../../src/preflight/validate-references.ts';
+import { checkPodTemplate } from '../../src/preflight/validate-references.ts';
 import type { ManifestObject } from '../../src/rollout/model/spec.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 import { aManifest } from '../fakes/manifest.ts';
@@ -37,7 +37,7 @@ const check = async (
 ) => {
   const manifest = others === null ? null : aManifest({}, { others });
   const input = { cluster, spec: { manifest }, namespace: 'shop', signal: signal() };
-  const findings = await checkTemplate(input, template as never);
+  const findings = await checkPodTemplate(input, template as never);
   return findings.map(
     ({ rule, severity, code, message, advice }) => `${severity} ${code}: ${rule} ${message} (${advice})`,
   );

@@ -1,16 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import type { RuleId } from '../../src/findings/catalog/index.ts';
-import { finding } from '../../src/findings/finding.ts';
-import type { WorkflowFound, Workflows } from '../../src/ports/workflows.ts';
-import type { Preflight } from '../../src/preflight/preflight.ts';
-import { checkWorkflows, withWorkflows } from '../../src/preflight/workflows.ts';
+import { createFinding } from '../../src/findings/finding.ts';
+import type { WorkflowLookupResult, Workflows } from '../../src/ports/workflows.ts';
+import type { PreflightResult } from '../../src/preflight/preflight.ts';
+import { validateCheckWorkflows, withWorkflowChecks } from '../../src/preflight/workflows.ts';
 import type { WorkflowFile } from '../../src/rollout/model/checks.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { aSpec } from '../fakes/spec.ts';
 
 const SMOKE = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
 
-const there = (file: WorkflowFile | null, changes: Partial<WorkflowFound & { kind: 'there' }> = {}): WorkflowFound => ({
+const there = (
+  file: WorkflowFile | null,
+  changes: Partial<WorkflowLookupResult & { kind: 'there' }> = {},
+): WorkflowLookupResult => ({
   ...{ kind: 'there', ref: 'main', file, isDisabled: false, ...changes },
 });
 const declaring = (...names: readonly string[]): WorkflowFile => ({
@@ -18,7 +21,7 @@ const declaring = (...names: readonly string[]): WorkflowFile => ({
   runName: '',
 });
 
-const github = (found: WorkflowFound, changes: Partial<Workflows> = {}): Workflows => ({
+const github = (found: WorkflowLookupResult, changes: Partial<Workflows> = {}): Workflows => ({
   find: async () => found,
   lack: async () => null,
   needsRunName: false,
@@ -32,14 +35,14 @@ const spec = (command: Spec['command'] = 'run'): Spec => aSpec({ command, workfl
 
 describe('a workflow that tests the canary is planned', () => {
   test('with the branch that it runs on', async () => {
-    const checked = await checkWorkflows({ spec: spec(), workflows: github(there(declaring('weight'))) });
+    const checked = await validateCheckWorkflows({ spec: spec(), workflows: github(there(declaring('weight'))) });
 
     expect(checked).toEqual({ planned: [{ ...SMOKE, ref: 'main' }], findings: [] });
   });
 
   test('although GitHub does not answer now, with a warning', async () => {
     const away = github({ kind: 'unknown', why: 'GitHub was not reached (ECONNREFUSED)', ref: 'main' });
-    const checked = await checkWorkflows({ spec: spec(), workflows: away });
+    const checked = await validateCheckWorkflows({ spec: spec(), workflows: away });
 
     expect(checked.planned).toHaveLength(1);
     expect(checked.findings).toMatchObject([{ severity: 'warning', message: expect.stringContaining('ECONNREFUSED') }]);
@@ -47,13 +50,13 @@ describe('a workflow that tests the canary is planned', () => {
 
   test('with a hint where the plan is all that is asked for', async () => {
     const workflows = github(there(declaring('browser')), { needsRunName: true });
-    const { findings } = await checkWorkflows({ spec: spec('plan'), workflows });
+    const { findings } = await validateCheckWorkflows({ spec: spec('plan'), workflows });
 
     expect(findings.map(({ advice }) => advice)).toEqual([
       expect.stringContaining('rollout, namespace, deployment, service, weight, preview'),
       expect.stringContaining('`run-name`'),
     ]);
-    expect((await checkWorkflows({ spec: spec(), workflows })).findings).toEqual([]);
+    expect((await validateCheckWorkflows({ spec: spec(), workflows })).findings).toEqual([]);
   });
 });
 
@@ -72,23 +75,26 @@ describe('a release is refused', () => {
   ];
 
   test.each(refusals)('by %s', async (rule, workflows, data) => {
-    const { findings } = await checkWorkflows({ spec: spec(), ...(workflows === null ? {} : { workflows }) });
+    const { findings } = await validateCheckWorkflows({ spec: spec(), ...(workflows === null ? {} : { workflows }) });
 
     expect(findings).toMatchObject([{ rule, severity: 'error', message: expect.stringContaining(data) }]);
     expect(findings[0]?.advice).not.toBeNull();
   });
 
   test.each(refusals)('but no rollback by %s: it goes without the test', async (_why, workflows) => {
-    const checked = await checkWorkflows({ spec: spec('rollback'), ...(workflows === null ? {} : { workflows }) });
+    const checked = await validateCheckWorkflows({
+      spec: spec('rollback'),
+      ...(workflows === null ? {} : { workflows }),
+    });
 
     expect(checked).toMatchObject({ planned: [], findings: [{ severity: 'warning' }] });
   });
 
   test('with what was found in the cluster, all at once', async () => {
-    const found = finding('route-none-found', 'route', 'no route');
-    const rejected: Preflight = { kind: 'rejected', findings: [found] };
+    const found = createFinding('route-none-found', 'route', 'no route');
+    const rejected: PreflightResult = { kind: 'rejected', findings: [found] };
     const missing = github({ kind: 'missing', others: [] });
-    const checked = await withWorkflows({ spec: spec(), workflows: missing }, Promise.resolve(rejected));
+    const checked = await withWorkflowChecks({ spec: spec(), workflows: missing }, Promise.resolve(rejected));
 
     expect(checked).toMatchObject({
       kind: 'rejected',

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { readSelector } from '../../src/promql/selectors.ts';
+import { compileSelector } from '../../src/promql/selectors.ts';
 
 const matches = (text: string, name: string, labels: Readonly<Record<string, string>> = {}): boolean => {
-  const selector = readSelector(text);
+  const selector = compileSelector(text);
   if (!selector.ok) throw new Error(selector.problem);
   return selector.value.matchesName(name) && selector.value.matchesLabels(new Map(Object.entries(labels)));
 };
@@ -39,7 +39,7 @@ describe('a selector', () => {
 
   test('names one metric, or leaves the name open', () => {
     const metricOf = (text: string) => {
-      const selector = readSelector(text);
+      const selector = compileSelector(text);
       return selector.ok ? selector.value.metric : selector.problem;
     };
 
@@ -49,7 +49,7 @@ describe('a selector', () => {
   });
 
   test.each(['rate(r[1m])', 'r[5m]', 'r offset 5m', 'a or b', 'sum(r)', 'r{a="b"', '', '1'])('is not %s', (text) => {
-    expect(readSelector(text)).toEqual({
+    expect(compileSelector(text)).toEqual({
       ok: false,
       problem: 'it is not a plain selector such as `http_requests_total{…}`',
     });
@@ -58,7 +58,10 @@ describe('a selector', () => {
   test.each(['r{a=~"("}', 'r{a=~"(?=b)"}', 'r{a=~"(b)\\\\1"}'])(
     'with the expression of %s is refused as RE2 does',
     (text) => {
-      expect(readSelector(text)).toMatchObject({ ok: false, problem: expect.stringContaining('error parsing regexp') });
+      expect(compileSelector(text)).toMatchObject({
+        ok: false,
+        problem: expect.stringContaining('error parsing regexp'),
+      });
     },
   );
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { append } from '../../sandbox/prometheus/samples.ts';
-import { withoutFailures } from '../../src/promql/zero-fill.ts';
+import { zeroFillErrorSeries } from '../../src/promql/zero-fill.ts';
 import type { BoundQuery } from '../../src/rollout/model/sample.ts';
 import { measured, NOW, signal } from '../providers/pods.ts';
 import { samplesOf, storeWith } from '../providers/stores.ts';
@@ -104,5 +104,5 @@ test.each([
   'sum(b{le="500"})',
   'sum(r{code!="500"}) / sum(r)',
 ])('nothing is assumed in %s', (query) => {
-  expect(withoutFailures(query)).toBeNull();
+  expect(zeroFillErrorSeries(query)).toBeNull();
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { readSpec } from '../../src/config/read.ts';
-import { endpointPermissions } from '../../src/providers/web/index.ts';
+import { parseConfigToSpec } from '../../src/config/read.ts';
+import { listEndpointMetricPermissions } from '../../src/providers/web/index.ts';
 import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
 
 test.each([
@@ -9,10 +9,10 @@ test.each([
   ['service://shop/{{service}}:8080/stats', undefined],
 ])('the permission for %s has the resource name %s', (url, name) => {
   const metrics = JSON.stringify([{ name: 'queue', url, query: '$.length', max: 5 }]);
-  const read = readSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  const read = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
   if (!('spec' in read)) throw new Error(JSON.stringify(read));
 
-  expect(endpointPermissions(read.spec, 'shop').map((one) => [one.resource, one.name])).toEqual([
+  expect(listEndpointMetricPermissions(read.spec, 'shop').map((one) => [one.resource, one.name])).toEqual([
     ['services/proxy', name],
   ]);
 });

@@ -1,7 +1,7 @@
 import type { KubeObject, ListRef } from '../../src/kube/objects/objects.ts';
-import { listRef, POD } from '../../src/kube/objects/objects.ts';
+import { createListRef, POD } from '../../src/kube/objects/objects.ts';
 import type { CallProblem } from '../../src/ports/cluster.ts';
-import type { Http, HttpAnswer } from '../../src/ports/http.ts';
+import type { Http, HttpResult } from '../../src/ports/http.ts';
 import type { BoundQuery } from '../../src/rollout/model/sample.ts';
 import { type FakeCluster, fakeCluster } from '../fakes/cluster.ts';
 
@@ -44,7 +44,7 @@ export interface PodWorld {
   /** By name of the pod; through the API server. */
   readonly pages: Map<string, Page>;
   /** By address: `10.1.2.3:9102`. None answers unless it stands here. */
-  readonly near: Map<string, HttpAnswer>;
+  readonly near: Map<string, HttpResult>;
   /** `proxy NAME`, `direct URL` and `list`, in order. */
   readonly asked: string[];
   /** Epoch ms. */
@@ -55,7 +55,7 @@ export const NOW = Date.parse('2026-03-01T10:00:00Z');
 
 export const podWorld = (objects: readonly KubeObject[]): PodWorld => {
   const pages = new Map<string, Page>();
-  const near = new Map<string, HttpAnswer>();
+  const near = new Map<string, HttpResult>();
   const asked: string[] = [];
   let now = NOW;
   const cluster = fakeCluster({
@@ -89,7 +89,7 @@ export const podWorld = (objects: readonly KubeObject[]): PodWorld => {
   };
 };
 
-export const podsOf = (app: string): ListRef => listRef(POD, 'shop', `app=${app}`);
+export const podsOf = (app: string): ListRef => createListRef(POD, 'shop', `app=${app}`);
 
 export const counted = (overrides: Partial<BoundQuery> = {}): BoundQuery & { readonly kind: 'counted' } => ({
   metric: 'errors',

@@ -1,5 +1,5 @@
 import { bindPlaceholders } from '../../src/rollout/model/placeholders.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -9,7 +9,7 @@ const VALUES = {
   canary: { deployment: 'checkout-canary', service: 'checkout-canary', pods: 'checkout-canary-7f6d5c4b8-[a-z0-9]{5}' },
 } as const;
 
-export const bound = (selector: string, arm: Arm, route = 'checkout'): string =>
+export const bound = (selector: string, arm: VersionRole, route = 'checkout'): string =>
   bindPlaceholders(selector, { namespace: 'shop', route, arm, window: '60s', ...VALUES[arm] });
 
 export const consulTo = (service: string, namespace = 'default'): Labels => ({

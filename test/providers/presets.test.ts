@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { promqlProblems, selectsByVersion } from '../../src/config/metrics/syntax.ts';
-import type { Selected } from '../../src/ports/preset.ts';
-import { readSelector } from '../../src/promql/selectors.ts';
-import { prospectOf } from '../../src/promql/statuses.ts';
+import { findPromqlProblems, hasPerVersionPlaceholder } from '../../src/config/metrics/syntax.ts';
+import type { PresetSelectors } from '../../src/ports/preset.ts';
+import { compileSelector } from '../../src/promql/selectors.ts';
+import { predictFutureMatch } from '../../src/promql/statuses.ts';
 import { PRESET_NAMES, PRESETS } from '../../src/providers/presets/index.ts';
-import { placeholdersIn } from '../../src/rollout/model/placeholders.ts';
-import type { Arm } from '../../src/util/units.ts';
+import { findPlaceholders } from '../../src/rollout/model/placeholders.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 import {
   aside,
   bound,
@@ -22,13 +22,13 @@ import {
 type Labels = Readonly<Record<string, string>>;
 
 /** Of each spelling of a preset, what it selects of an arm. */
-const selectorsOf = (name: string, arm: Arm): readonly Selected[] =>
+const selectorsOf = (name: string, arm: VersionRole): readonly PresetSelectors[] =>
   (PRESETS.find((preset) => preset.name === name)?.variants ?? []).map((variant) =>
     arm === 'canary' ? (variant.canary ?? variant) : variant,
   );
 
 /** The arms whose requests a preset counts this series as, in any of its spellings. */
-const armsOf = (name: string, metric: string, labels: Labels, route?: string): readonly Arm[] =>
+const armsOf = (name: string, metric: string, labels: Labels, route?: string): readonly VersionRole[] =>
   (['stable', 'canary'] as const).filter((arm) =>
     selectorsOf(name, arm).some(({ requests, histogram }) =>
       [requests, histogram ?? ''].some((one) => selects(bound(one, arm, route), metric, labels)),
@@ -69,9 +69,9 @@ describe('presets', () => {
   test.each(variants)('$title has selectors that a user could have written', ({ variant }) => {
     const counters = [variant.requests, variant.failures];
     const histograms = variant.histogram === null ? [] : [variant.histogram];
-    expect(counters.flatMap((selector) => promqlProblems(selector, 'counter'))).toEqual([]);
-    expect(histograms.flatMap((selector) => promqlProblems(selector, 'histogram'))).toEqual([]);
-    expect([...counters, ...histograms].every(selectsByVersion)).toBe(true);
+    expect(counters.flatMap((selector) => findPromqlProblems(selector, 'counter'))).toEqual([]);
+    expect(histograms.flatMap((selector) => findPromqlProblems(selector, 'histogram'))).toEqual([]);
+    expect([...counters, ...histograms].every(hasPerVersionPlaceholder)).toBe(true);
   });
 
   test.each(variants)('$title counts as failures some of its requests', ({ variant }) => {
@@ -90,13 +90,13 @@ describe('presets', () => {
 
   test.each(variants)('$title would show failures where there was none yet', ({ variant }) => {
     const [requests, failures] = [variant.requests, variant.failures].map((text) => {
-      const selector = readSelector(text.replaceAll(/\{\{\w+\}\}/g, 'x'));
+      const selector = compileSelector(text.replaceAll(/\{\{\w+\}\}/g, 'x'));
       return selector.ok ? selector.value.matchers : [];
     });
     const own = (failures ?? []).filter(({ text }) => !requests?.some((one) => one.text === text));
 
     expect(own).toHaveLength(1);
-    expect(own.map((matcher) => prospectOf(matcher, [HEALTHY[matcher.label] ?? '200']).kind)).toEqual(['will']);
+    expect(own.map((matcher) => predictFutureMatch(matcher, [HEALTHY[matcher.label] ?? '200']).kind)).toEqual(['will']);
   });
 
   test.each(variants)('$title has a unit exactly when it has a histogram', ({ variant }) => {
@@ -106,13 +106,13 @@ describe('presets', () => {
 
   test.each(variants)('$title takes several routes where it names one', ({ variant }) => {
     for (const selector of [variant.requests, variant.failures, variant.histogram ?? '']) {
-      const routes = placeholdersIn(selector).filter(({ name }) => name === 'route');
+      const routes = findPlaceholders(selector).filter(({ name }) => name === 'route');
       expect(routes.filter(({ from }) => selector.charAt(from - 1) !== '(')).toEqual([]);
     }
   });
 
   test.each(PRESETS)('$name says what else it looks at in a selector too', ({ blended }) => {
-    expect(blended === null ? [] : promqlProblems(blended.requests, 'counter')).toEqual([]);
+    expect(blended === null ? [] : findPromqlProblems(blended.requests, 'counter')).toEqual([]);
   });
 });
 

@@ -3,7 +3,7 @@ import { append, type Samples } from '../../sandbox/prometheus/samples.ts';
 import type { Value } from '../../sandbox/prometheus/values.ts';
 import type { Http } from '../../src/ports/http.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import { createPrometheus } from '../../src/providers/prometheus/index.ts';
+import { createPrometheusProvider } from '../../src/providers/prometheus/index.ts';
 import { NOW } from './pods.ts';
 
 /** `http_requests_total{code="200"} 12`: what a page shows, and a store that scrapes it has. */
@@ -50,7 +50,7 @@ export interface StateStore {
 /** A store with these samples. `answer` may take a query over. */
 export const storeWith = (samples: Samples, answer?: (query: string) => ReturnType<Http['get']> | null): StateStore => {
   const asked: string[] = [];
-  const source = createPrometheus({
+  const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async (url) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { traefik } from '../../src/providers/presets/traefik.ts';
+import { traefikPreset } from '../../src/providers/presets/traefik.ts';
 import { bindPlaceholders } from '../../src/rollout/model/placeholders.ts';
 import { targetOf } from '../routers/routes.ts';
 
@@ -16,7 +16,7 @@ const checkout = { name: 'checkout', port: 80 };
 /** Which version a series of that service is counted for. */
 const armsOf = (service: string, ...routes: readonly KubeObject[]): readonly string[] =>
   ['stable', 'canary'].filter((arm) => {
-    const [variant] = traefik.variantsOf?.(routes, target) ?? [];
+    const [variant] = traefikPreset.variantsOf?.(routes, target) ?? [];
     const bound = bindPlaceholders(variant?.requests ?? '', {
       namespace: 'shop',
       deployment: '',
@@ -52,5 +52,5 @@ test.each([
 });
 
 test('nothing is added for routes whose names are known without them', () => {
-  expect(traefik.variantsOf?.([{ ...route(), kind: 'TraefikService' }, route()], target)).toEqual([]);
+  expect(traefikPreset.variantsOf?.([{ ...route(), kind: 'TraefikService' }, route()], target)).toEqual([]);
 });

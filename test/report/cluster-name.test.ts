@@ -1,29 +1,29 @@
 import { describe, expect, test } from 'vitest';
-import { atInput, findingAt } from '../../src/findings/position.ts';
-import { renderComment, renderSummary } from '../../src/report/comment.ts';
-import { statusDescription } from '../../src/report/headline.ts';
-import { type OtherCluster, otherClusterWarning } from '../../src/report/other-cluster.ts';
-import { outputsOf } from '../../src/report/result.ts';
-import type { Situation } from '../../src/report/subject.ts';
-import { misconfigured, rejection } from '../../src/rollout/model/rejection.ts';
+import { createConfigFinding, getInputPosition } from '../../src/findings/position.ts';
+import { renderJobSummary, renderPullRequestComment } from '../../src/report/comment.ts';
+import { formatCommitStatusDescription } from '../../src/report/headline.ts';
+import { formatOtherClusterWarning, type OtherClusterReport } from '../../src/report/other-cluster.ts';
+import { buildActionOutputs } from '../../src/report/result.ts';
+import type { ReportSubject } from '../../src/report/subject.ts';
+import { buildInvalidConfigRejection, buildRejection } from '../../src/rollout/model/rejection.ts';
 import { at } from '../fakes/rollout.ts';
 import { rolledBack, STORIES } from '../fakes/stories.ts';
 import { inCluster } from './cluster-stories.ts';
 import { OPEN_STORIES } from './stories.ts';
 
 const NOW = at('10:20:00');
-const said = (situation: Situation | undefined): string =>
-  situation === undefined ? '' : statusDescription(situation, NOW, 'eu-west');
+const said = (situation: ReportSubject | undefined): string =>
+  situation === undefined ? '' : formatCommitStatusDescription(situation, NOW, 'eu-west');
 
 describe('the name of a cluster', () => {
   test('stands in the first line of a run that began no rollout', () => {
     const subject = { namespace: 'shop', deployment: 'checkout', images: [] };
-    const issue = findingAt('invalid-steps', atInput('weights'), 'no');
+    const issue = createConfigFinding('invalid-steps', getInputPosition('weights'), 'no');
 
     expect(
       [
-        said(misconfigured([issue])),
-        said(rejection('cluster-unreachable', 'no answer', subject)),
+        said(buildInvalidConfigRejection([issue])),
+        said(buildRejection('cluster-unreachable', 'no answer', subject)),
         said({
           kind: 'unchanged',
           reason: { code: 'already-running', text: 'it runs', metric: null },
@@ -55,17 +55,17 @@ describe('the name of a cluster', () => {
 
   test('is in the result', () => {
     const nowhere = { commentUrl: null, reportPath: null };
-    const clusterIn = (situation: Parameters<typeof outputsOf>[0]): unknown =>
-      JSON.parse(outputsOf(situation, { ...nowhere, cluster: 'eu-west' }).result).rollout.cluster;
+    const clusterIn = (situation: Parameters<typeof buildActionOutputs>[0]): unknown =>
+      JSON.parse(buildActionOutputs(situation, { ...nowhere, cluster: 'eu-west' }).result).rollout.cluster;
 
     expect(clusterIn({ kind: 'finished', rollout: inCluster(rolledBack, 'us-east') })).toBe('us-east');
     expect(clusterIn({ kind: 'finished', rollout: rolledBack })).toBeUndefined();
-    expect(clusterIn(STORIES['first-release']?.situation as Parameters<typeof outputsOf>[0])).toBe('eu-west');
+    expect(clusterIn(STORIES['first-release']?.situation as Parameters<typeof buildActionOutputs>[0])).toBe('eu-west');
   });
 });
 
 describe('a report beside that of another cluster', () => {
-  const others: readonly OtherCluster[] = [
+  const others: readonly OtherClusterReport[] = [
     {
       kind: 'comment',
       deployment: 'shop/checkout',
@@ -81,21 +81,21 @@ describe('a report beside that of another cluster', () => {
   const extras = { now: NOW, journal: [], pods: [], podLines: false };
 
   test('says below its first line where the other is, and how to tell them apart', async () => {
-    const summary = renderSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
+    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
 
     await expect(summary).toMatchFileSnapshot('golden/cluster-without-name.golden.md');
   });
 
   test('does not insist on another cluster: this one may have been made anew, or its namespace', () => {
-    const summary = renderSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
+    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBack }, { ...extras, others });
 
-    for (const text of [summary, ...others.map(otherClusterWarning)])
+    for (const text of [summary, ...others.map(formatOtherClusterWarning)])
       expect(text).toMatch(/also released in another cluster, or its namespace was recreated/);
   });
 
   test('says nothing of it where there is none', () => {
-    expect(renderComment({ kind: 'finished', rollout: rolledBack }, { ...extras, others: [] })).toBe(
-      renderComment({ kind: 'finished', rollout: rolledBack }, extras),
+    expect(renderPullRequestComment({ kind: 'finished', rollout: rolledBack }, { ...extras, others: [] })).toBe(
+      renderPullRequestComment({ kind: 'finished', rollout: rolledBack }, extras),
     );
   });
 });

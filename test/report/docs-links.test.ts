@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { renderComment } from '../../src/report/comment.ts';
-import { actionUrlOf, withDocsLinks } from '../../src/report/docs-links.ts';
+import { renderPullRequestComment } from '../../src/report/comment.ts';
+import { getActionSourceUrl, withDocsLinks } from '../../src/report/docs-links.ts';
 import { STORIES } from '../fakes/stories.ts';
 
 const RUNNER = {
@@ -13,15 +13,15 @@ const BASE = 'https://git.example/platform/canary/blob/releases/v1';
 
 describe("the URL of the action's files", () => {
   test('is that of the repository and ref that run', () => {
-    expect(actionUrlOf(RUNNER)).toBe(BASE);
+    expect(getActionSourceUrl(RUNNER)).toBe(BASE);
   });
 
   test.each(Object.keys(RUNNER))('is unknown without %s', (name) => {
-    expect(actionUrlOf({ ...RUNNER, [name]: '' })).toBeNull();
+    expect(getActionSourceUrl({ ...RUNNER, [name]: '' })).toBeNull();
   });
 
   test('cannot end a Markdown link early', () => {
-    expect(actionUrlOf({ ...RUNNER, GITHUB_ACTION_REF: 'a)#b' })).toMatch(/\/blob\/a%29%23b$/);
+    expect(getActionSourceUrl({ ...RUNNER, GITHUB_ACTION_REF: 'a)#b' })).toMatch(/\/blob\/a%29%23b$/);
   });
 });
 
@@ -50,10 +50,10 @@ describe('a page of the manual in a report', () => {
     if (story === undefined) throw new Error('the story is missing');
     const extras = { now: story.now, journal: [], pods: [], podLines: false };
 
-    expect(renderComment(story.situation, { ...extras, actionUrl: BASE })).toContain(
+    expect(renderPullRequestComment(story.situation, { ...extras, actionUrl: BASE })).toContain(
       `](${BASE}/docs/operate/rolled-back.md)`,
     );
-    expect(renderComment(story.situation, extras)).toContain(' docs/operate/rolled-back.md.');
+    expect(renderPullRequestComment(story.situation, extras)).toContain(' docs/operate/rolled-back.md.');
   });
 
   test('exists, whichever message names it', () => {

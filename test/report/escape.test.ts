@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import {
-  cut,
-  markdownCode,
-  markdownFence,
-  markdownText,
-  markerText,
-  plain,
-  safeUrl,
-  visible,
+  escapeCommentMarkerText,
+  escapeMarkdownText,
+  revealInvisibleCharacters,
+  toMarkdownCodeBlock,
+  toMarkdownInlineCode,
+  toSafeLinkUrl,
+  toSafeSingleLine,
+  truncateWithEllipsis,
 } from '../../src/report/escape.ts';
 
 describe('text in Markdown', () => {
@@ -35,55 +35,55 @@ describe('text in Markdown', () => {
     ['\ud83d', '\ufffd'],
     ['plain-text 1.4.2, 5 % (ok)', 'plain-text 1.4.2, 5 % (ok)'],
   ])('%j becomes %j', (hostile, safe) => {
-    expect(markdownText(hostile)).toBe(safe);
+    expect(escapeMarkdownText(hostile)).toBe(safe);
   });
 
   test('long text is cut with a mark and never inside a surrogate pair', () => {
-    expect(cut('abcdef', 4)).toBe('abc…');
-    expect(cut('ab😀cd', 4)).toBe('ab…');
-    expect(plain('x'.repeat(1000))).toHaveLength(400);
+    expect(truncateWithEllipsis('abcdef', 4)).toBe('abc…');
+    expect(truncateWithEllipsis('ab😀cd', 4)).toBe('ab…');
+    expect(toSafeSingleLine('x'.repeat(1000))).toHaveLength(400);
   });
 });
 
 describe('inline code', () => {
   test('is plain backticks where nothing can go wrong', () => {
-    expect(markdownCode('ghcr.io/acme/checkout:1.4.2')).toBe('`ghcr.io/acme/checkout:1.4.2`');
-    expect(markdownCode('<img>')).toBe('`<img>`');
-    expect(markdownCode('@mona #1')).toBe('`@mona #1`');
+    expect(toMarkdownInlineCode('ghcr.io/acme/checkout:1.4.2')).toBe('`ghcr.io/acme/checkout:1.4.2`');
+    expect(toMarkdownInlineCode('<img>')).toBe('`<img>`');
+    expect(toMarkdownInlineCode('@mona #1')).toBe('`@mona #1`');
   });
 
   test('is entities where a backtick or a table bar would end it', () => {
-    expect(markdownCode('a`b|c')).toBe('<code>a&#96;b&#124;c</code>');
-    expect(markdownCode('`</code><img>')).toBe('<code>&#96;&#60;/code&#62;&#60;img&#62;</code>');
+    expect(toMarkdownInlineCode('a`b|c')).toBe('<code>a&#96;b&#124;c</code>');
+    expect(toMarkdownInlineCode('`</code><img>')).toBe('<code>&#96;&#60;/code&#62;&#60;img&#62;</code>');
   });
 
   test('is nothing when there is nothing to show', () => {
-    expect(markdownCode(' \n ')).toBe('');
+    expect(toMarkdownInlineCode(' \n ')).toBe('');
   });
 });
 
 describe('fences', () => {
   test('are longer than any run of backticks inside', () => {
-    expect(markdownFence('a\n````\nb')).toBe('`````\na\n````\nb\n`````');
-    expect(markdownFence('a', 'sh')).toBe('```sh\na\n```');
+    expect(toMarkdownCodeBlock('a\n````\nb')).toBe('`````\na\n````\nb\n`````');
+    expect(toMarkdownCodeBlock('a', 'sh')).toBe('```sh\na\n```');
   });
 
   test('keep lines and show what is invisible', () => {
-    expect(visible('a\r\nb\u2028c')).toBe('a\nb⟨U+2028⟩c');
+    expect(revealInvisibleCharacters('a\r\nb\u2028c')).toBe('a\nb⟨U+2028⟩c');
   });
 });
 
 describe('addresses and markers', () => {
   test('only web addresses become links, and cannot end the link early', () => {
-    expect(safeUrl('javascript:alert(1)')).toBeNull();
-    expect(safeUrl('not a url')).toBeNull();
-    expect(safeUrl('https://a.invalid/x)](y <z>|`')).toBe('https://a.invalid/x%29%5D%28y%20%3Cz%3E%7C%60');
-    expect(safeUrl('https://a.invalid/o_r/runs/1')).toBe('https://a.invalid/o_r/runs/1');
+    expect(toSafeLinkUrl('javascript:alert(1)')).toBeNull();
+    expect(toSafeLinkUrl('not a url')).toBeNull();
+    expect(toSafeLinkUrl('https://a.invalid/x)](y <z>|`')).toBe('https://a.invalid/x%29%5D%28y%20%3Cz%3E%7C%60');
+    expect(toSafeLinkUrl('https://a.invalid/o_r/runs/1')).toBe('https://a.invalid/o_r/runs/1');
   });
 
   test('a marker cannot be closed from inside, and different names stay different', () => {
-    expect(markerText('shop/checkout-v2')).toBe('shop/checkout-v2');
-    expect(markerText('a--><img>')).not.toMatch(/-->|[<>]/);
-    expect(markerText('a>b')).not.toBe(markerText('a<b'));
+    expect(escapeCommentMarkerText('shop/checkout-v2')).toBe('shop/checkout-v2');
+    expect(escapeCommentMarkerText('a--><img>')).not.toMatch(/-->|[<>]/);
+    expect(escapeCommentMarkerText('a>b')).not.toBe(escapeCommentMarkerText('a<b'));
   });
 });

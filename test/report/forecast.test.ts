@@ -1,28 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import { renderComment, renderSummary } from '../../src/report/comment.ts';
-import { resultOf } from '../../src/report/result.ts';
+import { renderJobSummary, renderPullRequestComment } from '../../src/report/comment.ts';
+import { buildResultOutput } from '../../src/report/result.ts';
 import type {
-  Advice,
   Backtest,
   Detection,
   Forecast,
-  Known,
+  ForecastAdvice,
   MetricForecast,
-  Worse,
+  MetricPowerAnalysis,
+  RegressionFactor,
 } from '../../src/rollout/model/forecast.ts';
 import { aPlan, at } from '../fakes/rollout.ts';
 
-const sights = (...seen: readonly (readonly [Worse, number | null, boolean])[]): readonly Detection[] =>
+const sights = (...seen: readonly (readonly [RegressionFactor, number | null, boolean])[]): readonly Detection[] =>
   seen.map(([worse, seconds, isSure]) => ({ worse, ms: seconds === null ? null : seconds * 1000, isSure }));
 
 const FIRST = sights([1.3, null, false], [2, null, false], [5, 30, false], [10, 10, true], ['all', 5, true]);
 const LATER = sights([1.3, null, false], [2, 50, true], [5, 10, true], [10, 5, true], ['all', 5, true]);
 const WHOLE = sights([1.3, null, false], [2, 180, true], [5, 30, true], [10, 10, true], ['all', 5, true]);
 
-const steps = (first: readonly Detection[], later: readonly Detection[]): Known['steps'] =>
+const steps = (first: readonly Detection[], later: readonly Detection[]): MetricPowerAnalysis['steps'] =>
   [500, 1000, 2000, 5000, 8000].map((weight) => ({ weight, ms: 60_000, sights: weight < 2000 ? first : later }));
 
-const errors: MetricForecast & Known = {
+const errors: MetricForecast & MetricPowerAnalysis = {
   name: 'errors',
   dryRun: false,
   kind: 'known',
@@ -38,7 +38,7 @@ const errors: MetricForecast & Known = {
   cost: { ms: 5_000, requests: 25, mostRequests: 50 },
 };
 
-const slow: MetricForecast & Known = {
+const slow: MetricForecast & MetricPowerAnalysis = {
   ...errors,
   name: 'p99 | latency',
   dryRun: true,
@@ -63,7 +63,7 @@ const calm: Backtest = {
   remedies: [],
 };
 
-const advice: readonly Advice[] = [
+const advice: readonly ForecastAdvice[] = [
   {
     kind: 'first-weight',
     weight: 100,
@@ -160,24 +160,28 @@ const STORIES: Readonly<Record<string, Forecast>> = {
 describe('the foresight of a plan', () => {
   for (const [name, told] of Object.entries(STORIES))
     test(`"${name}" reads as its golden file`, async () => {
-      await expect(renderComment(planned(told), extras)).toMatchFileSnapshot(`golden/foresight-${name}.golden.md`);
+      await expect(renderPullRequestComment(planned(told), extras)).toMatchFileSnapshot(
+        `golden/foresight-${name}.golden.md`,
+      );
     });
 
   test('is in the summary and on the console too', () => {
-    expect(renderSummary(planned(foresight()), extras)).toContain('**Forecast from the last 3h of stable');
+    expect(renderJobSummary(planned(foresight()), extras)).toContain('**Forecast from the last 3h of stable');
   });
 
   test('intervals that differ are advised on in words', () => {
     const [first, ...rest] = aPlan().steps;
     const uneven = aPlan({ steps: [{ ...first, intervalMs: 30_000 } as never, ...rest] });
 
-    expect(renderComment(planned(foresight({ advice }), uneven), extras)).toContain('Intervals 3 times as long');
-    expect(renderComment(planned(foresight({ advice })), extras)).toContain('`interval: 3m`');
+    expect(renderPullRequestComment(planned(foresight({ advice }), uneven), extras)).toContain(
+      'Intervals 3 times as long',
+    );
+    expect(renderPullRequestComment(planned(foresight({ advice })), extras)).toContain('`interval: 3m`');
   });
 
   test('hostile names and messages read as text', async () => {
     const evil = 'a|b `c` <img src=x> @mona #12 [l](https://evil.invalid) **b** \u202e';
-    const comment = renderComment(
+    const comment = renderPullRequestComment(
       planned(
         foresight({
           metrics: [{ ...slow, name: evil, unit: evil }, unknown({ kind: 'error', message: evil })],
@@ -197,7 +201,7 @@ describe('the foresight of a plan', () => {
 
   test('many metrics fit a comment: four have a column, and the rest is counted', () => {
     const many = Array.from({ length: 50 }, (_, index) => ({ ...errors, name: `errors ${index}` }));
-    const comment = renderComment(planned(foresight({ metrics: many })), extras);
+    const comment = renderPullRequestComment(planned(foresight({ metrics: many })), extras);
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('46 more metrics are analysed but not in this table');
@@ -206,7 +210,7 @@ describe('the foresight of a plan', () => {
   });
 
   test('the result has its numbers', () => {
-    expect(resultOf(planned(foresight({ metrics: [errors, slow] }))).foresight).toMatchInlineSnapshot(`
+    expect(buildResultOutput(planned(foresight({ metrics: [errors, slow] }))).foresight).toMatchInlineSnapshot(`
       {
         "metrics": [
           {
@@ -249,6 +253,6 @@ describe('the foresight of a plan', () => {
         },
       }
     `);
-    expect(resultOf(planned(null)).foresight).toBeNull();
+    expect(buildResultOutput(planned(null)).foresight).toBeNull();
   });
 });

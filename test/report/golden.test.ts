@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { renderComment, renderSummary } from '../../src/report/comment.ts';
-import { headline, statusDescription } from '../../src/report/headline.ts';
-import { toPlain } from '../../src/report/inline.ts';
+import { renderJobSummary, renderPullRequestComment } from '../../src/report/comment.ts';
+import { buildReportHeadline, formatCommitStatusDescription } from '../../src/report/headline.ts';
+import { inlineTextToPlain } from '../../src/report/inline.ts';
 import { hostileStory, STORIES, type Story } from '../fakes/stories.ts';
 import { hostileOpen, OPEN_STORIES } from './stories.ts';
 import { hostileWorkflows } from './workflow-stories.ts';
@@ -19,14 +19,16 @@ const extras = (story: Story) => ({
 describe('reports', () => {
   for (const [name, story] of Object.entries({ ...STORIES, ...OPEN_STORIES })) {
     test(`the comment of "${name}" reads as its golden file`, async () => {
-      await expect(renderComment(story.situation, extras(story))).toMatchFileSnapshot(`golden/${name}.golden.md`);
+      await expect(renderPullRequestComment(story.situation, extras(story))).toMatchFileSnapshot(
+        `golden/${name}.golden.md`,
+      );
     });
   }
 
   test('the summary of a rollback unfolds the details', async () => {
     const story = STORIES['rolled-back-counted'] as Story;
 
-    await expect(renderSummary(story.situation, extras(story))).toMatchFileSnapshot(
+    await expect(renderJobSummary(story.situation, extras(story))).toMatchFileSnapshot(
       'golden/summary-rolled-back.golden.md',
     );
   });
@@ -34,12 +36,14 @@ describe('reports', () => {
   test('hostile names everywhere read as text', async () => {
     const story = hostileStory(EVIL);
 
-    await expect(renderComment(story.situation, extras(story))).toMatchFileSnapshot('golden/hostile.golden.md');
+    await expect(renderPullRequestComment(story.situation, extras(story))).toMatchFileSnapshot(
+      'golden/hostile.golden.md',
+    );
   });
 
   test('hostile senders, approvers, notes and addresses read as text', async () => {
     const comments = [...hostileOpen(EVIL), hostileWorkflows(EVIL)].map((story) =>
-      renderComment(story.situation, extras(story)),
+      renderPullRequestComment(story.situation, extras(story)),
     );
 
     await expect(comments.join('\n')).toMatchFileSnapshot('golden/hostile-open.golden.md');
@@ -48,7 +52,7 @@ describe('reports', () => {
   test('first lines and status descriptions answer whether it is fine', async () => {
     const lines = Object.entries({ ...STORIES, ...OPEN_STORIES }).map(
       ([name, { situation, now }]) =>
-        `${name}\n  ${toPlain(headline(situation, now))}\n  ${statusDescription(situation, now)}\n`,
+        `${name}\n  ${inlineTextToPlain(buildReportHeadline(situation, now))}\n  ${formatCommitStatusDescription(situation, now)}\n`,
     );
 
     await expect(lines.join('\n')).toMatchFileSnapshot('golden/headlines.golden.txt');

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { haltedLines } from '../../src/report/halted.ts';
-import { startRollout } from '../../src/rollout/machine/start.ts';
+import { renderHaltedRolloutAdvice } from '../../src/report/halted.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import { aPlan } from '../rollout/plan.ts';
 import { target } from '../routers/ksvc.ts';
 
 const halted = (changes: Partial<Rollout>): string =>
-  haltedLines({ ...startRollout(aPlan({ target }), 0), phase: 'halted', ...changes }).join('\n');
+  renderHaltedRolloutAdvice({ ...createInitialRollout(aPlan({ target }), 0), phase: 'halted', ...changes }).join('\n');
 
 describe('a release to Knative that halted', () => {
   test('on its way back names the revision that serves, and warns of the latest one', () => {

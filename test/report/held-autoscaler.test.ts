@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, objectRef, SCALED_OBJECT } from '../../src/kube/objects/objects.ts';
-import { renderComment } from '../../src/report/comment.ts';
+import { createObjectRef, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT } from '../../src/kube/objects/objects.ts';
+import { renderPullRequestComment } from '../../src/report/comment.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import { anObservation, aPlan } from '../fakes/rollout.ts';
 import { arm, canary, finished, halted, left } from './open-rollouts.ts';
 
-const HPA = objectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
-const KEDA = objectRef(SCALED_OBJECT, 'shop', 'checkout');
+const HPA = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+const KEDA = createObjectRef(SCALED_OBJECT, 'shop', 'checkout');
 const PAUSED = '/metadata/annotations/autoscaling.keda.sh~1paused';
 
 /** By hand is the only way out: stable was changed, and no abort is taken. */
@@ -18,7 +18,7 @@ const commentWith = (changes: Partial<Target>): string => {
     canary,
   });
   const { situation, now } = finished(halted('promote-failed', 'waited 5m for stable', { plan, observation }));
-  return renderComment(situation, { now, journal: [], pods: [], podLines: true });
+  return renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 };
 
 test('a halted rollout says that the autoscaler stays held, and what it had', () => {
@@ -74,7 +74,7 @@ test('so does one that was left on purpose', () => {
   const autoscaler = { ref: HPA, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] };
   const plan = { ...left.plan, target: { ...left.plan.target, autoscaler } };
   const comment = ({ situation, now }: ReturnType<typeof finished>): string =>
-    renderComment(situation, { now, journal: [], pods: [], podLines: true });
+    renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 
   expect(comment(finished({ ...left, plan }))).toContain('`checkout` stays pinned until the rollout ends');
   expect(comment(finished(left))).not.toContain('stays held');

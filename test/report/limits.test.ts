@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { atInput, findingAt } from '../../src/findings/position.ts';
-import { renderComment, renderSummary } from '../../src/report/comment.ts';
-import { statusDescription } from '../../src/report/headline.ts';
-import type { Entry } from '../../src/rollout/model/journal.ts';
+import { createConfigFinding, getInputPosition } from '../../src/findings/position.ts';
+import { renderJobSummary, renderPullRequestComment } from '../../src/report/comment.ts';
+import { formatCommitStatusDescription } from '../../src/report/headline.ts';
+import type { JournalEntry } from '../../src/rollout/model/journal.ts';
 import { aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import { rolledBack, STORIES } from '../fakes/stories.ts';
 import { asked, everyEntry } from './open-rollouts.ts';
 import { OPEN_STORIES } from './stories.ts';
 
-const journal = (lines: number, length: number): readonly Entry[] =>
+const journal = (lines: number, length: number): readonly JournalEntry[] =>
   Array.from({ length: lines }, (_, index) => ({
     at: at('10:02:00') + index,
     group: 'g',
@@ -25,7 +25,7 @@ const detailsAreClosed = (markdown: string): boolean =>
 
 describe('size limits', () => {
   test('a comment that would be too long leaves out whole sections and names them', () => {
-    const comment = renderComment(situation, extras);
+    const comment = renderPullRequestComment(situation, extras);
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain("Omitted to fit GitHub's size limit: Event log (UTC).");
@@ -36,7 +36,7 @@ describe('size limits', () => {
   });
 
   test('a summary stays below its limit in bytes', () => {
-    const summary = renderSummary(situation, extras);
+    const summary = renderJobSummary(situation, extras);
 
     expect(Buffer.byteLength(summary)).toBeLessThanOrEqual(900_000);
     expect(summary).toContain('Omitted');
@@ -47,7 +47,7 @@ describe('size limits', () => {
     const steps = Array.from({ length: 900 }, (_, index) => aStep(index + 1, '10:02:10'));
     const rollout = aRollout({ steps, plan: aPlan({ steps: [] }) });
 
-    const comment = renderComment({ kind: 'running', rollout }, { ...extras, journal: [] });
+    const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...extras, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toMatch(/^### 🟡 checkout/);
@@ -55,7 +55,7 @@ describe('size limits', () => {
   });
 
   test('thousands of issues, findings and warnings are bounded', () => {
-    const issue = findingAt('invalid-steps', atInput('weights'), 'x'.repeat(300));
+    const issue = createConfigFinding('invalid-steps', getInputPosition('weights'), 'x'.repeat(300));
     const finding = {
       rule: 'rbac-missing',
       severity: 'error',
@@ -71,7 +71,7 @@ describe('size limits', () => {
       subject: null,
     } as const;
 
-    const comment = renderComment(rejected, { ...extras, journal: [] });
+    const comment = renderPullRequestComment(rejected, { ...extras, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('and 4900 more');
@@ -84,7 +84,7 @@ describe('size limits', () => {
     );
     const rollout = aRollout({ asked: many });
 
-    const comment = renderComment({ kind: 'running', rollout }, { ...extras, journal: [] });
+    const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...extras, journal: [] });
 
     expect(comment.length).toBeLessThanOrEqual(64_000);
     expect(comment).toContain('Commands (1000)');
@@ -99,8 +99,11 @@ describe('size limits', () => {
     const reason = { code: 'listed', text: 'many', metric: null } as const;
     const unwatched = Array.from({ length: 500 }, () => ({ from: at('10:00:00'), to: at('10:20:00') }));
 
-    const list = renderComment({ kind: 'accepted', reason, rollouts, failed: false }, { ...extras, journal: [] });
-    const spans = renderComment(
+    const list = renderPullRequestComment(
+      { kind: 'accepted', reason, rollouts, failed: false },
+      { ...extras, journal: [] },
+    );
+    const spans = renderPullRequestComment(
       { kind: 'running', rollout: aRollout({ unwatched }) },
       { ...extras, journal: [], now: at('10:30:00') },
     );
@@ -114,17 +117,19 @@ describe('size limits', () => {
     const long = 'd'.repeat(250);
     const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, deployment: long } }) });
 
-    expect(statusDescription({ kind: 'running', rollout }, 0)).toHaveLength(140);
+    expect(formatCommitStatusDescription({ kind: 'running', rollout }, 0)).toHaveLength(140);
     for (const { situation: each, now } of Object.values({ ...STORIES, ...OPEN_STORIES })) {
-      expect(statusDescription(each, now).length).toBeLessThanOrEqual(140);
+      expect(formatCommitStatusDescription(each, now).length).toBeLessThanOrEqual(140);
     }
   });
 
   test('the pods’ own lines are shown only where they are allowed', () => {
     const { situation: failed, pods = [] } = STORIES['canary-never-ready'] ?? { situation };
 
-    expect(renderComment(failed, { ...extras, pods, podLines: false })).not.toContain('no such table');
-    expect(renderComment(failed, { ...extras, pods, podLines: false })).toContain('CrashLoopBackOff, 4 restarts');
-    expect(renderComment(failed, { ...extras, pods, podLines: true })).toContain('no such table');
+    expect(renderPullRequestComment(failed, { ...extras, pods, podLines: false })).not.toContain('no such table');
+    expect(renderPullRequestComment(failed, { ...extras, pods, podLines: false })).toContain(
+      'CrashLoopBackOff, 4 restarts',
+    );
+    expect(renderPullRequestComment(failed, { ...extras, pods, podLines: true })).toContain('no such table');
   });
 });

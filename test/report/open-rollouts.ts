@@ -1,10 +1,10 @@
-import type { Asked } from '../../src/rollout/model/command.ts';
-import type { Outcome, RolloutEntry } from '../../src/rollout/model/outcome.ts';
+import type { RecordedCommand } from '../../src/rollout/model/command.ts';
+import type { RolloutEntry, RunOutcome } from '../../src/rollout/model/outcome.ts';
 import type { Plan, PlannedStep } from '../../src/rollout/model/plan.ts';
 import type { ReasonCode } from '../../src/rollout/model/reason.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
 import type { RolloutPolicy } from '../../src/rollout/model/spec.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 import { anObservation, aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import { promoted, type Story } from '../fakes/stories.ts';
@@ -17,7 +17,7 @@ export const planWith = (conduct: Partial<RolloutPolicy>, changes: Partial<Plan>
 export const withApproval = (index: number): readonly PlannedStep[] =>
   aPlan().steps.map((step, at) => ({ ...step, approval: at === index }));
 
-export const asked = (time: string, changes: Partial<Asked> = {}): Asked => ({
+export const asked = (time: string, changes: Partial<RecordedCommand> = {}): RecordedCommand => ({
   name: 'pause',
   rolloutId: 'r-812-1',
   by: 'octocat',
@@ -62,8 +62,8 @@ export const atDeploy = aRollout({
   stage: { ...promoted.stage, name: 'commit' },
   paused: { by: 'until: promotion', since: at('10:07:31') },
   reason: { code: 'paused', text: 'stable is to be updated by the deploy step that follows', metric: null },
-  traffic: { ...promoted.traffic, wanted: weightOnly(10_000), verified: weightOnly(10_000) },
-  observation: anObservation({ traffic: weightOnly(10_000), restored: false, stable: old, canary }),
+  traffic: { ...promoted.traffic, wanted: toWeightOnlyTraffic(10_000), verified: toWeightOnlyTraffic(10_000) },
+  observation: anObservation({ traffic: toWeightOnlyTraffic(10_000), restored: false, stable: old, canary }),
   finishedAt: at('10:07:31'),
 });
 
@@ -80,7 +80,7 @@ export const halted = (code: ReasonCode, text: string, changes: Partial<Rollout>
 });
 
 export const look = (stable: typeof arm): Rollout['observation'] =>
-  anObservation({ traffic: weightOnly(10_000), restored: false, stable, canary });
+  anObservation({ traffic: toWeightOnlyTraffic(10_000), restored: false, stable, canary });
 
 export const entry = (
   deployment: string,
@@ -102,7 +102,7 @@ export const accepted = (
   text: string,
   rollouts: readonly RolloutEntry[],
   failed = false,
-): Outcome => ({
+): RunOutcome => ({
   kind: 'accepted',
   reason: { code, text, metric: null },
   rollouts,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { renderComment } from '../../src/report/comment.ts';
+import { renderPullRequestComment } from '../../src/report/comment.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import { anObservation, aPlan } from '../fakes/rollout.ts';
 import { promoted, type Story } from '../fakes/stories.ts';
@@ -16,7 +16,7 @@ const plan = aPlan({
 });
 
 const commentOf = ({ situation, now }: Story): string =>
-  renderComment(situation, { now, journal: [], pods: [], podLines: true });
+  renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
 
 const promotedWith = (images: typeof target.images, rolledOut = true): string =>
   commentOf(

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
-import { type Finding, finding } from '../../src/findings/finding.ts';
-import { predictingRollback } from '../../src/findings/rollback-risk.ts';
-import { plannedLine } from '../../src/report/headline.ts';
-import { toMarkdown } from '../../src/report/inline.ts';
+import { createFinding, type Finding } from '../../src/findings/finding.ts';
+import { withRollbackRisk } from '../../src/findings/rollback-risk.ts';
+import { buildPlanHeadline } from '../../src/report/headline.ts';
+import { inlineTextToMarkdown } from '../../src/report/inline.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
-const warning = (code: Finding['code']): Finding => finding('rbac-unreadable', '', '', null, { code });
+const warning = (code: Finding['code']): Finding => createFinding('rbac-unreadable', '', '', null, { code });
 const HARMLESS = Array.from({ length: 4 }, () => warning('policy-mismatch'));
 const PLAN = aPlan({ metrics: [ERRORS] });
 
 const headline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
-  toMarkdown(
-    plannedLine({
+  inlineTextToMarkdown(
+    buildPlanHeadline({
       kind: 'planned',
       reason: { code: 'planned', text: '', metric: null },
       details: {
@@ -34,15 +34,15 @@ test('warnings that predict no rollback leave the version releasable', () => {
 
 test.each([
   ['may', warning('metric-failed')],
-  ['may', predictingRollback(warning('policy-mismatch'), 'no-series')],
-  ['would', predictingRollback(warning('invalid-config'), 'pods-do-not-start', true)],
+  ['may', withRollbackRisk(warning('policy-mismatch'), 'no-series')],
+  ['would', withRollbackRisk(warning('invalid-config'), 'pods-do-not-start', true)],
   ['would', { ...warning('metric-no-data'), cannotSucceed: true as const }],
 ])('a fifth warning that predicts a rollback makes the first line say that it %s happen', (word, found) => {
   expect(headline([...HARMLESS, found])).toContain(`${word} be rolled back`);
 });
 
 test('a certain rollback comes before a possible one', () => {
-  const certain = predictingRollback(warning('invalid-config'), 'pods-do-not-start', true);
+  const certain = withRollbackRisk(warning('invalid-config'), 'pods-do-not-start', true);
 
   expect(headline([warning('metric-failed'), certain])).toContain('would be rolled back');
 });

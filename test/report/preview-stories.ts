@@ -1,4 +1,4 @@
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import type { Story } from '../fakes/stories.ts';
 import { planWith, running } from './open-rollouts.ts';
@@ -6,7 +6,7 @@ import { planWith, running } from './open-rollouts.ts';
 const cohort = { kind: 'header', name: 'x-canary', value: 'always' } as const;
 const own = { deployment: 'preview-checkout', service: 'preview-checkout', relabel: { app: 'preview-checkout' } };
 const first = { asked: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
-const open = { ...weightOnly(0), cohort };
+const open = { ...toWeightOnlyTraffic(0), cohort };
 
 /** Somebody is to look at the new version before its first user. */
 const waiting = aRollout({

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { hasError, treeOf } from '../../src/promql/tree.ts';
-import { pastableQueries } from '../../src/report/queries.ts';
+import { hasSyntaxError, parseSyntaxTree } from '../../src/promql/tree.ts';
+import { buildPastableQueries } from '../../src/report/queries.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
 import { aPlan } from '../fakes/rollout.ts';
 
@@ -10,7 +10,7 @@ const patternsOf = (deployment: string): readonly RegExp[] => {
   const renamed: Target = { ...target, deployment, canaryDeployment: `${deployment}-canary` };
   return metrics
     .slice(0, 1)
-    .flatMap((metric) => pastableQueries(metric, renamed))
+    .flatMap((metric) => buildPastableQueries(metric, renamed))
     .map((query) => new RegExp(`^(?:${/pod=~"([^"]+)"/.exec(query)?.[1]})$`));
 };
 
@@ -19,10 +19,10 @@ const podOf = (deployment: string): string => `${`${deployment}-7d9f8b6c5d-`.sli
 
 describe('the queries of a report', () => {
   test.each(metrics)('are valid PromQL without placeholders: $name', (metric) => {
-    const queries = pastableQueries(metric, target);
+    const queries = buildPastableQueries(metric, target);
 
     expect(queries).toHaveLength(2);
-    expect(queries.filter((query) => query.includes('{{') || hasError(treeOf(query)))).toEqual([]);
+    expect(queries.filter((query) => query.includes('{{') || hasSyntaxError(parseSyntaxTree(query)))).toEqual([]);
   });
 
   test.each(['checkout', 'api.v2', 'a'.repeat(40), 'a'.repeat(47), 'a'.repeat(52)])(

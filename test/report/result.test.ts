@@ -1,18 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import { consoleLines } from '../../src/report/console.ts';
-import { exitCode, finalWeight, outputsOf, resultOf, statusOf } from '../../src/report/result.ts';
-import type { Outcome } from '../../src/rollout/model/outcome.ts';
+import { formatJournalEntryLines } from '../../src/report/console.ts';
+import {
+  buildActionOutputs,
+  buildResultOutput,
+  getFinalWeightPercent,
+  getOutcomeExitCode,
+  getOutcomeStatus,
+} from '../../src/report/result.ts';
+import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { aPlan, aRollout, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, STORIES } from '../fakes/stories.ts';
 import { atDeploy, left } from './open-rollouts.ts';
 import { OPEN_STORIES } from './stories.ts';
 
-const finished = (rollout: Rollout): Outcome => ({ kind: 'finished', rollout });
-const because = (code: 'cancelled' | 'aborted-by-user' | 'hold-expired'): Outcome =>
+const finished = (rollout: Rollout): RunOutcome => ({ kind: 'finished', rollout });
+const because = (code: 'cancelled' | 'aborted-by-user' | 'hold-expired'): RunOutcome =>
   finished({ ...rolledBack, reason: { code, text: 'why', metric: null } });
-const story = (name: string): Outcome => (OPEN_STORIES[name] ?? STORIES[name])?.situation as Outcome;
+const story = (name: string): RunOutcome => (OPEN_STORIES[name] ?? STORIES[name])?.situation as RunOutcome;
 const NOWHERE = { commentUrl: null, reportPath: null };
 
 describe('status and exit code', () => {
@@ -36,70 +42,72 @@ describe('status and exit code', () => {
     ['planned', story('first-release-planned'), 0, 0],
     ['planned', story('planned'), 0, 0],
   ] as const)('%s', (status, outcome, code, codeWithoutFailing) => {
-    expect(statusOf(outcome)).toBe(status);
-    expect(exitCode(outcome, true)).toBe(code);
-    expect(exitCode(outcome, false)).toBe(codeWithoutFailing);
+    expect(getOutcomeStatus(outcome)).toBe(status);
+    expect(getOutcomeExitCode(outcome, true)).toBe(code);
+    expect(getOutcomeExitCode(outcome, false)).toBe(codeWithoutFailing);
   });
 });
 
 describe('final weight', () => {
   test('is what users get, and unknown where it is unknown', () => {
-    expect(finalWeight(finished(promoted))).toBe(100);
-    expect(finalWeight(finished(rolledBack))).toBe(0);
-    expect(finalWeight(story('unchanged'))).toBe(100);
-    expect(finalWeight(story('first-release'))).toBe(100);
-    expect(finalWeight(story('first-release-not-ready'))).toBe(0);
-    expect(finalWeight(story('first-release-planned'))).toBeNull();
-    expect(finalWeight(story('halted-promoting'))).toBe(100);
-    expect(finalWeight(story('planned'))).toBeNull();
-    expect(finalWeight(story('rejected-by-config'))).toBeNull();
+    expect(getFinalWeightPercent(finished(promoted))).toBe(100);
+    expect(getFinalWeightPercent(finished(rolledBack))).toBe(0);
+    expect(getFinalWeightPercent(story('unchanged'))).toBe(100);
+    expect(getFinalWeightPercent(story('first-release'))).toBe(100);
+    expect(getFinalWeightPercent(story('first-release-not-ready'))).toBe(0);
+    expect(getFinalWeightPercent(story('first-release-planned'))).toBeNull();
+    expect(getFinalWeightPercent(story('halted-promoting'))).toBe(100);
+    expect(getFinalWeightPercent(story('planned'))).toBeNull();
+    expect(getFinalWeightPercent(story('rejected-by-config'))).toBeNull();
   });
 
   test('of a halt before any change of stable is the last confirmed weight', () => {
-    const traffic = { ...aRollout().traffic, wanted: weightOnly(1250), verified: weightOnly(1250) };
+    const traffic = { ...aRollout().traffic, wanted: toWeightOnlyTraffic(1250), verified: toWeightOnlyTraffic(1250) };
 
-    expect(finalWeight(finished(aRollout({ phase: 'halted', traffic })))).toBe(12.5);
-    expect(finalWeight(finished(aRollout({ phase: 'halted', traffic: { ...traffic, verified: null } })))).toBeNull();
+    expect(getFinalWeightPercent(finished(aRollout({ phase: 'halted', traffic })))).toBe(12.5);
+    expect(
+      getFinalWeightPercent(finished(aRollout({ phase: 'halted', traffic: { ...traffic, verified: null } }))),
+    ).toBeNull();
   });
 });
 
 describe('open rollouts', () => {
   test('that were left tell where their users are, and why', () => {
-    expect(finalWeight(finished(left))).toBe(20);
-    expect(finalWeight(finished(atDeploy))).toBe(100);
-    expect(outputsOf(finished(left), NOWHERE)).toMatchObject({
+    expect(getFinalWeightPercent(finished(left))).toBe(20);
+    expect(getFinalWeightPercent(finished(atDeploy))).toBe(100);
+    expect(buildActionOutputs(finished(left), NOWHERE)).toMatchObject({
       status: 'paused',
       'reason-code': 'paused',
       'final-weight': '20',
       'steps-completed': '3',
     });
     const early = left.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
-    expect(outputsOf(finished({ ...left, steps: early }), NOWHERE)['steps-completed']).toBe('2');
-    expect(outputsOf(finished({ ...left, reason: null }), NOWHERE)['reason-code']).toBe('paused');
+    expect(buildActionOutputs(finished({ ...left, steps: early }), NOWHERE)['steps-completed']).toBe('2');
+    expect(buildActionOutputs(finished({ ...left, reason: null }), NOWHERE)['reason-code']).toBe('paused');
   });
 
   test('are listed in the result of `status`', async () => {
-    const result = resultOf(story('status'));
+    const result = buildResultOutput(story('status'));
 
     await expect(`${JSON.stringify(result, null, 2)}\n`).toMatchFileSnapshot('golden/result-status.golden.json');
   });
 
   test('are an empty list where none is open, and no list at all for anything but `status` and `sweep`', () => {
-    expect(resultOf(story('status-of-none')).rollouts).toEqual([]);
-    expect(resultOf(story('sweep')).rollouts?.map(({ phase, weight }) => [phase, weight])).toEqual([
+    expect(buildResultOutput(story('status-of-none')).rollouts).toEqual([]);
+    expect(buildResultOutput(story('sweep')).rollouts?.map(({ phase, weight }) => [phase, weight])).toEqual([
       ['progressing', 20],
       ['rolled-back', 0],
       ['promoted', 100],
       ['paused', 20],
     ]);
-    expect(resultOf(story('handed-over'))).not.toHaveProperty('rollouts');
-    expect(resultOf(finished(promoted))).not.toHaveProperty('rollouts');
+    expect(buildResultOutput(story('handed-over'))).not.toHaveProperty('rollouts');
+    expect(buildResultOutput(finished(promoted))).not.toHaveProperty('rollouts');
   });
 });
 
 describe('outputs', () => {
   test('are all strings, and empty where nothing is known', () => {
-    const outputs = outputsOf(story('rejected-by-config'), NOWHERE);
+    const outputs = buildActionOutputs(story('rejected-by-config'), NOWHERE);
 
     expect(outputs).toMatchObject({
       status: 'rejected',
@@ -113,7 +121,7 @@ describe('outputs', () => {
   });
 
   test('of a rollback name the metric, the steps done and the places of the report', () => {
-    const outputs = outputsOf(finished(rolledBack), {
+    const outputs = buildActionOutputs(finished(rolledBack), {
       commentUrl: 'https://a.invalid/1',
       reportPath: '/tmp/report.md',
     });
@@ -130,7 +138,7 @@ describe('outputs', () => {
   });
 
   test('the result JSON of a rollback has every field of its schema', async () => {
-    const result = JSON.parse(outputsOf(finished(rolledBack), NOWHERE).result);
+    const result = JSON.parse(buildActionOutputs(finished(rolledBack), NOWHERE).result);
 
     await expect(`${JSON.stringify(result, null, 2)}\n`).toMatchFileSnapshot('golden/result-rolled-back.golden.json');
   });
@@ -138,29 +146,29 @@ describe('outputs', () => {
   test('harm is unknown, not zero, when no metric counts requests and the canary had traffic', () => {
     const plan = aPlan({ metrics: aPlan().metrics.slice(1) });
 
-    expect(resultOf(finished(aRollout({ ...rolledBack, plan }))).harm).toEqual({
+    expect(buildResultOutput(finished(aRollout({ ...rolledBack, plan }))).harm).toEqual({
       canaryRequests: null,
       canaryFailures: null,
     });
   });
 
   test('harm is zero when the canary never had traffic', () => {
-    expect(resultOf(story('canary-never-ready')).harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
+    expect(buildResultOutput(story('canary-never-ready')).harm).toEqual({ canaryRequests: 0, canaryFailures: 0 });
   });
 });
 
 describe('console lines', () => {
   test('one entry is one line with its time, and says its level in words', () => {
-    expect(consoleLines({ at: at('10:02:05'), group: 'g', level: 'info', text: 'weight 5%' })).toEqual([
+    expect(formatJournalEntryLines({ at: at('10:02:05'), group: 'g', level: 'info', text: 'weight 5%' })).toEqual([
       '10:02:05  weight 5%',
     ]);
-    expect(consoleLines({ at: at('10:02:05'), group: 'g', level: 'warning', text: 'slow' })).toEqual([
+    expect(formatJournalEntryLines({ at: at('10:02:05'), group: 'g', level: 'warning', text: 'slow' })).toEqual([
       '10:02:05  Warning: slow',
     ]);
   });
 
   test('further lines are indented, and no line can begin with a workflow command', () => {
-    const lines = consoleLines({
+    const lines = formatJournalEntryLines({
       at: at('10:02:05'),
       group: 'g',
       level: 'error',

@@ -1,32 +1,38 @@
 import { describe, expect, test } from 'vitest';
-import { toPlain } from '../../src/report/inline.ts';
-import { affectedRoutes } from '../../src/report/responses.ts';
-import { rolloutOf } from '../../src/report/subject.ts';
-import { type Counts, FAILED, keyOf, REQUESTS, SUM } from '../../src/rollout/model/readings.ts';
+import { inlineTextToPlain } from '../../src/report/inline.ts';
+import { describeAffectedRoutes } from '../../src/report/responses.ts';
+import { findReportedRollout } from '../../src/report/subject.ts';
+import {
+  FAILED_KEY,
+  LATENCY_SUM_KEY,
+  REQUESTS_KEY,
+  type RouteCounts,
+  toRouteCountKey,
+} from '../../src/rollout/model/readings.ts';
 import type { MetricSpec } from '../../src/rollout/model/spec.ts';
 import { STORIES } from '../fakes/stories.ts';
 
 type Paths = Readonly<Record<string, readonly [requests: number, amount: number]>>;
 
-const countsOf = (what: string, paths: Paths): Counts =>
+const countsOf = (what: string, paths: Paths): RouteCounts =>
   Object.fromEntries(
     Object.entries(paths).flatMap(([path, [requests, amount]]) => [
-      [keyOf(REQUESTS, path), requests],
-      [keyOf(what, path), amount],
+      [toRouteCountKey(REQUESTS_KEY, path), requests],
+      [toRouteCountKey(what, path), amount],
     ]),
   );
 
 const routesOf = (what: string, canary: Paths, stable: Paths, changes: object = {}): string | null => {
   const story = STORIES['rolled-back-counted'];
-  const rollout = story && rolloutOf(story.situation);
+  const rollout = story && findReportedRollout(story.situation);
   if (rollout == null) throw new Error('the story is missing');
   const counts = { canary: countsOf(what, canary), stable: countsOf(what, stable) };
-  const line = affectedRoutes({
+  const line = describeAffectedRoutes({
     ...rollout,
     plan: { ...rollout.plan, metrics: rollout.plan.metrics.map((spec) => ({ ...spec, ...changes }) as MetricSpec) },
     metrics: rollout.metrics.map((metric) => ({ ...metric, counts })),
   });
-  return line && toPlain(line);
+  return line && inlineTextToPlain(line);
 };
 
 describe('the routes of a rollback', () => {
@@ -34,7 +40,7 @@ describe('the routes of a rollback', () => {
     const canary: Paths = { '/cart': [50, 1], '/pay': [10, 4], '/flaky': [100, 10], '/': [500, 0] };
     const stable: Paths = { '/cart': [900, 0], '/pay': [200, 0], '/flaky': [2_000, 200], '/': [9_000, 0] };
 
-    expect(routesOf(FAILED, canary, stable)).toBe(
+    expect(routesOf(FAILED_KEY, canary, stable)).toBe(
       '/pay canary 40% (4/10), stable 0% (0/200) · /cart canary 2% (1/50), stable 0% (0/900)',
     );
   });
@@ -42,12 +48,12 @@ describe('the routes of a rollback', () => {
   test('are the slower paths for a latency metric', () => {
     const latency = { kind: 'latency', histogram: 'http_request_duration_seconds_bucket', unit: 's' };
 
-    expect(routesOf(SUM, { '/pay': [10, 4], '/': [10, 1] }, { '/pay': [100, 10], '/': [100, 10] }, latency)).toBe(
-      '/pay mean latency canary 400 ms, stable 100 ms',
-    );
+    expect(
+      routesOf(LATENCY_SUM_KEY, { '/pay': [10, 4], '/': [10, 1] }, { '/pay': [100, 10], '/': [100, 10] }, latency),
+    ).toBe('/pay mean latency canary 400 ms, stable 100 ms');
   });
 
   test('are the route resource if the metric has no paths', () => {
-    expect(routesOf(FAILED, { '': [10, 4] }, { '': [200, 0] })).toMatch(/^httproute\/checkout\./);
+    expect(routesOf(FAILED_KEY, { '': [10, 4] }, { '': [200, 0] })).toMatch(/^httproute\/checkout\./);
   });
 });

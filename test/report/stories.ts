@@ -1,6 +1,6 @@
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { anObservation, aPlan, aRollout, aStep, at } from '../fakes/rollout.ts';
 import { promoted, rolledBack, type Story } from '../fakes/stories.ts';
 import {
@@ -160,8 +160,8 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
       text: 'errors: too many; then: waited 2m for the router to confirm 0%',
       metric: 'errors',
     },
-    traffic: { ...rolledBack.traffic, verified: weightOnly(2000), wayBackDoneAt: null },
-    observation: anObservation({ traffic: weightOnly(2000), restored: false, stable: old, canary }),
+    traffic: { ...rolledBack.traffic, verified: toWeightOnlyTraffic(2000), wayBackDoneAt: null },
+    observation: anObservation({ traffic: toWeightOnlyTraffic(2000), restored: false, stable: old, canary }),
   }),
   'halted-lock-lost': finished({
     ...aRollout({ phase: 'halted', finishedAt: at('10:05:00') }),
@@ -252,7 +252,7 @@ export const OPEN_STORIES: Readonly<Record<string, Story>> = {
       paused: null,
       undoes: true,
       reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
-      traffic: { ...promoted.traffic, wanted: weightOnly(0), verified: weightOnly(0) },
+      traffic: { ...promoted.traffic, wanted: toWeightOnlyTraffic(0), verified: toWeightOnlyTraffic(0) },
       asked: [asked('10:19:50', { name: 'abort' })],
       finishedAt: at('10:20:31'),
     }),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { objectRef } from '../../src/kube/objects/objects.ts';
-import { isNewStable, routeNames } from '../../src/report/subject.ts';
+import { createObjectRef } from '../../src/kube/objects/objects.ts';
+import { isStableOnNewVersion, listRouteDisplayNames } from '../../src/report/subject.ts';
 import { routeKinds } from '../../src/routers/index.ts';
 import { anObservation, aPlan, aRollout } from '../fakes/rollout.ts';
 
@@ -9,14 +9,16 @@ const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: '
 
 describe('routes in a report', () => {
   test('are named as the user names them, an Ingress by its controller', () => {
-    expect(routeNames(target)).toEqual(['httproute/checkout']);
-    expect(routeNames({ ...target, router: 'alb', routes: [{ ...ingress, name: 'shop' }] })).toEqual(['alb/shop']);
-    expect(routeNames({ ...target, router: 'replicas', routes: [] })).toEqual(['replicas']);
+    expect(listRouteDisplayNames(target)).toEqual(['httproute/checkout']);
+    expect(listRouteDisplayNames({ ...target, router: 'alb', routes: [{ ...ingress, name: 'shop' }] })).toEqual([
+      'alb/shop',
+    ]);
+    expect(listRouteDisplayNames({ ...target, router: 'replicas', routes: [] })).toEqual(['replicas']);
   });
 
   test('is what may be written in `route`, for every kind of every router', () => {
     const names = routeKinds.map(({ router, kind }) =>
-      routeNames({ ...target, router, routes: [objectRef(kind, 'shop', 'checkout')] }),
+      listRouteDisplayNames({ ...target, router, routes: [createObjectRef(kind, 'shop', 'checkout')] }),
     );
 
     expect(names).toEqual(routeKinds.map(({ kind }) => [`${kind.aliases[0]}/checkout`]));
@@ -30,7 +32,7 @@ describe('stable in a report', () => {
     if (observation.stable === null) throw new Error('the fake has no stable');
     const stable = { ...observation.stable, rolledOut: true, images: [{ container: 'app', image }] };
     const images = [{ container: 'app', image: 'acme/checkout:2' }];
-    return isNewStable(
+    return isStableOnNewVersion(
       aRollout({ plan: { ...plan, target: { ...plan.target, images } }, observation: { ...observation, stable } }),
     );
   };

@@ -1,15 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { renderComment } from '../../src/report/comment.ts';
-import { statusDescription } from '../../src/report/headline.ts';
+import { renderPullRequestComment } from '../../src/report/comment.ts';
+import { formatCommitStatusDescription } from '../../src/report/headline.ts';
 import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { anObservation, aRollout, at } from '../fakes/rollout.ts';
 import { rolledBack } from '../fakes/stories.ts';
 import { left } from './open-rollouts.ts';
 import { OPEN_STORIES } from './stories.ts';
 
 const commentOf = (rollout: Rollout): string =>
-  renderComment({ kind: 'running', rollout }, { now: at('10:04:40'), journal: [], pods: [], podLines: false });
+  renderPullRequestComment(
+    { kind: 'running', rollout },
+    { now: at('10:04:40'), journal: [], pods: [], podLines: false },
+  );
 
 describe('a report claims only what is known', () => {
   const going: Rollout = {
@@ -24,7 +27,7 @@ describe('a report claims only what is known', () => {
       'was accepted at 10:04:25 UTC (0.6s after the verdict) and is not confirmed yet.',
     );
     expect(commentOf(going)).not.toContain('All traffic is on');
-    expect(statusDescription({ kind: 'running', rollout: going }, 0)).toContain('shifting traffic back');
+    expect(formatCommitStatusDescription({ kind: 'running', rollout: going }, 0)).toContain('shifting traffic back');
   });
 
   test('a way back that was confirmed says how', () => {
@@ -36,12 +39,15 @@ describe('a report claims only what is known', () => {
   });
 
   test('a halt tells the weight that the route was last seen with when the wanted one is not confirmed', () => {
-    const traffic = { ...aRollout().traffic, wanted: weightOnly(0), verified: weightOnly(2000) };
+    const traffic = { ...aRollout().traffic, wanted: toWeightOnlyTraffic(0), verified: toWeightOnlyTraffic(2000) };
     const reason = { code: 'weight-not-confirmed', text: 'no answer', metric: null } as const;
     const halted = (observation: Rollout['observation']): string =>
-      statusDescription({ kind: 'finished', rollout: aRollout({ phase: 'halted', traffic, reason, observation }) }, 0);
+      formatCommitStatusDescription(
+        { kind: 'finished', rollout: aRollout({ phase: 'halted', traffic, reason, observation }) },
+        0,
+      );
 
-    expect(halted(anObservation({ traffic: weightOnly(1000) }))).toContain(
+    expect(halted(anObservation({ traffic: toWeightOnlyTraffic(1000) }))).toContain(
       '10% of traffic on 1.4.2, the rest on 1.4.1',
     );
     expect(halted(null)).toContain('the traffic split could not be confirmed');
@@ -50,7 +56,7 @@ describe('a report claims only what is known', () => {
   test('traffic that was returned from after the point of no return had all been on the canary', () => {
     const undone = { ...rolledBack, committedAt: at('10:04:00'), undoes: true };
 
-    expect(statusDescription({ kind: 'finished', rollout: undone }, 0)).toContain('rolled back at 100%');
+    expect(formatCommitStatusDescription({ kind: 'finished', rollout: undone }, 0)).toContain('rolled back at 100%');
   });
 
   test('who is not known to be healthy is not called so', () => {
@@ -62,12 +68,14 @@ describe('a report claims only what is known', () => {
       ],
     };
 
-    expect(statusDescription({ kind: 'running', rollout: held }, at('10:05:00'))).not.toContain('healthy');
+    expect(formatCommitStatusDescription({ kind: 'running', rollout: held }, at('10:05:00'))).not.toContain('healthy');
     expect(commentOf(held)).toContain('No data for `errors` since 10:04:10 UTC');
   });
 
   test('a rollout that was left was healthy until its job ended, not since', () => {
-    expect(statusDescription({ kind: 'finished', rollout: left }, at('10:30:00'))).toContain('healthy until 10:05 UTC');
+    expect(formatCommitStatusDescription({ kind: 'finished', rollout: left }, at('10:30:00'))).toContain(
+      'healthy until 10:05 UTC',
+    );
     expect(commentOf(left)).not.toContain('healthy so far');
   });
 

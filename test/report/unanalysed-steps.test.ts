@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { resultOf } from '../../src/report/result.ts';
-import { stepTable } from '../../src/report/table.ts';
+import { buildResultOutput } from '../../src/report/result.ts';
+import { renderStepTable } from '../../src/report/table.ts';
 import type { StepMetric } from '../../src/rollout/model/rollout.ts';
 import { aRollout, aStep, counted } from '../fakes/rollout.ts';
 
@@ -20,8 +20,8 @@ test('a step that ended is shown as passed only if one of its metrics had data',
     fc.property(fc.array(anyMetricWithoutData, { minLength: 1, maxLength: 3 }), fc.boolean(), (others, hasData) => {
       const metrics = hasData ? [...others, counted([0, 40], [0, 500], { verdict: 'pass' })] : others;
       const rollout = aRollout({ steps: [aStep(500, '10:02:10', { verdict: 'passed', metrics })] });
-      const row = stepTable(rollout).split('\n')[2] ?? '';
-      const [step] = resultOf({ kind: 'finished', rollout }).steps;
+      const row = renderStepTable(rollout).split('\n')[2] ?? '';
+      const [step] = buildResultOutput({ kind: 'finished', rollout }).steps;
 
       expect([row.includes('✅'), row.includes('passed')]).toEqual([hasData, hasData]);
       expect(step?.verdict).toBe('passed');

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { warningSection } from '../../src/report/details.ts';
+import { buildWarningsSection } from '../../src/report/details.ts';
 
-const shown = (warning: string): string => JSON.stringify(warningSection([warning]));
+const shown = (warning: string): string => JSON.stringify(buildWarningsSection([warning]));
 
 describe('a warning in a report', () => {
   test('has what is to be pasted in a fence below its sentence', () => {
@@ -21,7 +21,7 @@ describe('a warning in a report', () => {
   );
 
   test('fences the further lines of a message of another system too, so that they are no markup', () => {
-    expect(warningSection(['the API server said\n# Headline'])?.body).toBe(
+    expect(buildWarningsSection(['the API server said\n# Headline'])?.body).toBe(
       '⚠️ the API server said\n\n```\n# Headline\n```',
     );
   });

@@ -1,11 +1,11 @@
-import type { AskedWorkflow } from '../../src/rollout/model/checks.ts';
+import type { RequestedCheck } from '../../src/rollout/model/checks.ts';
 import { aPlan, aRollout, at } from '../fakes/rollout.ts';
 import { rolledBack, type Story } from '../fakes/stories.ts';
 import { finished, running } from './open-rollouts.ts';
 
 const URL = 'https://github.example/acme/shop/actions/runs';
 
-const asked = (step: number, changes: Partial<AskedWorkflow> = {}): AskedWorkflow => ({
+const asked = (step: number, changes: Partial<RequestedCheck> = {}): RequestedCheck => ({
   file: 'smoke-test.yml',
   step,
   askedAt: at('10:02:10'),

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { adviceLine } from '../../src/findings/advice-by-reason.ts';
+import { formatAdviceLine } from '../../src/findings/advice-by-reason.ts';
 
 test.each([
   ['To release it too, write:', 'To release it too, write the snippet in the job summary'],
   ['name those that should be split:', 'name those that should be split (the snippet is in the job summary)'],
 ])('"%s" is a whole sentence without the lines that it announces', (text, line) => {
-  expect(adviceLine({ text, toPaste: 'image: web' })).toBe(line);
+  expect(formatAdviceLine({ text, toPaste: 'image: web' })).toBe(line);
 });

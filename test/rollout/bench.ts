@@ -1,14 +1,14 @@
-import { addTick, NO_EVIDENCE } from '../../src/analysis/evidence.ts';
+import { NO_EVIDENCE, updateEvidence } from '../../src/analysis/evidence.ts';
 import {
-  type Bench,
-  type Case,
-  calibrationOf,
+  type AnalysisContext,
+  analyseMetrics,
+  buildEvidenceSettings,
   type EvidenceSpec,
-  judge,
-  settingsOf,
+  getMetricCalibration,
+  type MetricInput,
 } from '../../src/analysis/verdict.ts';
 import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
-import type { MetricVerdict, Stream, Tally } from '../../src/rollout/model/rollout.ts';
+import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../src/rollout/model/rollout.ts';
 import type { LatencySpec } from '../../src/rollout/model/spec.ts';
 import { ERRORS, JUDGEMENT } from './plan.ts';
 
@@ -45,7 +45,7 @@ export const SLOW: LatencySpec = {
   slo: null,
 };
 
-export const BENCH: Bench = {
+export const BENCH: AnalysisContext = {
   judgement: JUDGEMENT,
   subject: 'canary',
   steps: 5,
@@ -54,7 +54,7 @@ export const BENCH: Bench = {
   canaryPods: 1,
 };
 
-const tally = ([failures, requests]: readonly [number, number]): Tally => ({ requests, failures });
+const tally = ([failures, requests]: readonly [number, number]): RequestCounts => ({ requests, failures });
 
 const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
 
@@ -65,18 +65,18 @@ const planned = (told: readonly Told[], judgement: PlannedAnalysis): PlannedAnal
   ),
 });
 
-const caseOf = (told: Told, { judgement, steps, subject }: Bench): Case => {
+const caseOf = (told: Told, { judgement, steps, subject }: AnalysisContext): MetricInput => {
   const { spec = ERRORS, ticks, streams, failuresByPod = {} } = told;
-  const stream = (bound: number | null, counts: readonly Counts[]): Stream => ({
+  const stream = (bound: number | null, counts: readonly Counts[]): EvidenceStream => ({
     bound,
     pending: { stable: null, canary: null },
     total: { stable: tally([0, 0]), canary: tally([0, 0]) },
     evidence: counts.reduce(
       (evidence, { subject: mine, reference, step = 0, frozen = null }) =>
-        addTick(
+        updateEvidence(
           evidence,
           { step, subject: tally(mine), reference: tally(reference), frozen },
-          settingsOf(spec, calibrationOf(judgement, spec.name), steps, bound),
+          buildEvidenceSettings(spec, getMetricCalibration(judgement, spec.name), steps, bound),
         ),
       NO_EVIDENCE,
     ),
@@ -97,10 +97,10 @@ const caseOf = (told: Told, { judgement, steps, subject }: Bench): Case => {
 };
 
 /** Verdicts of metrics that saw such counts, as the judge of the rollout gives them. */
-export const verdictsOn = (told: readonly Told[], change: Partial<Bench> = {}): readonly MetricVerdict[] => {
+export const verdictsOn = (told: readonly Told[], change: Partial<AnalysisContext> = {}): readonly MetricVerdict[] => {
   const bench = { ...BENCH, ...change };
   const complete = { ...bench, judgement: planned(told, bench.judgement) };
-  return judge(
+  return analyseMetrics(
     told.map((one) => caseOf(one, complete)),
     complete,
   );

@@ -1,14 +1,20 @@
-import { type Counted, type CountingScope, countArm, tallyOf, withLives } from '../../src/analysis/counting.ts';
-import { newMetric } from '../../src/analysis/metric-state.ts';
-import type { ArmStatus, MetricState } from '../../src/rollout/model/rollout.ts';
+import {
+  type CountingOptions,
+  countVersionRequests,
+  type PollCounts,
+  recordObservedContainerInstances,
+  sumReadings,
+} from '../../src/analysis/counting.ts';
+import { createMetricState } from '../../src/analysis/metric-state.ts';
+import type { MetricState, VersionStatus } from '../../src/rollout/model/rollout.ts';
 import type { BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
-import type { Arm } from '../../src/util/units.ts';
+import type { VersionRole } from '../../src/util/units.ts';
 
 export type Points = Series['points'];
 
-export const NEW = newMetric('errors', [null]);
+export const NEW = createMetricState('errors', [null]);
 
-export const SCOPE: CountingScope = {
+export const SCOPE: CountingOptions = {
   arm: 'canary',
   bounds: [null],
   since: 0,
@@ -19,7 +25,7 @@ export const SCOPE: CountingScope = {
   now: 0,
 };
 
-export const seen = (lives: ArmStatus['lives']): ArmStatus => ({
+export const seen = (lives: VersionStatus['lives']): VersionStatus => ({
   uid: 'u',
   replicas: 1,
   ready: 1,
@@ -39,7 +45,7 @@ const series = (pod: string | null, points: Points): Series => ({ id: pod ?? '',
 /** By pod: requests, and failures where there are any. */
 export const counters = (
   pods: Readonly<Record<string, readonly [requests: Points, failures?: Points]>>,
-  arm: Arm = 'canary',
+  arm: VersionRole = 'canary',
 ): Answer => ({
   metric: 'errors',
   arm,
@@ -60,21 +66,21 @@ export const buckets = (bounds: readonly (readonly [bound: number, points: Point
 
 /** One answer after the other, each with what differs then. */
 export const countAll = (
-  answers: readonly (readonly [answer: Answer, change?: Partial<CountingScope>])[],
+  answers: readonly (readonly [answer: Answer, change?: Partial<CountingOptions>])[],
   before: MetricState = NEW,
-): readonly Counted[] => {
+): readonly PollCounts[] => {
   let metric = before;
   return answers.map(([answer, change]) => {
-    const counted = countArm(metric, answer, { ...SCOPE, ...change });
+    const counted = countVersionRequests(metric, answer, { ...SCOPE, ...change });
     metric = { ...metric, cursors: counted.cursors, doubts: counted.doubts, lives: counted.lives };
     return counted;
   });
 };
 
 /** A metric that knows in which life its pods are counted. */
-export const living = (lives: Readonly<Record<string, string>>, arm: Arm = 'canary'): MetricState =>
-  withLives(NEW, arm, lives);
+export const living = (lives: Readonly<Record<string, string>>, arm: VersionRole = 'canary'): MetricState =>
+  recordObservedContainerInstances(NEW, arm, lives);
 
 /** By stream, what may be analysed of an answer; []: it brought no new scrape. */
-export const analysed = (counted: Counted | undefined) =>
-  (counted?.readings[0]?.failures ?? []).map((_, stream) => tallyOf(counted?.analysed ?? [], stream));
+export const analysed = (counted: PollCounts | undefined) =>
+  (counted?.readings[0]?.failures ?? []).map((_, stream) => sumReadings(counted?.analysed ?? [], stream));

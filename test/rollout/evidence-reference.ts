@@ -1,4 +1,4 @@
-import type { EvidenceSettings, Tick } from '../../src/analysis/evidence.ts';
+import type { EvidenceObservation, EvidenceSettings } from '../../src/analysis/evidence.ts';
 
 /**
  * The evidence a second time, straight from its definition and from all ticks at once: products of theta^k (1 - theta)^m,
@@ -16,30 +16,39 @@ const ALTERNATIVES = [
 ] as const;
 
 /** Ticks from the first of each step on; only as many starts as there are steps. */
-const byStart = (ticks: readonly Tick[], steps: number): readonly (readonly Tick[])[] =>
+const byStart = (ticks: readonly EvidenceObservation[], steps: number): readonly (readonly EvidenceObservation[])[] =>
   [...new Set(ticks.map(({ step }) => step))]
     .slice(0, Math.max(1, steps))
     .map((step) => ticks.slice(ticks.findIndex((tick) => tick.step === step)));
 
 /** 0.7 for all there is and 0.3 shared by the later steps; a step that did not come stands at 1. */
-const overStarts = (ticks: readonly Tick[], steps: number, odds: (some: readonly Tick[]) => number): number => {
+const overStarts = (
+  ticks: readonly EvidenceObservation[],
+  steps: number,
+  odds: (some: readonly EvidenceObservation[]) => number,
+): number => {
   const parts = steps <= 1 ? [1] : [0.7, ...Array.from({ length: steps - 1 }, () => 0.3 / (steps - 1))];
   const starts = byStart(ticks, steps);
   return parts.reduce((sum, part, index) => sum + part * odds(starts[index] ?? []), 0);
 };
 
 /** The part of the failures that a subject with `times` the failure ratio has. */
-const theta = (times: number, { subject, reference }: Tick): number =>
+const theta = (times: number, { subject, reference }: EvidenceObservation): number =>
   (times * subject.requests) / (times * subject.requests + reference.requests);
 
-const oneSample = ({ subject }: Tick, arm: Tick['subject'], limit: number, ratio: number): number => {
+const oneSample = (
+  { subject }: EvidenceObservation,
+  arm: EvidenceObservation['subject'],
+  limit: number,
+  ratio: number,
+): number => {
   if (limit >= 1) return 0;
   const worse = Math.min(ratio * limit, (1 + limit) / 2);
   const failures = arm === subject ? subject.failures : arm.failures;
   return failures * Math.log(worse / limit) + (arm.requests - failures) * Math.log((1 - worse) / (1 - limit));
 };
 
-const relative = (tick: Tick, ratio: number, d: number): number => {
+const relative = (tick: EvidenceObservation, ratio: number, d: number): number => {
   const { subject, reference, frozen } = tick;
   if (frozen !== null) return oneSample(tick, subject, d * frozen, ratio);
   if (subject.requests === 0 || reference.requests === 0) return 0;
@@ -49,14 +58,18 @@ const relative = (tick: Tick, ratio: number, d: number): number => {
   );
 };
 
-const mixture = (ticks: readonly Tick[], phi: number, log: (tick: Tick, ratio: number) => number): number =>
+const mixture = (
+  ticks: readonly EvidenceObservation[],
+  phi: number,
+  log: (tick: EvidenceObservation, ratio: number) => number,
+): number =>
   ALTERNATIVES.reduce(
     (sum, { ratio, hundredths }) =>
       sum + (hundredths / 100) * Math.exp(ticks.reduce((all, tick) => all + log(tick, ratio), 0) / phi),
     0,
   );
 
-export const referenceOdds = (ticks: readonly Tick[], settings: EvidenceSettings): number => {
+export const referenceOdds = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): number => {
   const { steps, tolerance, phi, ceiling, floor } = settings;
   const against = (limit: number): number =>
     overStarts(ticks, steps, (some) =>
@@ -70,7 +83,7 @@ export const referenceOdds = (ticks: readonly Tick[], settings: EvidenceSettings
 };
 
 /** Evidence against "at least `multiple` times worse": the likelihood of "as good" by that of "so much worse". */
-export const referenceSafe = (ticks: readonly Tick[], multiple: number, phi: number): number => {
+export const referenceSafe = (ticks: readonly EvidenceObservation[], multiple: number, phi: number): number => {
   const log = ticks
     .filter(({ frozen, subject, reference }) => frozen === null && subject.requests > 0 && reference.requests > 0)
     .reduce(
@@ -100,7 +113,7 @@ const DIGITS = 10n ** 20n;
 const asNumber = ({ over, under }: Fraction): number => Number((over * DIGITS) / under) / Number(DIGITS);
 
 /** For one step, tolerance 1.1 and phi 1. */
-export const exactOdds = (ticks: readonly Tick[]): number => {
+export const exactOdds = (ticks: readonly EvidenceObservation[]): number => {
   const products = ALTERNATIVES.map(({ ratio, hundredths }) => {
     const [rate, allowed] = [fraction(BigInt(ratio * 10) * 11n, 100n), fraction(11n, 10n)];
     return ticks.reduce(

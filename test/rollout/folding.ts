@@ -1,10 +1,10 @@
-import { foldSamples } from '../../src/rollout/machine/metrics.ts';
-import { startRollout } from '../../src/rollout/machine/start.ts';
+import { recordMetricSamples } from '../../src/rollout/machine/metrics.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { MetricState, Rollout } from '../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../src/rollout/model/sample.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import type { Arm, Ms } from '../../src/util/units.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import type { Ms, VersionRole } from '../../src/util/units.ts';
 import { aPlan } from './plan.ts';
 
 export const START: Ms = 1_000_000;
@@ -12,7 +12,7 @@ export const START: Ms = 1_000_000;
 /** A look that saw nothing but what is put into it. */
 export const LOOK: NonNullable<Rollout['observation']> = {
   at: START,
-  asked: weightOnly(500),
+  asked: toWeightOnlyTraffic(500),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
@@ -29,13 +29,13 @@ export type Totals = readonly [failures: number, requests: number];
 
 /** A weight of 5 % that is held since START. */
 export const baking = (change: Partial<Plan> = {}): Rollout => {
-  const rollout = startRollout(aPlan(change), START);
+  const rollout = createInitialRollout(aPlan(change), START);
   return {
     ...rollout,
     phase: 'progressing',
     step: 0,
     stage: { ...rollout.stage, name: 'bake', verifiedAt: START },
-    traffic: { ...rollout.traffic, wanted: weightOnly(500) },
+    traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(500) },
   };
 };
 
@@ -59,7 +59,7 @@ export const inStep = (rollout: Rollout, step: number): Rollout => ({
 
 const shows = (pod: string, at: Ms, value: number): Series => ({ id: pod, pod, points: [[at, value]] });
 
-export const counters = (arm: Arm, [failures, requests]: Totals, at: Ms, pod = `${arm}-1`): Sample => ({
+export const counters = (arm: VersionRole, [failures, requests]: Totals, at: Ms, pod = `${arm}-1`): Sample => ({
   metric: 'errors',
   arm,
   kind: 'counters',
@@ -71,7 +71,7 @@ export const counters = (arm: Arm, [failures, requests]: Totals, at: Ms, pod = `
 export const fold = (
   rollout: Rollout,
   seconds: number,
-  totals: Partial<Readonly<Record<Arm, Totals>>>,
+  totals: Partial<Readonly<Record<VersionRole, Totals>>>,
   metric = 'errors',
 ): Rollout => {
   const now = START + seconds * 1_000;
@@ -81,11 +81,11 @@ export const fold = (
       ? { metric, arm, kind: 'no-data', why: 'empty' }
       : { ...counters(arm, shown, now), metric };
   });
-  return foldSamples(rollout, [metric], samples, now);
+  return recordMetricSamples(rollout, [metric], samples, now);
 };
 
 /** The same for the metric `latency`: of the totals, those that took longer than 100 ms. */
-export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Record<Arm, Totals>>): Rollout => {
+export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Record<VersionRole, Totals>>): Rollout => {
   const now = START + seconds * 1_000;
   const samples = (['canary', 'stable'] as const).map((arm): Sample => {
     const [slow, requests] = totals[arm];
@@ -96,7 +96,7 @@ export const foldSlow = (rollout: Rollout, seconds: number, totals: Readonly<Rec
     const buckets = [bucket(0.1, requests - slow), bucket(Number.POSITIVE_INFINITY, requests)];
     return { metric: 'latency', arm, kind: 'buckets', buckets };
   });
-  return foldSamples(rollout, ['latency'], samples, now);
+  return recordMetricSamples(rollout, ['latency'], samples, now);
 };
 
 export const metricOf = ({ metrics: [metric] }: Rollout): MetricState => {
@@ -116,5 +116,5 @@ export const returning = (rollout: Rollout, canary: number): Rollout => ({
   phase: 'promoting',
   committedAt: START,
   stage: { ...rollout.stage, name: canary === 0 ? 'return-all' : 'return-some' },
-  traffic: { ...rollout.traffic, wanted: weightOnly(canary) },
+  traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(canary) },
 });

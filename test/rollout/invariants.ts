@@ -1,9 +1,9 @@
-import { transition } from '../../src/rollout/machine/decide.ts';
-import { currentStep } from '../../src/rollout/machine/phases/progressing.ts';
-import { record } from '../../src/rollout/machine/record.ts';
-import { isTerminal } from '../../src/rollout/machine/stage.ts';
-import { isSuspected } from '../../src/rollout/machine/step-gate.ts';
-import type { Effect, Event, Rollout } from '../../src/rollout/model/rollout.ts';
+import { applyRolloutEvent } from '../../src/rollout/machine/decide.ts';
+import { getCurrentPlannedStep } from '../../src/rollout/machine/phases/progressing.ts';
+import { recordRolloutEvent } from '../../src/rollout/machine/record.ts';
+import { isTerminalPhase } from '../../src/rollout/machine/stage.ts';
+import { hasSuspectMetric } from '../../src/rollout/machine/step-gate.ts';
+import type { Effect, Rollout, RolloutEvent } from '../../src/rollout/model/rollout.ts';
 import type { Trace, Walked } from './walk.ts';
 import type { Trouble } from './world.ts';
 
@@ -31,10 +31,10 @@ export const brokenBy = ({ event, before, after, world, saved }: Trace): readonl
   expect(writes('way-back') <= 1, 'at most one way back is open');
   for (const kind of ['wake', 'observe', 'query', 'save'] as const)
     expect(count(after, (effect) => effect.kind === kind) <= 1, `at most one ${kind} is open`);
-  if (isTerminal(after.phase)) {
+  if (isTerminalPhase(after.phase)) {
     expect(after.open.length === 0, 'what ended has nothing open');
     expect(
-      transition(after, { kind: 'cancel-requested', now: event.now, wayBackSent: false }) === after,
+      applyRolloutEvent(after, { kind: 'cancel-requested', now: event.now, wayBackSent: false }) === after,
       'what ended stays',
     );
   } else if (after !== before) {
@@ -42,15 +42,15 @@ export const brokenBy = ({ event, before, after, world, saved }: Trace): readonl
     expect(wake?.kind === 'wake' && wake.at > event.now && Number.isFinite(wake.at), 'a timer is set, in the future');
   }
   expect(
-    transition(after, { kind: 'woke', now: event.now, effect: MISSING }) === after,
+    applyRolloutEvent(after, { kind: 'woke', now: event.now, effect: MISSING }) === after,
     'an unknown answer changes nothing',
   );
   const wanted = after.traffic.wanted.canary;
   if (after.phase === 'preparing' || after.phase === 'rolling-back') expect(wanted === 0, 'no traffic is wanted');
   if (after.phase === 'progressing')
-    expect(wanted <= currentStep(after).weight, 'no more is wanted than the step asks for');
+    expect(wanted <= getCurrentPlannedStep(after).weight, 'no more is wanted than the step asks for');
   for (const effect of after.open) {
-    if (effect.kind !== 'write' || effect.id < before.nextEffect || isTerminal(after.phase)) continue;
+    if (effect.kind !== 'write' || effect.id < before.nextEffect || isTerminalPhase(after.phase)) continue;
     expect(
       effect.lane === 'way-back' ||
         (after.savedRevision === after.revision &&
@@ -79,7 +79,7 @@ const expectVerdicts = (
   { event, before, after }: Pick<Trace, 'event' | 'before' | 'after'>,
   expect: (holds: boolean, rule: string) => void,
 ): void => {
-  const spoken = event.kind === 'sampled' ? record(before, event).metrics : [];
+  const spoken = event.kind === 'sampled' ? recordRolloutEvent(before, event).metrics : [];
   for (const { verdict, streams, name } of spoken) {
     if (after.plan.metrics.find((spec) => spec.name === name)?.kind !== 'counted' || verdict.kind !== 'failed')
       continue;
@@ -88,12 +88,12 @@ const expectVerdicts = (
   }
   const rises = after.traffic.wanted.canary > before.traffic.wanted.canary;
   if (rises && after.phase === 'progressing' && event.kind !== 'commanded' && !after.skipsSteps)
-    expect(!isSuspected(withoutNews(before, event)), 'no weight rises while it is held');
+    expect(!hasSuspectMetric(withoutNews(before, event)), 'no weight rises while it is held');
 };
 
 /** As it was when the weight was raised: a new weight begins with no verdict. */
-const withoutNews = (before: Rollout, event: Event): Rollout =>
-  event.kind === 'sampled' ? record(before, event) : before;
+const withoutNews = (before: Rollout, event: RolloutEvent): Rollout =>
+  event.kind === 'sampled' ? recordRolloutEvent(before, event) : before;
 
 /** What holds at the end of a walk. */
 export const brokenAtEnd = (

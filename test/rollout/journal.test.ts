@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createJournal, type Entry } from '../../src/rollout/model/journal.ts';
+import { createJournal, type JournalEntry } from '../../src/rollout/model/journal.ts';
 
-const entry = (at: number, text = String(at)): Entry => ({ at, group: `g${at}`, level: 'info', text });
+const entry = (at: number, text = String(at)): JournalEntry => ({ at, group: `g${at}`, level: 'info', text });
 const LIMITS = { first: 2, last: 3 };
 
 const texts = (count: number): readonly string[] => {

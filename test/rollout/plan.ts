@@ -1,10 +1,10 @@
 import { HORIZONTAL_POD_AUTOSCALER } from '../../src/kube/objects/objects.ts';
 import type { Plan, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
 import type { CountedSpec, MeasuredSpec } from '../../src/rollout/model/spec.ts';
-import type { Capabilities } from '../../src/rollout/model/traffic.ts';
+import type { RouterCapabilities } from '../../src/rollout/model/traffic.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 
-const ROUTER: Capabilities = {
+const ROUTER: RouterCapabilities = {
   unit: 'requests',
   granularity: 10,
   rung: 'V1',
@@ -16,7 +16,13 @@ const ROUTER: Capabilities = {
   mirror: false,
 };
 
-export const PODS: Capabilities = { ...ROUTER, unit: 'pods', rung: 'V2', zeroWeightEntry: false, allTraffic: false };
+export const PODS: RouterCapabilities = {
+  ...ROUTER,
+  unit: 'pods',
+  rung: 'V2',
+  zeroWeightEntry: false,
+  allTraffic: false,
+};
 
 export const ERRORS: CountedSpec = {
   kind: 'counted',

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { attemptOf } from '../../src/github/context.ts';
-import { arrivalOf, isOfAnotherRun, repeats } from '../../src/rollout/model/run-order.ts';
+import { readRunAttempt } from '../../src/github/context.ts';
+import {
+  classifyRunOrder,
+  isCommandForAnotherRollout,
+  isLaterAttemptOfStep,
+} from '../../src/rollout/model/run-order.ts';
 
 const WORKFLOW = 'acme/shop/.github/workflows/release.yml';
 
@@ -21,11 +25,11 @@ describe('a release that meets the release of run 43', () => {
     ['a run of another workflow', run(1, 'push main', { workflow: 'acme/shop/hotfix.yml' }), 'in-order'],
     ['a runner without run numbers', {}, 'in-order'],
   ])('%s', (_name, one, arrival) => {
-    expect(arrivalOf(one, run(43))).toBe(arrival);
+    expect(classifyRunOrder(one, run(43))).toBe(arrival);
   });
 
   test('is in order when an earlier version of the action saved that run', () => {
-    expect(arrivalOf(run(42), {})).toBe('in-order');
+    expect(classifyRunOrder(run(42), {})).toBe('in-order');
   });
 });
 
@@ -46,7 +50,7 @@ describe('a command is for another rollout', () => {
     ['another workflow', run(42, 'push main', { workflow: 'acme/shop/abort.yml' }), run(43), false],
     ['a rollout of an earlier version of the action', run(42), {}, false],
   ])('%s', (_name, command, owner, isOther) => {
-    expect(isOfAnotherRun(command, owner)).toBe(isOther);
+    expect(isCommandForAnotherRollout(command, owner)).toBe(isOther);
   });
 });
 
@@ -62,26 +66,29 @@ describe('the runner', () => {
   };
 
   test('tells a re-run of a step from another job of the run', () => {
-    const first = attemptOf(ENVIRONMENT, {});
+    const first = readRunAttempt(ENVIRONMENT, {});
 
     expect(first.order).toEqual(run(43).order);
-    expect(repeats(attemptOf({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2' }, {}), first)).toBe(true);
-    expect(repeats(attemptOf({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2', GITHUB_JOB: 'finish' }, {}), first)).toBe(
-      false,
-    );
+    expect(isLaterAttemptOfStep(readRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2' }, {}), first)).toBe(true);
+    expect(
+      isLaterAttemptOfStep(
+        readRunAttempt({ ...ENVIRONMENT, GITHUB_RUN_ATTEMPT: '2', GITHUB_JOB: 'finish' }, {}),
+        first,
+      ),
+    ).toBe(false);
   });
 
   test('orders a `workflow_run` by the run that started it', () => {
     const upstream = { path: '.github/workflows/release.yml', run_number: 42, event: 'push', head_branch: 'main' };
     const environment = { ...ENVIRONMENT, GITHUB_EVENT_NAME: 'workflow_run', GITHUB_RUN_NUMBER: '900' };
 
-    expect(arrivalOf(attemptOf(environment, { workflow_run: upstream }), run(43))).toBe('late');
-    expect(arrivalOf(attemptOf(environment, { workflow_run: { ...upstream, run_attempt: 2 } }), run(43))).toBe(
-      'deliberate',
-    );
+    expect(classifyRunOrder(readRunAttempt(environment, { workflow_run: upstream }), run(43))).toBe('late');
+    expect(
+      classifyRunOrder(readRunAttempt(environment, { workflow_run: { ...upstream, run_attempt: 2 } }), run(43)),
+    ).toBe('deliberate');
   });
 
   test('gives no order without a run number', () => {
-    expect(attemptOf({}, null)).toEqual({});
+    expect(readRunAttempt({}, null)).toEqual({});
   });
 });

@@ -1,11 +1,11 @@
-import { describe as sentences } from '../../src/rollout/machine/describe.ts';
+import { buildEventLogEntries } from '../../src/rollout/machine/describe.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { Effect, Event, Intent, Rollout } from '../../src/rollout/model/rollout.ts';
+import type { Effect, Rollout, RolloutEvent, WriteIntent } from '../../src/rollout/model/rollout.ts';
 import { formatDuration, formatWeight } from '../../src/util/format.ts';
 import { type Trace, type WalkOptions, walk } from './walk.ts';
 import { START, type Trouble, type World } from './world.ts';
 
-const intentText = (intent: Intent): string => {
+const intentText = (intent: WriteIntent): string => {
   if (intent.kind === 'traffic') return `write weight ${formatWeight(intent.want.canary)}`;
   if (intent.kind !== 'workload') return `write ${intent.kind}`;
   return intent.stage.kind === 'canary' ? `write canary of ${intent.stage.replicas}` : `write ${intent.stage.kind}`;
@@ -18,7 +18,7 @@ const effectText = (effect: Effect): string => {
   return effect.kind === 'observe' ? `look (${effect.depth})` : effect.kind;
 };
 
-const eventText = (event: Event, before: Rollout): string => {
+const eventText = (event: RolloutEvent, before: Rollout): string => {
   if (event.kind === 'cancel-requested') return 'cancel-requested';
   if (event.kind === 'lock-lost') return 'lock-lost';
   if (event.kind !== 'written') return event.kind;
@@ -52,7 +52,7 @@ export const turnText = (trace: Trace): string => {
   ]
     .join('  ')
     .trimEnd();
-  const read = sentences(before, event, after).map(({ level, text }) => {
+  const read = buildEventLogEntries(before, event, after).map(({ level, text }) => {
     const sign = { debug: '.', info: '-', warning: '!', error: 'x' }[level];
     return `${' '.repeat(10)}${sign} ${text}`;
   });
@@ -66,7 +66,7 @@ const isTurn = (trace: Trace): boolean => {
   const isMove = before.stage.name !== after.stage.name || before.phase !== after.phase;
   const isWait = JSON.stringify(before.waits) !== JSON.stringify(after.waits);
   const isWrite = event.kind === 'written' || opened(trace).some((text) => text.startsWith('write'));
-  const isLogged = sentences(before, event, after).some(({ level }) => level !== 'debug');
+  const isLogged = buildEventLogEntries(before, event, after).some(({ level }) => level !== 'debug');
   return isMove || isWait || isWrite || isLogged || event.kind === 'cancel-requested';
 };
 

@@ -1,4 +1,4 @@
-import type { PodTick } from '../../src/analysis/history.ts';
+import type { PodInterval } from '../../src/analysis/history.ts';
 import type { Calibration, PlannedAnalysis } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
 import { ERRORS, JUDGEMENT as PLANNED } from './plan.ts';
@@ -46,14 +46,14 @@ export interface Traffic {
 export const NOW = Date.parse('2026-03-01T10:00:00Z');
 
 /** Stable's past: Poisson traffic, split evenly between pods that are each scraped in their own moment. */
-export const aPast = (traffic: Traffic): readonly PodTick[] => {
+export const aPast = (traffic: Traffic): readonly PodInterval[] => {
   const { pods, requestsPerSecond, failureRatio, seconds, clump = 1, scrapeMs = 5_000, seed } = traffic;
   const random = seeded(seed);
   const start = NOW - seconds * 1000;
   const requests = (requestsPerSecond * scrapeMs) / 1000 / pods;
   return Array.from({ length: pods }, (_, pod) => {
     const phase = Math.floor(random() * scrapeMs);
-    return Array.from({ length: Math.floor((seconds * 1000) / scrapeMs) - 1 }, (_each, index): PodTick => {
+    return Array.from({ length: Math.floor((seconds * 1000) / scrapeMs) - 1 }, (_each, index): PodInterval => {
       const from = start + phase + index * scrapeMs;
       const failures = clump * poisson(random, (requests * failureRatio) / clump);
       return {
@@ -68,7 +68,7 @@ export const aPast = (traffic: Traffic): readonly PodTick[] => {
 };
 
 /** Counters that rise as the ticks say, one series a pod. */
-const risen = (ticks: readonly PodTick[], of: (tick: PodTick) => number) => {
+const risen = (ticks: readonly PodInterval[], of: (tick: PodInterval) => number) => {
   const pods = [...new Set(ticks.map(({ pod }) => pod))];
   return pods.map((pod) => {
     const own = ticks.filter((tick) => tick.pod === pod);
@@ -82,7 +82,7 @@ const risen = (ticks: readonly PodTick[], of: (tick: PodTick) => number) => {
   });
 };
 
-export const countersOf = (ticks: readonly PodTick[], metric = 'errors'): Sample => ({
+export const countersOf = (ticks: readonly PodInterval[], metric = 'errors'): Sample => ({
   metric,
   arm: 'stable',
   kind: 'counters',
@@ -90,7 +90,7 @@ export const countersOf = (ticks: readonly PodTick[], metric = 'errors'): Sample
   failures: risen(ticks, ({ failures }) => failures),
 });
 
-export const bucketsOf = (ticks: readonly PodTick[]): Sample => ({
+export const bucketsOf = (ticks: readonly PodInterval[]): Sample => ({
   metric: 'slow',
   arm: 'stable',
   kind: 'buckets',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { startFailure } from '../../src/rollout/model/pod-health.ts';
+import { findStartFailureReason } from '../../src/rollout/model/pod-health.ts';
 import type { Json } from '../../src/util/units.ts';
 
 const withStatus = (kind: string, status: Json): KubeObject => ({
@@ -25,11 +25,11 @@ test.each<readonly [string, Json, string | null]>([
     'Unschedulable',
   ],
 ])('the start failure of a pod that %s', (_what, status, reason) => {
-  expect(startFailure(null, [withStatus('Pod', status)])).toBe(reason);
+  expect(findStartFailureReason(null, [withStatus('Pod', status)])).toBe(reason);
 });
 
 test('pods that a quota rejects are a start failure of the Deployment', () => {
   const deployment = withStatus('Deployment', { conditions: [{ type: 'ReplicaFailure', status: 'True' }] });
 
-  expect(startFailure(deployment, [])).toBe('ReplicaFailure');
+  expect(findStartFailureReason(deployment, [])).toBe('ReplicaFailure');
 });

@@ -1,17 +1,17 @@
-import { transition } from '../../src/rollout/machine/decide.ts';
-import { reopen } from '../../src/rollout/machine/reopen.ts';
-import { isTerminal } from '../../src/rollout/machine/stage.ts';
-import { startRollout } from '../../src/rollout/machine/start.ts';
-import type { Command, CommandName } from '../../src/rollout/model/command.ts';
+import { applyRolloutEvent } from '../../src/rollout/machine/decide.ts';
+import { reopenSavedRollout } from '../../src/rollout/machine/reopen.ts';
+import { isTerminalPhase } from '../../src/rollout/machine/stage.ts';
+import { createInitialRollout } from '../../src/rollout/machine/start.ts';
+import type { CommandName, RolloutCommand } from '../../src/rollout/model/command.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { Effect, Event, Phase, Rollout, WriteOutcome } from '../../src/rollout/model/rollout.ts';
+import type { Effect, Phase, Rollout, RolloutEvent, WriteOutcome } from '../../src/rollout/model/rollout.ts';
 import type { Ms } from '../../src/util/units.ts';
 import { deploy, land, look, newWorld, passTime, START, type Trouble, type World } from './world.ts';
 import { sampleOf } from './world-samples.ts';
 import { workflowOf } from './world-workflows.ts';
 
 export interface Trace {
-  readonly event: Event;
+  readonly event: RolloutEvent;
   readonly before: Rollout;
   readonly after: Rollout;
   readonly world: Readonly<World>;
@@ -43,11 +43,11 @@ export interface Walked {
   readonly crashed: boolean;
 }
 
-const aCommand = (name: CommandName): Command => ({ name, rolloutId: null, by: 'octocat', id: null, raw: name });
+const aCommand = (name: CommandName): RolloutCommand => ({ name, rolloutId: null, by: 'octocat', id: null, raw: name });
 
 const MOST_EVENTS = 20_000;
 
-const failed = (effect: Effect, now: Ms): Event => {
+const failed = (effect: Effect, now: Ms): RolloutEvent => {
   const id = { now, effect: effect.id };
   const reason = 'no route to host';
   if (effect.kind === 'write')
@@ -64,7 +64,7 @@ const failed = (effect: Effect, now: Ms): Event => {
 interface Due {
   readonly at: Ms;
   /** null: something that happens in the world without an answer. */
-  readonly run: () => Event | null;
+  readonly run: () => RolloutEvent | null;
   readonly token: number;
 }
 
@@ -74,14 +74,14 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
   const world = newWorld(trouble);
   let due: Due[] = [];
   let started = new Set<number>();
-  let rollout = startRollout(plan, START);
+  let rollout = createInitialRollout(plan, START);
   let saved: Rollout | null = null;
   let token = 1;
   let cancelledInTime = false;
 
   const takes = (): Ms => (random() < trouble.slow ? 500 + random() * 4_000 : 5 + random() * 20);
   const clock = (): Ms => world.now - Math.floor(random() * jitterMs);
-  const later = (at: Ms, run: () => Event | null): void => void due.push({ at, run, token });
+  const later = (at: Ms, run: () => RolloutEvent | null): void => void due.push({ at, run, token });
 
   const send = (effect: Extract<Effect, { kind: 'write' }>): void => {
     const holder = token;
@@ -149,9 +149,9 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
     });
   };
 
-  const feed = (event: Event): void => {
+  const feed = (event: RolloutEvent): void => {
     const before = rollout;
-    rollout = transition(before, event);
+    rollout = applyRolloutEvent(before, event);
     each({ event, before, after: rollout, world, saved });
     for (const effect of rollout.open) {
       if (started.has(effect.id)) continue;
@@ -173,7 +173,7 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
     const why = { code: 'cancelled', text: 'the run that began this rollout ended', metric: null } as const;
     passTime(world, until, trouble);
     token += 1;
-    rollout = reopen(kept, options.resumes === true ? null : why, world.now);
+    rollout = reopenSavedRollout(kept, options.resumes === true ? null : why, world.now);
     started = new Set();
     land(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
     feed({ kind: 'started', now: world.now });
@@ -191,7 +191,7 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
     if (rollout.committedAt !== null) deploy(world, trouble);
     passTime(world, world.now + 15_000 + after, trouble);
     token += 1;
-    const opened = reopen(kept, null, world.now);
+    const opened = reopenSavedRollout(kept, null, world.now);
     rollout = name === null ? { ...opened, checks: true } : opened;
     started = new Set();
     land(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
@@ -206,7 +206,7 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
   let asked = 0;
   let count = 0;
   const phase = (): Phase => rollout.phase;
-  for (; count < MOST_EVENTS && !isTerminal(rollout.phase); count += 1) {
+  for (; count < MOST_EVENTS && !isTerminalPhase(rollout.phase); count += 1) {
     const command = commands[asked];
     if (command !== undefined && world.now - START >= command.at) {
       asked += 1;
@@ -223,7 +223,7 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
     }
     const event = next.run();
     if (event !== null && next.token === token) feed(event);
-    if (crashAfter !== null && !crashed && count >= crashAfter && saved !== null && !isTerminal(rollout.phase)) {
+    if (crashAfter !== null && !crashed && count >= crashAfter && saved !== null && !isTerminalPhase(rollout.phase)) {
       crashed = true;
       crash();
     }
@@ -233,7 +233,7 @@ export const walk = (plan: Plan, trouble: Trouble, options: WalkOptions = {}): W
       open(options.opened.after, opened === 1 ? null : options.opened.command);
     }
   }
-  if (!isTerminal(rollout.phase)) throw new Error(`no end in ${rollout.phase}/${rollout.stage.name}`);
+  if (!isTerminalPhase(rollout.phase)) throw new Error(`no end in ${rollout.phase}/${rollout.stage.name}`);
   // Whatever was under way when it ended lands too, and says so to nobody.
   for (const one of due) {
     const event = one.run();

@@ -1,10 +1,17 @@
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { Sample } from '../../src/rollout/model/sample.ts';
-import type { Arm, Ms } from '../../src/util/units.ts';
+import type { Ms, VersionRole } from '../../src/util/units.ts';
 import { type Counters, START, since, type Trouble, type World } from './world.ts';
 
 /** What a metrics store answers about the pretended cluster. */
-export const sampleOf = (world: World, plan: Plan, metric: string, of: Arm, from: Ms, trouble: Trouble): Sample => {
+export const sampleOf = (
+  world: World,
+  plan: Plan,
+  metric: string,
+  of: VersionRole,
+  from: Ms,
+  trouble: Trouble,
+): Sample => {
   const isEmpty = !since(trouble.dataFrom, world) || (of === 'canary' && (world.canary?.ready ?? 0) === 0);
   if (isEmpty) return { metric, arm: of, kind: 'no-data', why: 'empty' };
   const spec = plan.metrics.find(({ name }) => name === metric);
@@ -34,7 +41,7 @@ export const sampleOf = (world: World, plan: Plan, metric: string, of: Arm, from
 const LAG: Ms = 3_000;
 
 /** Asked every other time, the store that lags has what was so three seconds before. */
-const scraped = (world: World, of: Arm, from: Ms, { lagsAt }: Trouble): Counters['points'] => {
+const scraped = (world: World, of: VersionRole, from: Ms, { lagsAt }: Trouble): Counters['points'] => {
   const { points } = world.counters[of];
   const lags = lagsAt !== null && world.now - START >= lagsAt && Math.floor(world.now / 5_000) % 2 === 0;
   return (lags ? points.map((point) => ({ ...point, at: point.at + LAG })) : points).filter(

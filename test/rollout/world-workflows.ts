@@ -1,4 +1,4 @@
-import type { AskedWorkflow, WorkflowOutcome } from '../../src/rollout/model/checks.ts';
+import type { RequestedCheck, WorkflowOutcome } from '../../src/rollout/model/checks.ts';
 import type { Effect, Rollout } from '../../src/rollout/model/rollout.ts';
 import type { Ms } from '../../src/util/units.ts';
 import type { Trouble } from './world.ts';
@@ -13,7 +13,7 @@ export const workflowOf = (
   { runs = USUAL }: Trouble,
   now: Ms,
 ): WorkflowOutcome => {
-  const asked: AskedWorkflow | undefined = workflows.find((one) => one.file === file && one.step === step);
+  const asked: RequestedCheck | undefined = workflows.find((one) => one.file === file && one.step === step);
   if (cancels || asked === undefined) return { kind: 'cancelled' };
   const run = { id: step + 2, url: `https://github.example/acme/shop/actions/runs/${step + 2}` };
   const gone = now - asked.askedAt;

@@ -1,7 +1,7 @@
-import { isInPlace } from '../../src/rollout/machine/phases/in-place.ts';
+import { isStableUpdatedInPlace } from '../../src/rollout/machine/phases/in-place.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { ArmStatus, Effect, Intent, Observation, WriteOutcome } from '../../src/rollout/model/rollout.ts';
-import type { Arm, BasisPoints, Ms } from '../../src/util/units.ts';
+import type { Effect, Observation, VersionStatus, WriteIntent, WriteOutcome } from '../../src/rollout/model/rollout.ts';
+import type { BasisPoints, Ms, VersionRole } from '../../src/util/units.ts';
 import { hasSucceeded, succeed } from './succession.ts';
 
 /** What can go wrong. Chances are of 0 to 1, instants count from the start of the rollout. */
@@ -127,7 +127,7 @@ export interface World {
   isStableAlive: boolean;
   /** Where the canary is the next stable: stable has its traffic by its name, whatever is deployed next. */
   isPinned: boolean;
-  counters: Record<Arm, Counters>;
+  counters: Record<VersionRole, Counters>;
   restarts: number;
   /** What a careful operator would call an outage. */
   harm: string[];
@@ -169,7 +169,7 @@ const conflict: WriteOutcome = {
 const closed: WriteOutcome = { kind: 'refused', code: 'lock-lost', reason: 'the way-back mark is gone', final: true };
 
 /** A write as it lands. Forward ones are let through for the holder only, ways back while their mark is there. */
-export const land = (world: World, intent: Intent, plan: Plan, token: number): WriteOutcome => {
+export const land = (world: World, intent: WriteIntent, plan: Plan, token: number): WriteOutcome => {
   if (intent.kind === 'claim' || intent.kind === 'hold') {
     world.holder = token;
     world.wayBackMark ||= intent.kind === 'claim';
@@ -198,7 +198,7 @@ export const land = (world: World, intent: Intent, plan: Plan, token: number): W
 };
 
 /** What there is nothing to do for sends no request, and needs no mark. */
-const isSoAlready = (world: World, intent: Intent): boolean => {
+const isSoAlready = (world: World, intent: WriteIntent): boolean => {
   if (intent.kind === 'restore-route') return !world.hasEntry && !world.isPinned;
   if (intent.kind !== 'workload') return false;
   if (intent.stage.kind === 'remove-canary' || intent.stage.kind === 'withdraw') return world.canary === null;
@@ -209,7 +209,7 @@ const isSoAlready = (world: World, intent: Intent): boolean => {
   return intent.stage.kind === 'remove-service' && !world.hasService;
 };
 
-const landWayBack = (world: World, intent: Intent, plan: Plan): WriteOutcome => {
+const landWayBack = (world: World, intent: WriteIntent, plan: Plan): WriteOutcome => {
   if (intent.kind === 'last-resort') {
     world.lastResort = true;
     return DONE;
@@ -252,7 +252,7 @@ const scale = (world: World, replicas: number): void => {
   if (world.canary?.replicas !== replicas) world.canary = { replicas, ready, readyAt: world.now + world.startMs };
 };
 
-const landStage = (world: World, plan: Plan, stage: Extract<Intent, { kind: 'workload' }>['stage']): void => {
+const landStage = (world: World, plan: Plan, stage: Extract<WriteIntent, { kind: 'workload' }>['stage']): void => {
   const isRouted = plan.abilities.unit === 'requests' && world.weight > 0 && !world.lastResort;
   if (stage.kind === 'canary-service') world.hasService = true;
   if (stage.kind === 'pin') world.isPinned = true;
@@ -285,7 +285,7 @@ const landStage = (world: World, plan: Plan, stage: Extract<Intent, { kind: 'wor
     if (plan.abilities.unit === 'pods') world.weight = 0;
   }
   if (stage.kind === 'update-stable' && world.stableImage === 'old') {
-    if (isRouted && world.weight < 10_000 && !isInPlace(plan))
+    if (isRouted && world.weight < 10_000 && !isStableUpdatedInPlace(plan))
       world.harm.push('stable was updated while it had traffic');
     world.stableImage = 'new';
     world.stableReadyAt = world.now + world.updateMs;
@@ -295,7 +295,7 @@ const landStage = (world: World, plan: Plan, stage: Extract<Intent, { kind: 'wor
 export const isStableUp = (world: World, trouble: Trouble): boolean =>
   world.stableImage === 'old' || (trouble.stableStarts && !trouble.stableDies && world.now >= world.stableReadyAt);
 
-const arm = (replicas: number, ready: number, template: string, lives: ArmStatus['lives']): ArmStatus => ({
+const arm = (replicas: number, ready: number, template: string, lives: VersionStatus['lives']): VersionStatus => ({
   uid: template,
   replicas,
   ready,
@@ -317,7 +317,7 @@ export const look = (
   const want = effect.want.canary;
   const isStableReady = isStableUp(world, trouble);
   // A rolling update keeps the old pods until the new ones are up.
-  const hasPods = isStableReady || (isInPlace(plan) && !trouble.stableDies);
+  const hasPods = isStableReady || (isStableUpdatedInPlace(plan) && !trouble.stableDies);
   const canary = world.canary ?? (plan.target.pair === null ? null : { replicas: 1, ready: 0 });
   // Load is low: an autoscaler that is not held keeps one pod.
   const wanted = plan.target.autoscaler === null || world.isHeld ? STABLE_PODS : 1;
@@ -326,7 +326,8 @@ export const look = (
   const arePodsUp = plan.abilities.unit === 'requests' || canary === null || canary.ready === canary.replicas;
   const isConfirmed = isIn && arePodsUp && (trouble.confirms || want === 0);
   const isForeign = since(trouble.foreignAt, world) && want > 0;
-  const lives = (pod: Arm, restarts: number) => (effect.depth === 'pods' ? { [pod]: `uid/${restarts}/` } : null);
+  const lives = (pod: VersionRole, restarts: number) =>
+    effect.depth === 'pods' ? { [pod]: `uid/${restarts}/` } : null;
   const template = since(trouble.stableChangedAt, world) ? 'template-9' : 'template-1';
   return {
     at: world.now,

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import type { OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { annotated, ingressOf, ingressRef, jsonIn, pathTo } from './ingresses.ts';
@@ -26,7 +26,9 @@ const single = (
 };
 
 const groupsIn = (ingress: KubeObject): readonly unknown[] =>
-  listOf(fieldsOf(jsonIn(ingress, ACTION)['forwardConfig'])['targetGroups']).map((one) => fieldsOf(one)['serviceName']);
+  asArray(asRecord(jsonIn(ingress, ACTION)['forwardConfig'])['targetGroups']).map(
+    (one) => asRecord(one)['serviceName'],
+  );
 
 /** Annotations of a Service count with one target group only (enhanced_backend_builder.go, buildAuthConfig). */
 const loginOf = (world: World, service: string): unknown => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { alb } from '../../src/routers/alb/alb.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, toCacheKey } from '../../src/kube/objects/objects.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { albRouter } from '../../src/routers/alb/alb.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, write } from '../conformance/world.ts';
 import { ACTION, ALONE, forward, withAction, worldWith } from './alb-ingresses.ts';
@@ -10,10 +10,10 @@ import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
 import { targetOf } from './routes.ts';
 
 const target = targetOf([ingressRef()], { router: 'alb' });
-const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
-const driver = driverOf({ router: alb, target, written: [ingressRef()] } as never, guard);
+const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
 const textIn = (world: World): string | undefined => objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
-const findings = (world: World) => alb.check(driver.read(world), target);
+const findings = (world: World) => albRouter.check(driver.read(world), target);
 
 describe('what holds for one target group only, and the canary is the second', () => {
   const PREFIX = 'alb.ingress.kubernetes.io/';
@@ -95,7 +95,7 @@ describe('what holds for one target group only, and the canary is the second', (
   });
 
   test('a plan names the annotations that the Ingress gets', () => {
-    const [fields] = Object.values(alb.fields(driver.read(worldWith(withAction(ALONE), {}, login())), target));
+    const [fields] = Object.values(albRouter.fields(driver.read(worldWith(withAction(ALONE), {}, login())), target));
 
     expect(fields).toEqual(
       [ACTION, `${PREFIX}auth-type`, `${PREFIX}auth-idp-oidc`].map((key) => `metadata.annotations[${key}]`),
@@ -150,11 +150,11 @@ describe('what holds for one target group only, and the canary is the second', (
   test('no weight is written where the Service got such a login after the check', () => {
     const { world, original } = driver.start(worldWith(withOther(withAction(ALONE))));
     const changed = new Map([...world, ...worldWith(withAction(ALONE), {}, login())]).set(
-      refKey(ingressRef()),
+      toCacheKey(ingressRef()),
       objectAt(world, ingressRef()),
     );
 
-    expect(alb.plan(driver.read(changed), target, weightOnly(0), guard, original)).toMatchObject({
+    expect(albRouter.plan(driver.read(changed), target, toWeightOnlyTraffic(0), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringMatching(/Ingress shop\/checkout: a second target group would change the authentication/),
     });
@@ -242,7 +242,7 @@ describe('what holds for one target group only, and the canary is the second', (
     const { world, original } = driver.start(worldWith(object, {}, login()));
     const now = driver.set(world, 500, original);
 
-    expect(alb.check(driver.read(now), target, original)).toEqual([]);
+    expect(albRouter.check(driver.read(now), target, original)).toEqual([]);
     expect(driver.share(driver.set(now, 2000, original), original)).toBe(2000);
     expect(textIn(driver.restore(driver.back(now, original), original))).toBe(ALONE);
   });

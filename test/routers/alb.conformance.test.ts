@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { alb } from '../../src/routers/alb/alb.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { albRouter } from '../../src/routers/alb/alb.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -16,8 +16,8 @@ const ACTIONS = 'alb.ingress.kubernetes.io/actions.';
 const keysOf = (object: KubeObject): readonly string[] =>
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ACTIONS));
 const any = (value: unknown, name: string): unknown =>
-  Object.entries(fieldsOf(value)).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
-const groupsOf = (action: unknown): readonly unknown[] => listOf(any(any(action, 'forwardConfig'), 'targetGroups'));
+  Object.entries(asRecord(value)).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
+const groupsOf = (action: unknown): readonly unknown[] => asArray(any(any(action, 'forwardConfig'), 'targetGroups'));
 
 /** The action without its target groups. */
 const shell = (action: unknown): unknown =>
@@ -29,7 +29,7 @@ const reading: Reading = {
     keysOf(object).map((key) =>
       groupsOf(jsonIn(object, key)).map((group) => {
         const rest = Object.fromEntries(
-          Object.entries(fieldsOf(group)).filter(([member]) => member.toLowerCase() !== 'weight'),
+          Object.entries(asRecord(group)).filter(([member]) => member.toLowerCase() !== 'weight'),
         );
         const weight = any(group, 'weight');
         return {
@@ -199,8 +199,8 @@ const editGroups = (object: KubeObject): KubeObject =>
       keysOf(object).map((key) => {
         const action = jsonIn(object, key);
         const edit = (member: string, value: unknown): unknown =>
-          member.toLowerCase() === 'targetgroups' && listOf(value).length < MOST_GROUPS
-            ? [group('new', 0), ...listOf(value)]
+          member.toLowerCase() === 'targetgroups' && asArray(value).length < MOST_GROUPS
+            ? [group('new', 0), ...asArray(value)]
             : value;
         return [key, JSON.stringify(action, edit)];
       }),
@@ -231,7 +231,7 @@ const faultsIn = (object: KubeObject): readonly string[] =>
 
 const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
   title: `alb, ${title}`,
-  router: alb,
+  router: albRouter,
   target: targetOf([ingressRef()], { router: 'alb' }),
   written: [ingressRef()],
   world: place(object),
@@ -247,8 +247,8 @@ const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
     (one) => ({
       ...one,
       spec: {
-        ...fieldsOf(one['spec']),
-        rules: [{ http: { paths: [pathTo('search')] } }, ...listOf(fieldsOf(one['spec'])['rules'])],
+        ...asRecord(one['spec']),
+        rules: [{ http: { paths: [pathTo('search')] } }, ...asArray(asRecord(one['spec'])['rules'])],
       },
     }),
   ],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { alb } from '../../src/routers/alb/alb.ts';
+import { albRouter } from '../../src/routers/alb/alb.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { ACTION, ALONE, forward, withAction, worldWith } from './alb-ingresses.ts';
@@ -9,11 +9,11 @@ import { annotated, backendOf, ingressOf, ingressRef, pathTo } from './ingresses
 import { targetOf } from './routes.ts';
 
 const target = targetOf([ingressRef()], { router: 'alb' });
-const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
-const driver = driverOf({ router: alb, target, written: [ingressRef()] } as never, guard);
+const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
 
 const textIn = (world: World): string | undefined => objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
-const findings = (world: World, changes = {}) => alb.check(driver.read(world), { ...target, ...changes });
+const findings = (world: World, changes = {}) => albRouter.check(driver.read(world), { ...target, ...changes });
 
 describe('a path without an action', () => {
   const adviceFor = (ingress: KubeObject): string => findings(worldWith(ingress))[0]?.advice ?? '';
@@ -81,7 +81,7 @@ describe('a path without an action', () => {
       spec: { rules: [{ http: { paths: [pathTo('checkout', '/new'), pathTo('checkout', '/', 'use-annotation')] } }] },
     });
 
-    const found = alb.check(driver.read(added), target, original);
+    const found = albRouter.check(driver.read(added), target, original);
 
     expect(found.map(({ severity, code }) => [severity, code])).toEqual([['warning', 'route-changed']]);
     expect(lineOf(found[0])).toMatch(/route-changed .*paths\[0\]/);
@@ -212,7 +212,7 @@ describe('a text that somebody broke during the rollout', () => {
   const moved = driver.set(world, 3000, original);
   const unread = (text: string) => {
     const broken = write(moved, ingressRef(), annotated(objectAt(moved, ingressRef()), { [ACTION]: text }));
-    return alb.unread?.(driver.read(broken), target);
+    return albRouter.unread?.(driver.read(broken), target);
   };
 
   test('is told where it names the canary: the load balancer may hold to the weights of before', () => {
@@ -227,7 +227,7 @@ describe('a text that somebody broke during the rollout', () => {
 
 describe('finding the route', () => {
   const namesOf = (...objects: readonly KubeObject[]): readonly string[] =>
-    alb.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
+    albRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
   const classed = (spec: Readonly<Record<string, unknown>>): KubeObject =>
     ingressOf([{ paths: [pathTo('checkout')] }], spec);
 

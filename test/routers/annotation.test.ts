@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, toCacheKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { alb } from '../../src/routers/alb/alb.ts';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { albRouter } from '../../src/routers/alb/alb.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
 import type { Json } from '../../src/util/units.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
@@ -13,7 +13,7 @@ import { targetOf } from './routes.ts';
 
 // Weights that are the text of an annotation, which anybody may have written.
 
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const MARKS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
 const target = targetOf([ingressRef()]);
 
@@ -43,12 +43,12 @@ const said = (router: TrafficRouter, object: KubeObject, saved?: Json): string =
     router.check(seen, target, original),
     router.candidates([object], { namespace: 'shop', name: 'checkout' }),
     router.current(seen, target, original),
-    [0, 500, 10_000].map((weight) => router.plan(seen, target, weightOnly(weight), guard, original)),
+    [0, 500, 10_000].map((weight) => router.plan(seen, target, toWeightOnlyTraffic(weight), guard, original)),
     router.wayBack(seen, target, guard, original),
     router.returns(seen, target, guard),
     router.restore(seen, target, original, guard),
     router.unread?.(seen, target),
-    router.verify(seen, target, weightOnly(500), original),
+    router.verify(seen, target, toWeightOnlyTraffic(500), original),
     router.fields(seen, target),
   ]);
 };
@@ -58,13 +58,13 @@ const BAD_WEIGHTS = ['"5"', '-1', '1e308', '1e999', '0.5', '[]', '{}', 'true', '
 describe('hostile text', () => {
   test.each(BAD_WEIGHTS)('a weight of %s is refused, and nothing is written over it', (weight) => {
     for (const [router, object] of [
-      [alb, action(groups(`[${group(weight)}]`))],
-      [skipper, weights(`{"checkout":${weight},"checkout-canary":1}`)],
+      [albRouter, action(groups(`[${group(weight)}]`))],
+      [skipperRouter, weights(`{"checkout":${weight},"checkout-canary":1}`)],
     ] as const) {
       const seen = seenOf(worldOf([{ ref: ingressRef(), object }]), router.reads(target));
 
       expect(router.check(seen, target)).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
-      expect(router.plan(seen, target, weightOnly(500), guard, router.original(seen, target)).ok).toBe(false);
+      expect(router.plan(seen, target, toWeightOnlyTraffic(500), guard, router.original(seen, target)).ok).toBe(false);
       expect(router.wayBack(seen, target, guard, {})).toEqual([]);
     }
   });
@@ -80,8 +80,8 @@ describe('hostile text', () => {
     ['too long', `{"checkout":1,"a":"${'x'.repeat(200_000)}"}`],
   ])('%s is refused in few words', (_name, text) => {
     for (const [router, object] of [
-      [alb, action(text)],
-      [skipper, weights(text)],
+      [albRouter, action(text)],
+      [skipperRouter, weights(text)],
     ] as const)
       expect(said(router, object).length).toBeLessThan(20_000);
   });
@@ -91,8 +91,8 @@ describe('hostile text', () => {
       const inList = action(groups(`[${group('1', `,"${name}":{"weight":7}`)}]`));
       const inMap = weights(`{"checkout":1,"checkout-canary":0,"${name}":{"polluted":1}}`);
 
-      expect(said(alb, inList)).toContain(`\\"${name}\\"`);
-      expect(said(skipper, inMap)).toContain(`\\"${name}\\"`);
+      expect(said(albRouter, inList)).toContain(`\\"${name}\\"`);
+      expect(said(skipperRouter, inMap)).toContain(`\\"${name}\\"`);
     }
     expect(Object(Object.prototype).polluted).toBeUndefined();
     expect(Object(Object.prototype).weight).toBeUndefined();
@@ -111,8 +111,8 @@ describe('hostile text', () => {
           `{"checkout":${one},"checkout-canary":${other}}`,
           groups(`[${group(one)},${other}]`),
         ]) {
-          said(alb, action(text));
-          said(skipper, weights(text));
+          said(albRouter, action(text));
+          said(skipperRouter, weights(text));
         }
       }),
       { seed: 20_261_122, numRuns: 200 },
@@ -120,7 +120,7 @@ describe('hostile text', () => {
   });
 
   test('no method throws at a state that somebody wrote', () => {
-    const key = refKey(ingressRef());
+    const key = toCacheKey(ingressRef());
     const member = fc.constantFrom(
       'index',
       'text',
@@ -137,8 +137,8 @@ describe('hostile text', () => {
     fc.assert(
       fc.property(fc.oneof(listed, fc.jsonValue()), (state) => {
         const saved: Json = JSON.parse(JSON.stringify(state));
-        said(alb, action(groups(`[${group('1')}]`)), saved);
-        said(skipper, weights('{"checkout":1,"checkout-canary":1}'), saved);
+        said(albRouter, action(groups(`[${group('1')}]`)), saved);
+        said(skipperRouter, weights('{"checkout":1,"checkout-canary":1}'), saved);
       }),
       { seed: 20_261_122, numRuns: 300 },
     );

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { apisix } from '../../src/routers/apisix.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { apisixRouter } from '../../src/routers/apisix.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -19,23 +19,23 @@ const REF: ObjectRef = {
   name: 'checkout',
 };
 
-const httpOf = (object: KubeObject) => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
+const httpOf = (object: KubeObject) => asArray(asRecord(object['spec'])['http']).map(asRecord);
 /** 100 is what no weight means. */
 const weigh = (weight: unknown): number => (typeof weight === 'number' ? weight : 100);
 const backendOf = (entry: unknown): Item => {
-  const { serviceName, weight, ...rest } = fieldsOf(entry);
+  const { serviceName, weight, ...rest } = asRecord(entry);
   return { name: String(serviceName), weight: weigh(weight), rest, pair: String(rest['servicePort']) };
 };
 const upstreamOf = (entry: unknown): Item => {
-  const { name, weight, ...rest } = fieldsOf(entry);
+  const { name, weight, ...rest } = asRecord(entry);
   return { name: `ApisixUpstream ${name}`, weight: weigh(weight), rest };
 };
 const reading: Reading = {
   kind: 'ApisixRoute',
   lists: (object) =>
     httpOf(object).map(({ backends, upstreams }) => [
-      ...listOf(backends).map(backendOf),
-      ...listOf(upstreams).map(upstreamOf),
+      ...asArray(backends).map(backendOf),
+      ...asArray(upstreams).map(upstreamOf),
     ]),
   blank: (object) =>
     withSpec(object, { http: httpOf(object).map((rule) => ({ ...rule, backends: null, upstreams: null })) }),
@@ -135,7 +135,7 @@ const broken: RouterFixture['broken'] = [
 
 const insertEntry = (object: KubeObject): KubeObject =>
   withSpec(object, {
-    http: httpOf(object).map((one) => ({ ...one, backends: [entry('new', 0), ...listOf(one['backends'])] })),
+    http: httpOf(object).map((one) => ({ ...one, backends: [entry('new', 0), ...asArray(one['backends'])] })),
   });
 const insertRule = (object: KubeObject): KubeObject =>
   withSpec(object, { http: [rule(7, [entry('search', 2)]), ...httpOf(object)] });
@@ -177,7 +177,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, http: readonly unknown[], condition = 'Accepted'): RouterFixture => ({
   title: `apisix, ${title}`,
-  router: apisix,
+  router: apisixRouter,
   target: targetOf([REF], { router: 'apisix' }),
   written: [REF],
   world: mapWorld(valid(http), (object) => stated(object, {}, condition)),
@@ -186,7 +186,7 @@ const fixtureOf = (title: string, http: readonly unknown[], condition = 'Accepte
   // weight: a whole number: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/apisix.yaml.
   faults: (object) =>
     httpOf(object).flatMap(({ backends, upstreams }) =>
-      [backends, upstreams].flatMap((list) => weightFaults(listOf(list), { most: Number.MAX_SAFE_INTEGER })),
+      [backends, upstreams].flatMap((list) => weightFaults(asArray(list), { most: Number.MAX_SAFE_INTEGER })),
     ),
   settle: (world) => mapWorld(world, (object) => stated(object, {}, condition)),
   refuse: {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { apisix } from '../../src/routers/apisix.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { apisixRouter } from '../../src/routers/apisix.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { mapWorld, objectFor } from './lists.ts';
@@ -16,8 +16,8 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = targetOf([ref], { router: 'apisix' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: apisix, target, written: [ref] }, guard);
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const driver = driverOf({ router: apisixRouter, target, written: [ref] }, guard);
 const upstreamRef = (name: string): ObjectRef => ({ ...ref, kind: 'ApisixUpstream', plural: 'apisixupstreams', name });
 const upstream = (name: string, spec: object = { scheme: 'grpc' }) => ({
   ref: upstreamRef(name),
@@ -33,10 +33,10 @@ describe('what the controller says', () => {
   const { world, original } = driver.start(worldWith(route()));
   const now = driver.set(world, 1000, original);
   const verify = (conditions: unknown) =>
-    apisix.verify(
+    apisixRouter.verify(
       driver.read(mapWorld(now, (object) => ({ ...object, status: { conditions } }))),
       target,
-      weightOnly(1000),
+      toWeightOnlyTraffic(1000),
       original,
     );
 
@@ -56,7 +56,7 @@ describe('what the controller says', () => {
 });
 
 describe('what is refused or warned of', () => {
-  const told = (world: World, to = target) => apisix.check(driver.read(world), to);
+  const told = (world: World, to = target) => apisixRouter.check(driver.read(world), to);
   const findings = (world: World, to = target) =>
     told(world, to).filter(({ rule }) => rule !== 'apisix-transient-errors');
 
@@ -90,7 +90,7 @@ describe('what is refused or warned of', () => {
       worldWith(route({ http: [{ ...http[0], plugins: [{ name: 'traffic-split', enable: true }] }] })),
     );
 
-    expect(apisix.check(driver.read(driver.set(world, 1000, original)), target, original)).toEqual([]);
+    expect(apisixRouter.check(driver.read(driver.set(world, 1000, original)), target, original)).toEqual([]);
   });
 
   test('an ApisixUpstream of the Service, where the canary has none', () => {
@@ -160,6 +160,6 @@ describe('what is refused or warned of', () => {
   test('a route of another namespace leads to Services of its own', () => {
     const other = { ...route(), metadata: { ...route().metadata, namespace: 'edge' } };
 
-    expect(apisix.candidates([other, route()], { namespace: 'shop', name: 'checkout' })).toEqual([ref]);
+    expect(apisixRouter.candidates([other, route()], { namespace: 'shop', name: 'checkout' })).toEqual([ref]);
   });
 });

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { virtualRouter } from '../../e2e/schemas/appmesh.ts';
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
-import { appmesh } from '../../src/routers/appmesh.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { createObjectRef, type KubeObject, type ObjectRef } from '../../src/kube/objects/objects.ts';
+import { appMeshRouter } from '../../src/routers/appmesh.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -12,15 +12,19 @@ import { schemaFaults } from './faults.ts';
 import { targetOf } from './routes.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
-const ref = objectRef({ apiVersion: API_VERSION, kind: 'VirtualRouter', plural: 'virtualrouters' }, 'shop', 'checkout');
+const ref = createObjectRef(
+  { apiVersion: API_VERSION, kind: 'VirtualRouter', plural: 'virtualrouters' },
+  'shop',
+  'checkout',
+);
 const nodeRef: ObjectRef = { ...ref, kind: 'VirtualNode', plural: 'virtualnodes', name: 'checkout-canary' };
 
-const entry = (name: string, weight: number, port?: number): Fields => ({
+const entry = (name: string, weight: number, port?: number): UnknownRecord => ({
   virtualNodeRef: { name },
   weight,
   ...(port === undefined ? {} : { port }),
 });
-const route = (name: string, targets: readonly Fields[], protocol = 'httpRoute') => ({
+const route = (name: string, targets: readonly UnknownRecord[], protocol = 'httpRoute') => ({
   name,
   [protocol]: {
     match: { prefix: `/${name}` },
@@ -37,7 +41,7 @@ const routerOf = (routes: unknown): KubeObject => ({
   apiVersion: API_VERSION,
   kind: 'VirtualRouter',
   metadata: { name: 'checkout', namespace: 'shop', uid: 'uid-1', generation: 2, resourceVersion: '5' },
-  spec: { listeners: [{ portMapping: { port: 80, protocol: 'http' } }], routes } as Fields,
+  spec: { listeners: [{ portMapping: { port: 80, protocol: 'http' } }], routes } as UnknownRecord,
 });
 const taken = (object: KubeObject, status = 'True'): KubeObject => ({
   ...object,
@@ -52,24 +56,28 @@ const worldWith = (routes: unknown): World =>
     { ref: nodeRef, object: node },
   ]);
 
-const actionOf = (one: unknown): readonly Fields[] => {
-  const { name: _name, ...protocols } = fieldsOf(one);
+const actionOf = (one: unknown): readonly UnknownRecord[] => {
+  const { name: _name, ...protocols } = asRecord(one);
   const [fields] = Object.values(protocols);
-  return listOf(fieldsOf(fieldsOf(fields)['action'])['weightedTargets']).map(fieldsOf);
+  return asArray(asRecord(asRecord(fields)['action'])['weightedTargets']).map(asRecord);
 };
-const nameOf = (one: Fields): unknown => fieldsOf(one['virtualNodeRef'])['name'];
-const routesOf = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['routes']).map(fieldsOf);
-const sum = (entries: readonly Fields[]): number => entries.reduce((all, { weight }) => all + Number(weight), 0);
+const nameOf = (one: UnknownRecord): unknown => asRecord(one['virtualNodeRef'])['name'];
+const routesOf = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['routes']).map(asRecord);
+const sum = (entries: readonly UnknownRecord[]): number => entries.reduce((all, { weight }) => all + Number(weight), 0);
 
-const withTargets = (object: KubeObject, edit: (targets: readonly Fields[]) => readonly Fields[]): KubeObject => ({
+const withTargets = (
+  object: KubeObject,
+  edit: (targets: readonly UnknownRecord[]) => readonly UnknownRecord[],
+): KubeObject => ({
   ...object,
   spec: {
-    ...fieldsOf(object['spec']),
+    ...asRecord(object['spec']),
     routes: routesOf(object).map((one) => {
       const [[protocol = '', fields] = []] = Object.entries(one).filter(([key]) => key !== 'name');
       return {
         ...one,
-        [protocol]: { ...fieldsOf(fields), action: { weightedTargets: edit(actionOf(one)) } },
+        [protocol]: { ...asRecord(fields), action: { weightedTargets: edit(actionOf(one)) } },
       };
     }),
   },
@@ -150,7 +158,7 @@ const oneBackend: OneBackend = {
 
 const fixture: RouterFixture = {
   title: 'appmesh, two routes with an idle target',
-  router: appmesh,
+  router: appMeshRouter,
   target: targetOf([ref], { router: 'appmesh' }),
   written: [ref],
   world: worldWith([
@@ -176,7 +184,7 @@ const fixture: RouterFixture = {
     (object) => withTargets(object, (targets) => [entry('new', 0), ...targets]),
     (object) => ({
       ...object,
-      spec: { ...fieldsOf(object['spec']), routes: [route('new', [entry('search', 1)]), ...routesOf(object)] },
+      spec: { ...asRecord(object['spec']), routes: [route('new', [entry('search', 1)]), ...routesOf(object)] },
     }),
   ],
   revert: (_object, start) => start,

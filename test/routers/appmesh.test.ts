@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, objectRef } from '../../src/kube/objects/objects.ts';
-import { appmesh } from '../../src/routers/appmesh.ts';
+import { createObjectRef, type KubeObject } from '../../src/kube/objects/objects.ts';
+import { appMeshRouter } from '../../src/routers/appmesh.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
 const type = { apiVersion: 'appmesh.k8s.aws/v1beta2', kind: 'VirtualRouter', plural: 'virtualrouters' };
-const ref = objectRef(type, 'shop', 'checkout');
+const ref = createObjectRef(type, 'shop', 'checkout');
 const target = targetOf([ref], { router: 'appmesh' });
 
 const ACTIVE = { observedGeneration: 2, conditions: [{ type: 'VirtualRouterActive', status: 'True' }] };
@@ -18,10 +18,10 @@ const seenWith = (weightedTargets: readonly object[], status: object = ACTIVE, p
     spec: { routes: [{ [protocol]: { action: { weightedTargets } } }] },
     status,
   } as KubeObject;
-  return seenOf(worldOf([{ ref, object }]), appmesh.reads(target));
+  return seenOf(worldOf([{ ref, object }]), appMeshRouter.reads(target));
 };
 const checked = (weightedTargets: readonly object[], status?: object) =>
-  appmesh.check(seenWith(weightedTargets, status), target);
+  appMeshRouter.check(seenWith(weightedTargets, status), target);
 
 describe('App Mesh', () => {
   test('says that the service has ended, and where to go', () => {
@@ -51,7 +51,7 @@ describe('App Mesh', () => {
   ])('says of a %s whether open connections stay', (protocol, isSaid) => {
     const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }], ACTIVE, protocol);
 
-    expect(appmesh.check(seen, target).some(({ rule }) => rule === 'route-splits-connections')).toBe(isSaid);
+    expect(appMeshRouter.check(seen, target).some(({ rule }) => rule === 'route-splits-connections')).toBe(isSaid);
   });
 
   test('tells what the node of the canary has otherwise than that of stable', () => {
@@ -63,7 +63,7 @@ describe('App Mesh', () => {
     const found = (canary: object) => {
       const nodes = worldOf([node('checkout', { ...tls, podSelector: {} }), node('checkout-canary', canary)]);
       const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
-      const findings = appmesh.check({ ...seen, objects: new Map([...seen.objects, ...nodes]) }, target);
+      const findings = appMeshRouter.check({ ...seen, objects: new Map([...seen.objects, ...nodes]) }, target);
       return findings.filter(({ code }) => code === 'policy-mismatch').map(lineOf);
     };
 
@@ -78,7 +78,7 @@ describe('App Mesh', () => {
   test('tells its entries by the names of their nodes', () => {
     const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
 
-    expect(Object.values(appmesh.fields(seen, target))).toEqual([
+    expect(Object.values(appMeshRouter.fields(seen, target))).toEqual([
       [
         'spec.routes[0].httpRoute.action.weightedTargets[virtualNodeRef.name=checkout-canary]',
         'spec.routes[0].httpRoute.action.weightedTargets[virtualNodeRef.name=checkout].weight',

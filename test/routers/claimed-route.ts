@@ -1,8 +1,8 @@
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
 import { objectAt, seenOf, sendAll, type World, write } from '../conformance/world.ts';
 import { backendsOf, httpRoute, mapRoutes, routeOf, routesWorld, rulesOf, targetOf } from './routes.ts';
 
@@ -10,7 +10,7 @@ import { backendsOf, httpRoute, mapRoutes, routeOf, routesWorld, rulesOf, target
 
 export const ref = httpRoute();
 export const target = targetOf([ref]);
-export const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 export const claimed = (world: World): World =>
   mapRoutes(world, (route) => ({
     ...route,
@@ -18,15 +18,15 @@ export const claimed = (world: World): World =>
   }));
 export const worldOfRules = (rules: readonly unknown[]): World =>
   claimed(routesWorld({ ref, object: routeOf(ref, rules) }));
-export const read = (world: World, to: Target = target) => seenOf(world, gatewayApi.reads(to));
-export const planned = (world: World, weight: number, original = gatewayApi.original(read(world), target)) =>
-  gatewayApi.plan(read(world), target, weightOnly(weight), guard, original);
-export const requests = (world: World, weight: number, original = gatewayApi.original(read(world), target)) => {
+export const read = (world: World, to: Target = target) => seenOf(world, gatewayApiRouter.reads(to));
+export const planned = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)) =>
+  gatewayApiRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
+export const requests = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)) => {
   const result = planned(world, weight, original);
   if (!result.ok) throw new Error(result.problem);
   return result.value;
 };
-export const set = (world: World, weight: number, original = gatewayApi.original(read(world), target)): World =>
+export const set = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)): World =>
   sendAll(world, requests(world, weight, original));
 export const entries = (world: World, rule = 0) => backendsOf(rulesOf(objectAt(world, ref))[rule]);
 export const change = (world: World, edit: (rules: unknown[]) => unknown): World => {

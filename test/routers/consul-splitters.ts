@@ -1,5 +1,5 @@
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import type { World } from '../conformance/world.ts';
 import { objectFor, worldWith } from './lists.ts';
 
@@ -13,9 +13,13 @@ export const SPLITTER: ObjectRef = {
   name: 'checkout',
 };
 
-export const entry = (service: string, weight: number, more: Fields = {}): Fields => ({ service, weight, ...more });
-export const splitsIn = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['splits']).map(fieldsOf);
+export const entry = (service: string, weight: number, more: UnknownRecord = {}): UnknownRecord => ({
+  service,
+  weight,
+  ...more,
+});
+export const splitsIn = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['splits']).map(asRecord);
 
 /** As the controller writes it: github.com/hashicorp/consul-k8s at a507b1d, control-plane/api/v1alpha1/status.go. */
 export const synced = (object: KubeObject, status = 'True', reason?: string, message?: string): KubeObject => ({

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { serviceSplitter } from '../../e2e/schemas/consul.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { consul } from '../../src/routers/consul.ts';
-import type { Fields } from '../../src/util/shape.ts';
+import { consulRouter } from '../../src/routers/consul.ts';
+import type { UnknownRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -17,7 +17,7 @@ const CONSUL = 'github.com/hashicorp/consul 1.22.0, agent';
 const CONSUL_K8S = 'github.com/hashicorp/consul-k8s at a507b1d, control-plane';
 
 /** Entries without a name lead to the service that the splitter is named after. */
-const nameOf = ({ service }: Fields): string => String(service ?? SPLITTER.name);
+const nameOf = ({ service }: UnknownRecord): string => String(service ?? SPLITTER.name);
 /** As Consul reads a weight: agent/structs/config_entry_discoverychain.go (scaleWeight). */
 const scaled = (weight: unknown): number => Math.round(Math.fround(Math.fround(Number(weight ?? 0)) * 100));
 
@@ -146,7 +146,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, splits: readonly unknown[]): RouterFixture => ({
   title: `consul, ${title}`,
-  router: consul,
+  router: consulRouter,
   target: targetOf([SPLITTER], { router: 'consul' }),
   written: [SPLITTER],
   world: worldOfSplits(splits),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { consul } from '../../src/routers/consul.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { consulRouter } from '../../src/routers/consul.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf } from '../conformance/world.ts';
 import { entry, SPLITTER, splitter, synced, worldOfSplitters } from './consul-splitters.ts';
@@ -9,7 +9,9 @@ import { targetOf } from './routes.ts';
 const own = [entry('checkout', 100)];
 const checked = (splits: unknown, options: Parameters<typeof splitter>[1] = {}) => {
   const target = targetOf([{ ...SPLITTER, name: options.name ?? SPLITTER.name }], { router: 'consul' });
-  return consul.check(seenOf(worldOfSplitters(splitter(splits, options)), consul.reads(target)), target).map(lineOf);
+  return consulRouter
+    .check(seenOf(worldOfSplitters(splitter(splits, options)), consulRouter.reads(target)), target)
+    .map(lineOf);
 };
 
 describe('an entry that names a place in Consul', () => {
@@ -41,7 +43,7 @@ describe('what Consul says of a weight', () => {
   const target = targetOf([SPLITTER], { router: 'consul' });
   const verdict = (status: string, reason?: string, message?: string) => {
     const world = worldOfSplitters(synced(splitter(own), status, reason, message));
-    return consul.verify(seenOf(world, consul.reads(target)), target, weightOnly(0));
+    return consulRouter.verify(seenOf(world, consulRouter.reads(target)), target, toWeightOnlyTraffic(0));
   };
 
   test('confirms nothing, as it may be about the one before', () => {
@@ -67,7 +69,7 @@ describe('what Consul says of a weight', () => {
 
 test('a ServiceRouter leads past the splitter only by a subset', () => {
   const leads = (destination: object, name = 'edge') =>
-    consul.leadsTo(
+    consulRouter.leadsTo(
       {
         apiVersion: SPLITTER.apiVersion,
         kind: 'ServiceRouter',

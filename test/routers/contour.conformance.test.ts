@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { contour } from '../../src/routers/contour.ts';
-import { fieldsOf, isFields, listOf } from '../../src/util/shape.ts';
+import { contourRouter } from '../../src/routers/contour.ts';
+import { asArray, asRecord, isRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -19,10 +19,10 @@ const REF: ObjectRef = {
   name: 'checkout',
 };
 
-const servicesOf = (place: unknown): readonly unknown[] => listOf(fieldsOf(place)['services']);
-const isMirror = (entry: unknown): boolean => fieldsOf(entry)['mirror'] === true;
-const specOf = (object: KubeObject) => fieldsOf(object['spec']);
-const routesOf = (object: KubeObject) => listOf(specOf(object)['routes']);
+const servicesOf = (place: unknown): readonly unknown[] => asArray(asRecord(place)['services']);
+const isMirror = (entry: unknown): boolean => asRecord(entry)['mirror'] === true;
+const specOf = (object: KubeObject) => asRecord(object['spec']);
+const routesOf = (object: KubeObject) => asArray(specOf(object)['routes']);
 const placesOf = (object: KubeObject): readonly unknown[] => {
   const { tcpproxy } = specOf(object);
   return [...routesOf(object), ...(tcpproxy === undefined ? [] : [tcpproxy])];
@@ -33,12 +33,12 @@ const itemsOf = (services: readonly unknown[]): readonly Item[] => {
   const items = services
     .filter((entry) => !isMirror(entry))
     .map((entry): Item => {
-      const { name, weight, ...rest } = fieldsOf(entry);
+      const { name, weight, ...rest } = asRecord(entry);
       return { name: String(name), weight: Number(weight ?? 0), rest, pair: String(rest['port']) };
     });
   return items.every(({ weight }) => weight === 0) ? items.map((item) => ({ ...item, weight: 1 })) : items;
 };
-const blankPlace = (place: unknown) => ({ ...fieldsOf(place), services: servicesOf(place).filter(isMirror) });
+const blankPlace = (place: unknown) => ({ ...asRecord(place), services: servicesOf(place).filter(isMirror) });
 const reading: Reading = {
   kind: 'HTTPProxy',
   lists: (object) => placesOf(object).map((place) => itemsOf(servicesOf(place))),
@@ -160,9 +160,9 @@ const broken: RouterFixture['broken'] = [
 const added = entry('new', 0);
 const insertEntry = (object: KubeObject): KubeObject => {
   const { tcpproxy } = specOf(object);
-  const withFirst = (place: unknown) => ({ ...fieldsOf(place), services: [added, ...servicesOf(place)] });
+  const withFirst = (place: unknown) => ({ ...asRecord(place), services: [added, ...servicesOf(place)] });
   return withSpec(object, {
-    routes: routesOf(object).map((route) => (isFields(route) && 'services' in route ? withFirst(route) : route)),
+    routes: routesOf(object).map((route) => (isRecord(route) && 'services' in route ? withFirst(route) : route)),
     ...(tcpproxy === undefined ? {} : { tcpproxy: withFirst(tcpproxy) }),
   });
 };
@@ -178,7 +178,7 @@ const ownField = (field: string, entryFields: object): Fares => ({
   source: `${CONTOUR}, internal/dag/httpproxy_processor.go (computeRoutes)`,
   world: valid([{ services: [{ ...entry('checkout'), ...entryFields }] }]),
   read: (world, service) => {
-    const entries = [...world.values()].flatMap(routesOf).flatMap(servicesOf).map(fieldsOf);
+    const entries = [...world.values()].flatMap(routesOf).flatMap(servicesOf).map(asRecord);
     const own = entries.find(({ name }) => name === service)?.[field];
     return own && JSON.parse(JSON.stringify(own).replaceAll('%CONTOUR_SERVICE_NAME%', service));
   },
@@ -213,7 +213,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, routes: readonly unknown[], changes: object = {}): RouterFixture => ({
   title: `contour, ${title}`,
-  router: contour,
+  router: contourRouter,
   target: targetOf([REF], { router: 'contour' }),
   written: [REF],
   world: valid(routes, changes),

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { contour } from '../../src/routers/contour.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { contourRouter } from '../../src/routers/contour.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { mapWorld, objectFor, withSpec } from './lists.ts';
@@ -17,12 +17,12 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = targetOf([ref], { router: 'contour' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: contour, target, written: [ref] }, guard);
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const driver = driverOf({ router: contourRouter, target, written: [ref] }, guard);
 
 const worldWith = (spec: object): World => worldOf([{ ref, object: objectFor(ref, spec) }]);
 const services = (world: World, route = 0): readonly unknown[] =>
-  listOf(fieldsOf(listOf(fieldsOf(objectAt(world, ref)['spec'])['routes'])[route])['services']);
+  asArray(asRecord(asArray(asRecord(objectAt(world, ref)['spec'])['routes'])[route])['services']);
 const stated = (world: World, changes: object = {}): World =>
   mapWorld(world, (object) => ({
     ...object,
@@ -74,7 +74,7 @@ describe('weights as Contour counts them', () => {
   test('a mirror that is the Service itself is no route to it', () => {
     const world = worldWith({ routes: [{ services: [service('a'), { ...service('checkout'), mirror: true }] }] });
 
-    expect(contour.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(contourRouter.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 });
 
@@ -95,7 +95,7 @@ test("the canary's pods get the headers of stable's, the name of the Service in 
 describe('what Contour says', () => {
   const { world, original } = driver.start(worldWith({ routes: [{ services: [service('checkout')] }] }));
   const now = driver.set(world, 1000, original);
-  const verify = (seen: World) => contour.verify(driver.read(seen), target, weightOnly(1000), original);
+  const verify = (seen: World) => contourRouter.verify(driver.read(seen), target, toWeightOnlyTraffic(1000), original);
   const missing = { status: 'False', errors: [{ reason: 'ServiceUnresolvedReference', message: 'no Service' }] };
 
   test('of this generation confirms, of an earlier one does not', () => {
@@ -121,7 +121,7 @@ describe('what Contour says', () => {
 });
 
 describe('what it says itself', () => {
-  const findings = (spec: object) => contour.check(driver.read(stated(worldWith(spec))), target);
+  const findings = (spec: object) => contourRouter.check(driver.read(stated(worldWith(spec))), target);
 
   test('sessions are held within a Service only', () => {
     const warned = findings({
@@ -155,6 +155,6 @@ describe('what it says itself', () => {
       { routes: [{ services: [service('checkout')] }] },
     );
 
-    expect(contour.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(contourRouter.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { emissary } from '../../src/routers/emissary.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { emissaryRouter } from '../../src/routers/emissary.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -69,7 +69,7 @@ const ofMapping = (field: string, value: unknown): Fares => ({
   source: `${EMISSARY}/ir/irhttpmappinggroup.py (add_mapping, add_cluster_for_mapping), envoy/v3/v3route.py`,
   world: of({ [field]: value }),
   read: (world, service) =>
-    [...world.values()].map((object) => fieldsOf(object['spec'])).find((spec) => spec['service'] === `${service}:80`)?.[
+    [...world.values()].map((object) => asRecord(object['spec'])).find((spec) => spec['service'] === `${service}:80`)?.[
       field
     ],
 });
@@ -93,7 +93,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, ref: ObjectRef, world: RouterFixture['world']): RouterFixture => ({
   title,
-  router: emissary,
+  router: emissaryRouter,
   target: targetOf([ref], { router: 'emissary' }),
   written: [{ ...ref, name: 'checkout-canary' }],
   kept: [ref],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { emissary } from '../../src/routers/emissary.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { emissaryRouter } from '../../src/routers/emissary.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import type { Json } from '../../src/util/units.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World, write } from '../conformance/world.ts';
@@ -9,20 +9,20 @@ import { mapping, mappingOf, mappingWorld } from './mappings.ts';
 import { targetOf } from './routes.ts';
 
 const target = targetOf([mapping()], { router: 'emissary' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const made = mapping('checkout-canary');
-const driver = driverOf({ router: emissary, target, written: [made], kept: target.routes } as never, guard);
+const driver = driverOf({ router: emissaryRouter, target, written: [made], kept: target.routes } as never, guard);
 const madeFrom = (spec: object, metadata: object = {}) => {
   const { world, original } = driver.start(mappingWorld(mappingOf(mapping(), spec, metadata)));
   return objectAt(driver.set(world, 0, original), made);
 };
 const found = (world: World, severity: 'error' | 'warning') =>
-  emissary
+  emissaryRouter
     .check(driver.read(world), target)
     .filter((finding) => finding.severity === severity)
     .map(lineOf);
 
-const later = (world: World, original: Json) => emissary.check(driver.read(world), target, original);
+const later = (world: World, original: Json) => emissaryRouter.check(driver.read(world), target, original);
 
 describe("the canary's Mapping", () => {
   test.each([
@@ -32,7 +32,7 @@ describe("the canary's Mapping", () => {
     ['http://checkout', 'http://checkout-canary'],
     ['https://checkout.shop.svc.cluster.local:443', 'https://checkout-canary.shop.svc.cluster.local:443'],
   ])('leads for %s to %s', (service, canary) => {
-    expect(fieldsOf(madeFrom({ service })['spec'])['service']).toBe(canary);
+    expect(asRecord(madeFrom({ service })['spec'])['service']).toBe(canary);
   });
 
   test('copies the rest of the spec, with a name of its own for its counters', () => {
@@ -53,7 +53,7 @@ describe("the canary's Mapping", () => {
   test('adds no header that would send the requests of stable to the canary', () => {
     // What a Module sets for all Mappings holds where one says nothing.
     for (const spec of [{ add_linkerd_headers: true }, {}])
-      expect(fieldsOf(madeFrom(spec)['spec'])['add_linkerd_headers']).toBe(false);
+      expect(asRecord(madeFrom(spec)['spec'])['add_linkerd_headers']).toBe(false);
   });
 
   test('has the labels that Hosts select by, and none of a delivery tool', () => {
@@ -95,7 +95,7 @@ describe('the check', () => {
     const world = mappingWorld(mappingOf(mapping(), spec));
 
     expect(found(world, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
-    expect(emissary.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(emissaryRouter.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 
   test.each([
@@ -136,7 +136,7 @@ describe('the check', () => {
     const weighed = write(moved, mapping(), {
       ...base,
       metadata: objectAt(moved, mapping()).metadata,
-      spec: { ...fieldsOf(base['spec']), weight: 10 },
+      spec: { ...asRecord(base['spec']), weight: 10 },
     });
 
     expect(later(new Map([...moved, ...mappingWorld(rival)]), original)).toMatchObject([

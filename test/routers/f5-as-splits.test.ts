@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { f5 } from '../../src/routers/f5/f5.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { f5Router } from '../../src/routers/f5/f5.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt } from '../conformance/world.ts';
 import { withSpec } from './lists.ts';
@@ -8,14 +8,14 @@ import { targetOf } from './routes.ts';
 import { edit, pass, routesIn, SERVER, split, upstream, worldWith } from './virtual-servers.ts';
 
 const target = targetOf([SERVER], { router: 'f5' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: f5, target, written: [SERVER] }, guard);
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const driver = driverOf({ router: f5Router, target, written: [SERVER] }, guard);
 const simple = [{ path: '/', action: pass('main') }];
 
 describe('a rewritePath, which splits write otherwise than an action', () => {
   const proxy = (rewritePath: string) => ({ proxy: { upstream: 'main', rewritePath } });
-  const errors = (routes: readonly unknown[], original?: Parameters<typeof f5.check>[2]) =>
-    f5.check(driver.read(worldWith(routes)), target, original).filter(({ severity }) => severity === 'error');
+  const errors = (routes: readonly unknown[], original?: Parameters<typeof f5Router.check>[2]) =>
+    f5Router.check(driver.read(worldWith(routes)), target, original).filter(({ severity }) => severity === 'error');
 
   test.each(['= /pay', '=/pay', '^~ /pay', '^~/pay'])('is refused where all requests would fail: %s', (path) => {
     expect(errors([{ path, action: proxy('/v2') }])).toEqual([
@@ -44,13 +44,13 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
 
   test('is refused for gRPC, where it has no effect yet', () => {
     const grpc = [upstream('main', 'checkout', { type: 'grpc' })];
-    const found = f5.check(driver.read(worldWith([{ path: '/pay', action: proxy('/v2') }], grpc)), target);
+    const found = f5Router.check(driver.read(worldWith([{ path: '/pay', action: proxy('/v2') }], grpc)), target);
 
     expect(found).toMatchObject([{ severity: 'error', advice: expect.stringMatching(/Remove.*rewritePath/) }]);
   });
 
   test('is warned of where letters of another case would fail', () => {
-    const found = f5.check(driver.read(worldWith([{ path: '~* ^/pay$', action: proxy('/v2') }])), target);
+    const found = f5Router.check(driver.read(worldWith([{ path: '~* ^/pay$', action: proxy('/v2') }])), target);
 
     expect(found).toMatchObject([
       { severity: 'warning', rule: 'f5-rewrite-path', message: expect.stringMatching(/case-insensitive/) },
@@ -90,7 +90,7 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
     const { world, original } = driver.start(worldWith(routes));
     const now = driver.set(world, 1000, original);
 
-    expect(f5.check(driver.read(now), target, original)).toEqual([]);
+    expect(f5Router.check(driver.read(now), target, original)).toEqual([]);
     expect(driver.share(driver.set(now, 2000, original), original)).toBe(2000);
     expect(routesIn(objectAt(driver.restore(driver.back(now, original), original), SERVER))).toEqual(routes);
   });
@@ -98,7 +98,7 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
 
 describe('what the controller does otherwise for splits than for one action', () => {
   const found = (routes: readonly unknown[], changes: object = {}, spec: Readonly<Record<string, unknown>> = {}) =>
-    f5.check(
+    f5Router.check(
       driver.read(
         edit(worldWith(routes, [upstream('main', 'checkout', changes), upstream('search')]), (one) =>
           withSpec(one, spec),
@@ -198,7 +198,7 @@ describe('what the controller does otherwise for splits than for one action', ()
 
 describe('a path that splits write without its quotes', () => {
   const errors = (path: string) =>
-    f5
+    f5Router
       .check(driver.read(worldWith([{ path, action: pass('main') }])), target)
       .filter(({ severity }) => severity === 'error');
 

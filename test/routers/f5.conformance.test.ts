@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { f5 } from '../../src/routers/f5/f5.ts';
-import { listOf } from '../../src/util/shape.ts';
+import { f5Router } from '../../src/routers/f5/f5.ts';
+import { asArray } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -202,13 +202,13 @@ const insertSplit = (object: KubeObject): KubeObject =>
   withRoutes(
     object,
     routesIn(object).map((route) =>
-      route['splits'] === undefined ? route : { ...route, splits: [split(0, 'search'), ...listOf(route['splits'])] },
+      route['splits'] === undefined ? route : { ...route, splits: [split(0, 'search'), ...asArray(route['splits'])] },
     ),
   );
 
 const fixtureOf = (title: string, at: ObjectRef, routes: readonly unknown[], upstreams = UPSTREAMS): RouterFixture => ({
   title: `f5, ${title}`,
-  router: f5,
+  router: f5Router,
   target: targetOf([at], { router: 'f5' }),
   written: [at],
   world: worldFor(at, routes, upstreams),

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { f5 } from '../../src/routers/f5/f5.ts';
-import { listOf } from '../../src/util/shape.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { f5Router } from '../../src/routers/f5/f5.ts';
+import { asArray } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World } from '../conformance/world.ts';
 import { mapWorld, withSpec } from './lists.ts';
@@ -23,8 +23,8 @@ import {
 } from './virtual-servers.ts';
 
 const target = targetOf([SERVER], { router: 'f5' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: f5, target, written: [SERVER] }, guard);
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const driver = driverOf({ router: f5Router, target, written: [SERVER] }, guard);
 const simple = [{ path: '/', action: pass('main') }];
 const route = (world: World, index = 0) => routesIn(objectAt(world, SERVER))[index];
 const faults = (world: World) => faultsIn(objectAt(world, SERVER));
@@ -57,8 +57,8 @@ describe('one write', () => {
   });
 
   test('is of these fields', () => {
-    const [fields] = Object.values(f5.fields(driver.read(world), target));
-    const [later] = Object.values(f5.fields(driver.read(driver.set(world, 1000, original)), target));
+    const [fields] = Object.values(f5Router.fields(driver.read(world), target));
+    const [later] = Object.values(f5Router.fields(driver.read(driver.set(world, 1000, original)), target));
 
     expect(fields).toEqual(['spec.routes[0].action', 'spec.routes[0].splits', 'spec.upstreams[main-canary]']);
     expect(later).toEqual([
@@ -69,7 +69,9 @@ describe('one write', () => {
   });
 
   test('cannot be in tenths', () => {
-    expect(f5.plan(driver.read(world), target, weightOnly(250), guard, original)).toMatchObject({ ok: false });
+    expect(f5Router.plan(driver.read(world), target, toWeightOnlyTraffic(250), guard, original)).toMatchObject({
+      ok: false,
+    });
   });
 
   test('gives the canary a session cookie of its own: users come back to their pod of stable', () => {
@@ -111,7 +113,7 @@ describe('a server that somebody edits during the rollout', () => {
       withRoutes(object, [{ path: '/', splits: [split(60, 'main'), split(10, 'main-canary'), split(30, 'search')] }]),
     );
 
-    expect(f5.plan(driver.read(edited), target, weightOnly(2000), guard, original)).toMatchObject({
+    expect(f5Router.plan(driver.read(edited), target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('now has other weighted backends'),
     });
@@ -135,7 +137,7 @@ describe('a server that somebody edits during the rollout', () => {
   test('is not gone back with by a request from before another got a weight: the sum would be wrong', () => {
     const { world, original } = driver.start(worldWith(simple));
     const now = driver.set(world, 1000, original);
-    const back = f5.returns(driver.read(now), target, guard);
+    const back = f5Router.returns(driver.read(now), target, guard);
     const shared = edit(now, (object) =>
       withRoutes(object, [{ path: '/', splits: [split(85, 'main'), split(5, 'main-canary'), split(10, 'search')] }]),
     );
@@ -192,7 +194,8 @@ describe('what the controller says', () => {
   const { world, original } = driver.start(worldWith(simple));
   const now = driver.set(world, 1000, original);
   const stated = (status: unknown): World => mapWorld(now, (object) => ({ ...object, status }));
-  const verify = (status: unknown) => f5.verify(driver.read(stated(status)), target, weightOnly(1000), original);
+  const verify = (status: unknown) =>
+    f5Router.verify(driver.read(stated(status)), target, toWeightOnlyTraffic(1000), original);
 
   test('cannot confirm a weight, for it names no generation', () => {
     expect(verify({ state: 'Valid', reason: 'AddedOrUpdated' })).toEqual({ kind: 'reached', rung: 'V0' });
@@ -209,7 +212,7 @@ describe('what the controller says', () => {
 
   test('of a warning is told, and of a missing host refused', () => {
     const findings = (status: unknown) =>
-      f5.check(driver.read(mapWorld(worldWith(simple), (object) => ({ ...object, status }))), target);
+      f5Router.check(driver.read(mapWorld(worldWith(simple), (object) => ({ ...object, status }))), target);
 
     expect(findings({ state: 'Warning', reason: 'AddedOrUpdatedWithWarning', message: 'no policy' })).toEqual([
       expect.objectContaining({ severity: 'warning', message: expect.stringContaining('no policy') }),
@@ -222,7 +225,7 @@ describe('what the controller says', () => {
 
 describe('what is warned of', () => {
   const messages = (routes: unknown, upstreams: unknown = UPSTREAMS) =>
-    f5.check(driver.read(worldWith(routes, upstreams)), target).map(lineOf);
+    f5Router.check(driver.read(worldWith(routes, upstreams)), target).map(lineOf);
 
   test('a session cookie of an upstream that is used', () => {
     const upstreams = [upstream('main', 'checkout', { sessionCookie: { enable: true, name: 'srv' } })];
@@ -238,6 +241,6 @@ describe('what is warned of', () => {
     const matches = [{ conditions: [{ header: 'x', value: 'y' }], action: pass('main') }];
 
     expect(messages([{ path: '/', action: pass('main'), matches }]).join()).toMatch(/f5-dynamic-reload .*2/);
-    expect(listOf(messages(simple))).toEqual([]);
+    expect(asArray(messages(simple))).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 import { Ajv } from 'ajv';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 
 // What controllers and their schemas refuse of an object, told without the help of the adapter that wrote it.
 
@@ -24,7 +24,7 @@ export const weightFaults = (
   list: readonly unknown[],
   { most, entries = Number.POSITIVE_INFINITY, isRequired = false, isPositive = false }: Demands,
 ): readonly string[] => {
-  const weights = list.map((entry) => fieldsOf(entry)['weight']);
+  const weights = list.map((entry) => asRecord(entry)['weight']);
   const written = weights.filter((weight) => weight !== undefined);
   const isBare = isRequired && list.length > 1 && written.length < list.length;
   const isIdle = isPositive && list.length > 1 && written.every((weight) => weight === 0);
@@ -42,9 +42,9 @@ export const weightFaults = (
 export const schemaFaults = (...definitions: readonly object[]): ((object: KubeObject) => readonly string[]) => {
   const ajv = new Ajv({ strict: false, validateFormats: false, allErrors: true });
   const known = definitions.map((definition) => {
-    const { names, versions } = fieldsOf(fieldsOf(definition)['spec']);
-    const schema = fieldsOf(fieldsOf(listOf(versions)[0])['schema'])['openAPIV3Schema'];
-    return { kind: fieldsOf(names)['kind'], validate: ajv.compile(Object(schema)) };
+    const { names, versions } = asRecord(asRecord(definition)['spec']);
+    const schema = asRecord(asRecord(asArray(versions)[0])['schema'])['openAPIV3Schema'];
+    return { kind: asRecord(names)['kind'], validate: ajv.compile(Object(schema)) };
   });
   return (object) => {
     const found = known.find(({ kind }) => kind === object.kind);

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { createObjectRef, type ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { apisix } from '../../src/routers/apisix.ts';
-import { contour } from '../../src/routers/contour.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
-import { istio } from '../../src/routers/istio/istio.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { apisixRouter } from '../../src/routers/apisix.ts';
+import { contourRouter } from '../../src/routers/contour.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
+import { istioRouter } from '../../src/routers/istio/istio.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, worldOf, write } from '../conformance/world.ts';
 import { cases } from '../many.ts';
@@ -29,9 +29,9 @@ interface Form {
   /** The list of rules, and in each that of entries. */
   readonly rules: string;
   readonly entries: string;
-  readonly match: (index: number) => Fields;
-  readonly write: (entry: Entry) => Fields;
-  readonly name: (entry: Fields) => unknown;
+  readonly match: (index: number) => UnknownRecord;
+  readonly write: (entry: Entry) => UnknownRecord;
+  readonly name: (entry: UnknownRecord) => unknown;
   /** What an entry without a weight counts, of how many; all 0 may be even. */
   readonly absent: (of: number) => number;
   /** An entry without others gets everything, whatever its weight is. */
@@ -40,17 +40,17 @@ interface Form {
 }
 
 const at = (apiVersion: string, kind: string, plural: string): ObjectRef =>
-  objectRef({ apiVersion, kind, plural }, 'shop', 'checkout');
-const weighed = ({ weight }: Entry): Fields => (weight === undefined ? {} : { weight });
+  createObjectRef({ apiVersion, kind, plural }, 'shop', 'checkout');
+const weighed = ({ weight }: Entry): UnknownRecord => (weight === undefined ? {} : { weight });
 const plain = {
   write: (entry: Entry) => ({ name: entry.name, port: entry.port, ...weighed(entry) }),
-  name: (entry: Fields) => entry['name'],
+  name: (entry: UnknownRecord) => entry['name'],
 };
 
 const FORMS: readonly Form[] = [
   {
     ...plain,
-    router: gatewayApi,
+    router: gatewayApiRouter,
     ref: at('gateway.networking.k8s.io/v1', 'HTTPRoute', 'httproutes'),
     rules: 'rules',
     entries: 'backendRefs',
@@ -59,7 +59,7 @@ const FORMS: readonly Form[] = [
   },
   {
     ...plain,
-    router: traefik,
+    router: traefikRouter,
     ref: at('traefik.io/v1alpha1', 'IngressRouteTCP', 'ingressroutetcps'),
     rules: 'routes',
     entries: 'services',
@@ -69,7 +69,7 @@ const FORMS: readonly Form[] = [
   },
   {
     ...plain,
-    router: contour,
+    router: contourRouter,
     ref: at('projectcontour.io/v1', 'HTTPProxy', 'httpproxies'),
     rules: 'routes',
     entries: 'services',
@@ -78,7 +78,7 @@ const FORMS: readonly Form[] = [
     isEven: true,
   },
   {
-    router: apisix,
+    router: apisixRouter,
     ref: at('apisix.apache.org/v2', 'ApisixRoute', 'apisixroutes'),
     rules: 'http',
     entries: 'backends',
@@ -88,13 +88,13 @@ const FORMS: readonly Form[] = [
     absent: () => 100,
   },
   {
-    router: istio,
+    router: istioRouter,
     ref: at('networking.istio.io/v1', 'VirtualService', 'virtualservices'),
     rules: 'http',
     entries: 'route',
     match: (index) => ({ match: [{ uri: { prefix: `/${index}` } }] }),
     write: (entry) => ({ destination: { host: entry.name, port: { number: entry.port } }, ...weighed(entry) }),
-    name: ({ destination }) => fieldsOf(destination)['host'],
+    name: ({ destination }) => asRecord(destination)['host'],
     absent: (of) => (of === 1 ? 1 : 0),
     isAllAlone: true,
   },
@@ -131,14 +131,16 @@ type Edit = typeof editsArbitrary extends fc.Arbitrary<(infer One)[]> ? One : ne
 describe.each(FORMS)('whatever somebody does to a $ref.kind during the rollout', (form) => {
   const { router, ref, rules, entries, match, name, absent } = form;
   const target = targetOf([ref], { router: router.name });
-  const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+  const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = driverOf({ router, target, written: [ref] }, guard);
-  const specFor = (lists: readonly (readonly Fields[])[]): Fields => ({
+  const specFor = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
     [rules]: lists.map((list, index) => ({ ...match(index), [entries]: list })),
   });
-  const listsIn = (world: World): readonly (readonly Fields[])[] =>
-    listOf(fieldsOf(objectAt(world, ref)['spec'])[rules]).map((rule) => listOf(fieldsOf(rule)[entries]).map(fieldsOf));
-  const total = (list: readonly Fields[]): number => {
+  const listsIn = (world: World): readonly (readonly UnknownRecord[])[] =>
+    asArray(asRecord(objectAt(world, ref)['spec'])[rules]).map((rule) =>
+      asArray(asRecord(rule)[entries]).map(asRecord),
+    );
+  const total = (list: readonly UnknownRecord[]): number => {
     const all = list.reduce(
       (sum, entry) =>
         sum + Number(list.length === 1 && form.isAllAlone === true ? 1 : (entry['weight'] ?? absent(list.length))),
@@ -148,7 +150,7 @@ describe.each(FORMS)('whatever somebody does to a $ref.kind during the rollout',
   };
   const others = (world: World) =>
     listsIn(world).map((list) => list.map(name).filter((one) => one !== STABLE && one !== CANARY));
-  const hasCanary = (list: readonly Fields[]): boolean => list.some((entry) => name(entry) === CANARY);
+  const hasCanary = (list: readonly UnknownRecord[]): boolean => list.some((entry) => name(entry) === CANARY);
 
   const edited = (world: World, { kind, rule, at: place, weight }: Edit): World => {
     const lists = listsIn(world).map((list) => [...list]);

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe } from 'vitest';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -214,7 +214,7 @@ const broken: RouterFixture['broken'] = [
 
 const withRules = (route: KubeObject, rules: readonly unknown[]): KubeObject => ({
   ...route,
-  spec: { ...fieldsOf(route['spec']), rules },
+  spec: { ...asRecord(route['spec']), rules },
 });
 const elsewhere = { ...path('/new'), backendRefs: [{ name: 'search', port: 80, weight: 2 }] };
 const toStable = { ...path('/new-too'), backendRefs: [{ name: 'checkout', port: 80, weight: 2 }] };
@@ -229,7 +229,7 @@ const insertEntries = (route: KubeObject): KubeObject =>
   );
 
 const common = {
-  router: gatewayApi,
+  router: gatewayApiRouter,
   weights,
   // sigs.k8s.io/gateway-api 1.5.1, apis/v1/shared_types.go (BackendRef.Weight), httproute_types.go (backendRefs).
   faults: (route: KubeObject) =>

@@ -1,18 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, type ObjectRef, refKey } from '../../src/kube/objects/objects.ts';
+import { type KubeObject, type ObjectRef, toCacheKey } from '../../src/kube/objects/objects.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
-import { GENERIC, PROFILES, type Profile, profileOf } from '../../src/routers/gateway-api/profiles.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
+import {
+  GATEWAY_PROFILES,
+  type GatewayProfile,
+  GENERIC_GATEWAY_PROFILE,
+  getGatewayProfile,
+} from '../../src/routers/gateway-api/profiles.ts';
 import { formatDuration } from '../../src/util/format.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, type World } from '../conformance/world.ts';
 import { claimed, guard, read, set, simple } from './claimed-route.ts';
 import { accepted, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
 
-const ALL = [GENERIC, ...PROFILES];
+const ALL = [GENERIC_GATEWAY_PROFILE, ...GATEWAY_PROFILES];
 const ref = httpRoute();
 const target = targetOf([ref]);
 
@@ -20,15 +25,15 @@ const by =
   (controllerName: string, conditions: Readonly<Record<string, string>> = {}) =>
   (route: KubeObject) => {
     const done = accepted(route, conditions);
-    const parents = listOf(fieldsOf(done['status'])['parents']).map((one) => ({ ...fieldsOf(one), controllerName }));
+    const parents = asArray(asRecord(done['status'])['parents']).map((one) => ({ ...asRecord(one), controllerName }));
     return { ...done, status: { parents } };
   };
-const nameOf = ({ controllers: [name = 'unheard.of'] }: Profile): string =>
+const nameOf = ({ controllers: [name = 'unheard.of'] }: GatewayProfile): string =>
   name.includes('/') ? name : `${name}/controller`;
 const worldOf = (name: string, rules: readonly unknown[], to: ObjectRef = ref, spec: object = {}): World =>
   mapRoutes(routesWorld({ ref: to, object: routeOf(to, rules, { ...spec }) }), by(name));
 const check = (world: World, routes: readonly ObjectRef[] = [ref]) =>
-  gatewayApi.check(read(world, targetOf(routes)), targetOf(routes));
+  gatewayApiRouter.check(read(world, targetOf(routes)), targetOf(routes));
 
 describe('which implementation serves the route', () => {
   test.each([
@@ -54,7 +59,7 @@ describe('which implementation serves the route', () => {
     ['constructor', 'generic'],
     [7, 'generic'],
   ])('%s is %s', (controllerName, name) => {
-    expect(profileOf(controllerName).name).toBe(name);
+    expect(getGatewayProfile(controllerName).name).toBe(name);
   });
 
   test('no two share a name or a controller, and each preset exists', () => {
@@ -70,10 +75,10 @@ describe('which implementation serves the route', () => {
 describe.each(ALL)('with $name', (profile) => {
   const name = nameOf(profile);
   const start = claimed(worldOf(name, simple));
-  const original = gatewayApi.original(read(start), target);
+  const original = gatewayApiRouter.original(read(start), target);
   const written = set(start, 500, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
-    gatewayApi.verify(read(mapRoutes(written, edit)), target, weightOnly(500), original);
+    gatewayApiRouter.verify(read(mapRoutes(written, edit)), target, toWeightOnlyTraffic(500), original);
   const applied = Object.fromEntries(profile.applied.map((type) => [type, 'True']));
 
   test('an accepted generation proves what the table says', () => {
@@ -97,7 +102,7 @@ describe.each(ALL)('with $name', (profile) => {
   });
 
   test('waits its own settle time', () => {
-    expect(gatewayApi.settleMs?.(read(start), target)).toBe(profile.settleMs);
+    expect(gatewayApiRouter.settleMs?.(read(start), target)).toBe(profile.settleMs);
   });
 
   test('is listed on the page with its verification level and settle time', () => {
@@ -118,14 +123,15 @@ describe('limits of one implementation', () => {
     },
   ];
   const weights = (world: World) =>
-    listOf(fieldsOf(listOf(fieldsOf(objectAt(world, ref)['spec'])['rules'])[0])['backendRefs']).map(
-      (one) => fieldsOf(one)['weight'],
+    asArray(asRecord(asArray(asRecord(objectAt(world, ref)['spec'])['rules'])[0])['backendRefs']).map(
+      (one) => asRecord(one)['weight'],
     );
 
   test('AWS takes weights up to 999: a shared rule is split by whole percents, which is said', () => {
     const world = claimed(worldOf('gateway.k8s.aws/alb', shared(1, 2)));
-    const original = gatewayApi.original(read(world), target);
-    const plan = (weight: number) => gatewayApi.plan(read(world), target, weightOnly(weight), guard, original);
+    const original = gatewayApiRouter.original(read(world), target);
+    const plan = (weight: number) =>
+      gatewayApiRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
 
     expect(weights(set(world, 500, original))).toEqual([95, 5, 200]);
     expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('only whole percentages') });
@@ -139,7 +145,7 @@ describe('limits of one implementation', () => {
   test('AWS splits a rule of stable alone by tenths', () => {
     const world = claimed(worldOf('gateway.k8s.aws/alb', simple));
 
-    expect(weights(set(world, 10, gatewayApi.original(read(world), target)))).toEqual([999, 1]);
+    expect(weights(set(world, 10, gatewayApiRouter.original(read(world), target)))).toEqual([999, 1]);
   });
 
   test('weights that even whole percents do not fit are refused, and the strictest implementation counts', () => {
@@ -190,9 +196,9 @@ describe('a route of a mesh', () => {
   test('Istio tells where no waypoint splits for callers in ambient mode', () => {
     const withWaypoint = (message: string) =>
       mapRoutes(worldOf('istio.io/gateway-controller', simple, ref, { parentRefs }), (route) => {
-        const parents = listOf(fieldsOf(route['status'])['parents']).map(fieldsOf);
+        const parents = asArray(asRecord(route['status'])['parents']).map(asRecord);
         const more = { type: 'ResolvedWaypoints', status: 'True', reason: 'ResolvedWaypoints', message };
-        const conditions = parents.map((one) => ({ ...one, conditions: [...listOf(one['conditions']), more] }));
+        const conditions = parents.map((one) => ({ ...one, conditions: [...asArray(one['conditions']), more] }));
         return { ...route, status: { parents: conditions } };
       });
 
@@ -276,8 +282,8 @@ describe('kinds', () => {
     const service = { namespace: 'shop', name: 'checkout' };
     const objects = [routeOf(ref, simple), routeOf(own, simple)];
 
-    expect(gatewayApi.candidates(objects, service).map(refKey)).toEqual([refKey(ref), refKey(own)]);
-    expect(gatewayApi.kinds.find(({ aliases }) => aliases.includes('linkerdhttproute'))?.apiVersion).toBe(
+    expect(gatewayApiRouter.candidates(objects, service).map(toCacheKey)).toEqual([toCacheKey(ref), toCacheKey(own)]);
+    expect(gatewayApiRouter.kinds.find(({ aliases }) => aliases.includes('linkerdhttproute'))?.apiVersion).toBe(
       'policy.linkerd.io/v1beta3',
     );
   });

@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
+import { type KubeObject, toCacheKey } from '../../src/kube/objects/objects.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { read, ref, set, simple, target, worldOfRules } from './claimed-route.ts';
 import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
 
 describe('what the gateways say', () => {
   const start = worldOfRules(simple);
-  const original = gatewayApi.original(read(start), target);
+  const original = gatewayApiRouter.original(read(start), target);
   const written = set(start, 1000, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
-    gatewayApi.verify(read(mapRoutes(written, edit)), target, weightOnly(1000), original);
+    gatewayApiRouter.verify(read(mapRoutes(written, edit)), target, toWeightOnlyTraffic(1000), original);
   type Parent = { parentRef: object; controllerName: string; conditions: Record<string, unknown>[] };
   const parents = (edit: (parents: Parent[]) => Parent[]) => (route: KubeObject) => {
     const done = accepted(route);
@@ -97,7 +97,7 @@ describe('what the gateways say', () => {
 
   test('a backend that is not known yet refuses a start, and not a rollout under way', () => {
     const unresolved = (world: typeof start) =>
-      gatewayApi
+      gatewayApiRouter
         .check(read(mapRoutes(world, (route) => accepted(route, { ResolvedRefs: 'False' }))), target, original)
         .map(({ code }) => code);
 
@@ -110,7 +110,7 @@ describe('what the gateways say', () => {
       accepted(route, { PartiallyInvalid: 'True' }),
     );
 
-    expect(gatewayApi.check(read(start), target)).toMatchObject([
+    expect(gatewayApiRouter.check(read(start), target)).toMatchObject([
       {
         severity: 'error',
         code: 'route-not-accepted',
@@ -135,7 +135,7 @@ describe('what the gateways say', () => {
 
   test('the settle time is that of the slowest implementation, and a careful one where none is known', () => {
     const settle = (...names: string[]) =>
-      gatewayApi.settleMs?.(
+      gatewayApiRouter.settleMs?.(
         read(
           mapRoutes(
             start,
@@ -156,7 +156,7 @@ describe('what the gateways say', () => {
 
 describe('finding routes', () => {
   const service = { namespace: 'shop', name: 'checkout' };
-  const found = (...objects: readonly KubeObject[]) => gatewayApi.candidates(objects, service).map(refKey);
+  const found = (...objects: readonly KubeObject[]) => gatewayApiRouter.candidates(objects, service).map(toCacheKey);
 
   test('finds every route with a rule that leads to the Service', () => {
     const grpc = grpcRoute('rpc');
@@ -175,7 +175,7 @@ describe('finding routes', () => {
         routeOf(httpRoute('none'), [{}]),
         { ...routeOf(httpRoute('foreign-group'), simple), apiVersion: 'example.com/v1' },
       ),
-    ).toEqual([refKey(ref), refKey(grpc)]);
+    ).toEqual([toCacheKey(ref), toCacheKey(grpc)]);
   });
 
   test('warns of sessions that outlive weight 0, of grants, and of multiplied weights', () => {
@@ -185,7 +185,7 @@ describe('finding routes', () => {
     ]);
     const to = targetOf([far]);
 
-    const findings = gatewayApi.check(read(routesWorld({ ref: far, object }), to), to);
+    const findings = gatewayApiRouter.check(read(routesWorld({ ref: far, object }), to), to);
 
     expect(findings.map(lineOf)).toEqual([
       expect.stringMatching(
@@ -198,8 +198,8 @@ describe('finding routes', () => {
   test('names the fields that it will write', () => {
     const world = worldOfRules([...simple, { backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
 
-    expect(gatewayApi.fields(read(world), target)).toEqual({
-      [refKey(ref)]: [
+    expect(gatewayApiRouter.fields(read(world), target)).toEqual({
+      [toCacheKey(ref)]: [
         'spec.rules[0].backendRefs[checkout-canary]',
         'spec.rules[0].backendRefs[checkout].weight',
         'spec.rules[1].backendRefs[checkout-canary]',

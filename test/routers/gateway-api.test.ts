@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import type { World } from '../conformance/world.ts';
 import { objectAt, operationsOf, sendAll } from '../conformance/world.ts';
@@ -24,7 +24,7 @@ describe('the patch', () => {
     const world = worldOfRules([{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const ready = set(world, 0);
 
-    const [request] = requests(ready, 1000, gatewayApi.original(read(world), target));
+    const [request] = requests(ready, 1000, gatewayApiRouter.original(read(world), target));
 
     expect(request === undefined ? [] : operationsOf(request)).toEqual([
       { op: 'test', path: '/metadata/uid', value: 'uid-HTTPRoute-checkout' },
@@ -95,20 +95,20 @@ describe('the patch', () => {
 
   test('restores absent weights on a server that defaults them, once', () => {
     const world = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'b', weight: 3 }] }]);
-    const original = gatewayApi.original(read(world), target);
+    const original = gatewayApiRouter.original(read(world), target);
     const canary = sendAll(world, requests(world, 1000, original), defaulted);
 
-    const restored = sendAll(canary, gatewayApi.restore(read(canary), target, original, guard), defaulted);
+    const restored = sendAll(canary, gatewayApiRouter.restore(read(canary), target, original, guard), defaulted);
 
     expect(entries(restored).map(weightOf)).toEqual([1, 3]);
-    expect(gatewayApi.restore(read(restored), target, original, guard)).toEqual([]);
+    expect(gatewayApiRouter.restore(read(restored), target, original, guard)).toEqual([]);
   });
 });
 
 describe('a route that somebody edits during the rollout', () => {
   const start = worldOfRules(simple);
-  const original = gatewayApi.original(read(start), target);
-  const current = (world: World) => gatewayApi.current(read(world), target, original);
+  const original = gatewayApiRouter.original(read(start), target);
+  const current = (world: World) => gatewayApiRouter.current(read(world), target, original);
 
   test('a rule that was added stays with stable and is a warning', () => {
     const edited = change(set(start, 1000, original), (rules) =>
@@ -122,8 +122,8 @@ describe('a route that somebody edits during the rollout', () => {
 
     expect(entries(again, 0)).toEqual([{ name: 'checkout', port: 80 }]);
     expect(entries(again, 1).map(weightOf)).toEqual([80, 20]);
-    expect(current(again)).toEqual({ ok: true, value: weightOnly(2000) });
-    expect(gatewayApi.check(read(again), target, original)).toEqual([
+    expect(current(again)).toEqual({ ok: true, value: toWeightOnlyTraffic(2000) });
+    expect(gatewayApiRouter.check(read(again), target, original)).toEqual([
       expect.objectContaining({
         severity: 'warning',
         code: 'route-changed',
@@ -131,7 +131,7 @@ describe('a route that somebody edits during the rollout', () => {
         message: expect.stringContaining('spec.rules[0]'),
       }),
     ]);
-    expect(lineOf(gatewayApi.check(read(again), target)[0])).toMatch(
+    expect(lineOf(gatewayApiRouter.check(read(again), target)[0])).toMatch(
       /route-changed .*no backend for Service checkout-canary/,
     );
   });
@@ -141,9 +141,9 @@ describe('a route that somebody edits during the rollout', () => {
       rules[0] = { ...(rules[0] as object), matches: [{ path: { type: 'Exact', value: '/other' } }] };
     });
 
-    const restored = sendAll(edited, gatewayApi.restore(read(edited), target, original, guard));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
-    expect(current(edited)).toEqual({ ok: true, value: weightOnly(1000) });
+    expect(current(edited)).toEqual({ ok: true, value: toWeightOnlyTraffic(1000) });
     expect(entries(restored)).toEqual([{ name: 'checkout', port: 80 }]);
   });
 
@@ -155,7 +155,7 @@ describe('a route that somebody edits during the rollout', () => {
       problem: expect.stringContaining('spec.rules[0] was removed'),
     });
     expect(planned(edited, 2000, original).ok).toBe(false);
-    expect(gatewayApi.wayBack(read(edited), target, guard, original)).toEqual([]);
+    expect(gatewayApiRouter.wayBack(read(edited), target, guard, original)).toEqual([]);
   });
 
   test('a weight set by hand is read as what it means', () => {
@@ -169,7 +169,7 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    expect(current(edited)).toEqual({ ok: true, value: weightOnly(3333) });
+    expect(current(edited)).toEqual({ ok: true, value: toWeightOnlyTraffic(3333) });
   });
 
   test('an entry that disappeared from one rule of two names the rule', () => {
@@ -177,17 +177,17 @@ describe('a route that somebody edits during the rollout', () => {
       ...simple,
       { matches: [{ path: { value: '/b' } }], backendRefs: [{ name: 'checkout', port: 80 }] },
     ]);
-    const record = gatewayApi.original(read(two), target);
+    const record = gatewayApiRouter.original(read(two), target);
     const edited = change(set(two, 1000, record), (rules) => {
       rules[1] = { matches: [{ path: { value: '/b' } }], backendRefs: [{ name: 'checkout', port: 80 }] };
     });
 
-    expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
       ok: false,
       problem:
         'HTTPRoute shop/checkout spec.rules[0] has 10%, HTTPRoute shop/checkout spec.rules[1] has no canary backend',
     });
-    expect(gatewayApi.current(read(set(edited, 1000, record)), target, record).ok).toBe(true);
+    expect(gatewayApiRouter.current(read(set(edited, 1000, record)), target, record).ok).toBe(true);
   });
 
   test('a canary entry left alone in its rule becomes stable again', () => {
@@ -195,8 +195,8 @@ describe('a route that somebody edits during the rollout', () => {
       rules[0] = { ...simple[0], backendRefs: [{ name: 'checkout-canary', port: 80, weight: 10 }] };
     });
 
-    const home = sendAll(edited, gatewayApi.wayBack(read(edited), target, guard, original));
-    const restored = sendAll(edited, gatewayApi.restore(read(edited), target, original, guard));
+    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
     expect(current(edited)).toMatchObject({
       ok: false,
@@ -207,13 +207,13 @@ describe('a route that somebody edits during the rollout', () => {
 
   test('one that is left alone with a weight of 0 gets all of the rule, with its name', () => {
     const start = worldOfRules([{ backendRefs: [{ name: 'checkout', port: 80, weight: 5 }] }]);
-    const original = gatewayApi.original(read(start), target);
+    const original = gatewayApiRouter.original(read(start), target);
     const now = change(set(start, 0, original), ([rule]) => {
       (rule as { backendRefs: unknown[] }).backendRefs.shift();
     });
 
-    const home = sendAll(now, gatewayApi.wayBack(read(now), target, guard, original));
-    const end = sendAll(home, gatewayApi.restore(read(home), target, original, guard));
+    const home = sendAll(now, gatewayApiRouter.wayBack(read(now), target, guard, original));
+    const end = sendAll(home, gatewayApiRouter.restore(read(home), target, original, guard));
 
     expect(entries(home)).toEqual([{ name: 'checkout', port: 80, weight: 1 }]);
     expect(entries(end)).toEqual([{ name: 'checkout', port: 80, weight: 5 }]);
@@ -229,8 +229,8 @@ describe('a route that somebody edits during the rollout', () => {
     };
     const edited = change(set(start, 1000, original), (rules) => rules.unshift(copy));
 
-    const home = sendAll(edited, gatewayApi.wayBack(read(edited), target, guard, original));
-    const restored = sendAll(edited, gatewayApi.restore(read(edited), target, original, guard));
+    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
     expect(planned(edited, 2000, original)).toMatchObject({
       ok: false,
@@ -252,7 +252,7 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const home = sendAll(edited, gatewayApi.wayBack(read(edited), target, guard, original));
+    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
 
     expect(current(edited)).toMatchObject({
       ok: false,
@@ -272,7 +272,7 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const home = sendAll(edited, gatewayApi.wayBack(read(edited), target, guard, original));
+    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
 
     expect(current(edited)).toMatchObject({ ok: false, problem: expect.stringContaining('all 0') });
     expect(entries(home).map(weightOf)).toEqual([1, 0]);
@@ -287,7 +287,7 @@ describe('a route that somebody edits during the rollout', () => {
         ],
       },
     ]);
-    const record = gatewayApi.original(read(shared), target);
+    const record = gatewayApiRouter.original(read(shared), target);
     const edited = change(set(shared, 1000, record), (rules) => {
       rules[0] = {
         backendRefs: [
@@ -298,9 +298,9 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const restored = sendAll(edited, gatewayApi.restore(read(edited), target, record, guard));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, record, guard));
 
-    expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('weight of b was changed to 500'),
     });
@@ -312,7 +312,7 @@ describe('a route that somebody edits during the rollout', () => {
       { name: 'checkout', weight: 1000 },
       { name: 'b', weight: 500 },
     ]);
-    expect(gatewayApi.restore(read(restored), target, record, guard)).toEqual([]);
+    expect(gatewayApiRouter.restore(read(restored), target, record, guard)).toEqual([]);
   });
 
   test('a rule of ours that leads elsewhere now is a problem that names what it lost', () => {
@@ -325,12 +325,12 @@ describe('a route that somebody edits during the rollout', () => {
       problem: expect.stringContaining('spec.rules[0] lost its backend for Service checkout'),
     });
     expect(planned(edited, 2000, original).ok).toBe(false);
-    expect(gatewayApi.restore(read(edited), target, original, guard)).toEqual([]);
+    expect(gatewayApiRouter.restore(read(edited), target, original, guard)).toEqual([]);
   });
 
   test('stable and canary with less of the rule than they had is a problem, and is set right again', () => {
     const shared = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
-    const record = gatewayApi.original(read(shared), target);
+    const record = gatewayApiRouter.original(read(shared), target);
     const edited = change(set(shared, 1000, record), (rules) => {
       rules[0] = {
         backendRefs: [
@@ -341,7 +341,7 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('add up to 100 instead of 1000'),
     });
@@ -354,14 +354,14 @@ describe('a route that somebody edits during the rollout', () => {
       { name: 'checkout', port: 81 },
     ];
     const both = worldOfRules([{ backendRefs: ports }]);
-    const record = gatewayApi.original(read(both), target);
+    const record = gatewayApiRouter.original(read(both), target);
     const edited = change(set(both, 1000, record), (rules) => {
       rules[0] = {
         backendRefs: [ports[0], { ...ports[1], weight: 90 }, { name: 'checkout-canary', port: 81, weight: 10 }],
       };
     });
 
-    expect(gatewayApi.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('lost a canary backend'),
     });
@@ -373,12 +373,12 @@ describe('a route that somebody edits during the rollout', () => {
       { backendRefs: [{ name: 'checkout', weight: 3 }] },
       { backendRefs: [{ name: 'checkout', weight: 8 }] },
     ]);
-    const record = gatewayApi.original(read(twins), target);
+    const record = gatewayApiRouter.original(read(twins), target);
     const edited = change(set(twins, 1000, record), (rules) =>
       rules.unshift({ backendRefs: [{ name: 'checkout', weight: 5 }] }),
     );
 
-    const restored = sendAll(edited, gatewayApi.restore(read(edited), target, record, guard));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, record, guard));
 
     expect([0, 1, 2].map((rule) => entries(restored, rule).map(weightOf))).toEqual([[5], [3], [8]]);
   });

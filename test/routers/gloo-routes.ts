@@ -1,36 +1,36 @@
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { createObjectRef, type KubeObject, type ObjectRef } from '../../src/kube/objects/objects.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 
 // RouteTables and VirtualServices of Gloo, for tests. Nothing here asks the adapter anything.
 
 const API_VERSION = 'gateway.solo.io/v1';
-export const routeTable = objectRef(
+export const routeTable = createObjectRef(
   { apiVersion: API_VERSION, kind: 'RouteTable', plural: 'routetables' },
   'shop',
   'checkout',
 );
-export const virtualService = objectRef(
+export const virtualService = createObjectRef(
   { apiVersion: API_VERSION, kind: 'VirtualService', plural: 'virtualservices' },
   'shop',
   'checkout',
 );
 
-export const kube = (name: string, port = 80): Fields => ({ kube: { ref: { name, namespace: 'shop' }, port } });
-export const upstream = (name: string): Fields => ({
+export const kube = (name: string, port = 80): UnknownRecord => ({ kube: { ref: { name, namespace: 'shop' }, port } });
+export const upstream = (name: string): UnknownRecord => ({
   upstream: { name: `shop-${name}-80`, namespace: 'gloo-system' },
 });
-export const weighted = (destination: Fields, weight?: number): Fields => ({
+export const weighted = (destination: UnknownRecord, weight?: number): UnknownRecord => ({
   destination,
   ...(weight === undefined ? {} : { weight }),
 });
 
-export const single = (destination: Fields, prefix = '/'): Fields => ({
+export const single = (destination: UnknownRecord, prefix = '/'): UnknownRecord => ({
   matchers: [{ prefix }],
   routeAction: { single: destination },
   options: { timeout: '10s' },
 });
-export const multi = (destinations: unknown, prefix = '/'): Fields => ({
+export const multi = (destinations: unknown, prefix = '/'): UnknownRecord => ({
   matchers: [{ prefix }],
   routeAction: { multi: { destinations } },
 });
@@ -48,33 +48,33 @@ export const withStatus = (object: KubeObject, state: unknown, reason?: string):
 export const worldWith = (routes: unknown, ref: ObjectRef = routeTable): World =>
   worldOf([{ ref, object: withStatus(routeOf(routes, ref), 'Accepted') }]);
 
-export const routesOf = ({ kind, ...object }: KubeObject): readonly Fields[] => {
-  const spec = fieldsOf(object['spec']);
-  return listOf(kind === 'RouteTable' ? spec['routes'] : fieldsOf(spec['virtualHost'])['routes']).map(fieldsOf);
+export const routesOf = ({ kind, ...object }: KubeObject): readonly UnknownRecord[] => {
+  const spec = asRecord(object['spec']);
+  return asArray(kind === 'RouteTable' ? spec['routes'] : asRecord(spec['virtualHost'])['routes']).map(asRecord);
 };
 export const withRoutes = (object: KubeObject, routes: readonly unknown[]): KubeObject => {
-  const spec = fieldsOf(object['spec']);
+  const spec = asRecord(object['spec']);
   const changed =
     object.kind === 'RouteTable'
       ? { ...spec, routes }
-      : { ...spec, virtualHost: { ...fieldsOf(spec['virtualHost']), routes } };
+      : { ...spec, virtualHost: { ...asRecord(spec['virtualHost']), routes } };
   return { ...object, spec: changed };
 };
 
 /** The destinations of a route, each with its weight; one alone has all. */
 export const entriesOf = ({
   routeAction,
-}: Fields): readonly { destination: Fields; weight: number; more: Fields }[] => {
-  const action = fieldsOf(routeAction);
-  if (action['single'] !== undefined) return [{ destination: fieldsOf(action['single']), weight: 1, more: {} }];
-  return listOf(fieldsOf(action['multi'])['destinations']).map((one) => {
-    const { destination, weight, ...more } = fieldsOf(one);
-    return { destination: fieldsOf(destination), weight: Number(weight ?? 0), more };
+}: UnknownRecord): readonly { destination: UnknownRecord; weight: number; more: UnknownRecord }[] => {
+  const action = asRecord(routeAction);
+  if (action['single'] !== undefined) return [{ destination: asRecord(action['single']), weight: 1, more: {} }];
+  return asArray(asRecord(action['multi'])['destinations']).map((one) => {
+    const { destination, weight, ...more } = asRecord(one);
+    return { destination: asRecord(destination), weight: Number(weight ?? 0), more };
   });
 };
 
-export const nameOf = (destination: Fields): string => {
-  const named = fieldsOf(fieldsOf(destination['kube'])['ref'])['name'];
-  const discovered = String(fieldsOf(destination['upstream'])['name'] ?? '');
+export const nameOf = (destination: UnknownRecord): string => {
+  const named = asRecord(asRecord(destination['kube'])['ref'])['name'];
+  const discovered = String(asRecord(destination['upstream'])['name'] ?? '');
   return String(named ?? discovered.replace(/^shop-/, '').replace(/-\d+$/, ''));
 };

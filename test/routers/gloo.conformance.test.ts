@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { glooRouteTable, glooVirtualService } from '../../e2e/schemas/gloo.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { gloo } from '../../src/routers/gloo.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { glooRouter } from '../../src/routers/gloo.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -30,15 +30,15 @@ import { targetOf } from './routes.ts';
 const sum = (entries: readonly { weight: number }[]): number => entries.reduce((all, { weight }) => all + weight, 0);
 const ofName = (entries: ReturnType<typeof entriesOf>, name: string) =>
   entries.filter(({ destination }) => nameOf(destination) === name);
-const isSame = (one: Fields, other: Fields): boolean =>
-  fieldsOf(one['kube'])['port'] === fieldsOf(other['kube'])['port'];
+const isSame = (one: UnknownRecord, other: UnknownRecord): boolean =>
+  asRecord(one['kube'])['port'] === asRecord(other['kube'])['port'];
 
 /** Without our entries: each destination with its part of the route. One alone and a list of one mean the same. */
 const foreign = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
   const routes = routesOf(object).map((route) => {
     const entries = entriesOf(route);
-    const { multi: _multi, single: _single, ...action } = fieldsOf(route['routeAction']);
+    const { multi: _multi, single: _single, ...action } = asRecord(route['routeAction']);
     const parts = entries
       .filter(({ destination }) => nameOf(destination) !== 'checkout-canary')
       .map(({ destination, weight, more }) => {
@@ -159,7 +159,7 @@ const faultsIn = (object: KubeObject): readonly string[] => [
 
 const fixtureOf = (title: string, routes: readonly unknown[], ref: ObjectRef = routeTable): RouterFixture => ({
   title: `gloo, ${title}`,
-  router: gloo,
+  router: glooRouter,
   target: targetOf([ref], { router: 'gloo' }),
   written: [ref],
   world: worldWith(routes, ref),
@@ -189,8 +189,8 @@ const fixtureOf = (title: string, routes: readonly unknown[], ref: ObjectRef = r
       withRoutes(
         object,
         routesOf(object).map((route) => {
-          const many = fieldsOf(fieldsOf(route['routeAction'])['multi'])['destinations'];
-          return many === undefined ? route : { ...route, ...inserted(route, listOf(many)) };
+          const many = asRecord(asRecord(route['routeAction'])['multi'])['destinations'];
+          return many === undefined ? route : { ...route, ...inserted(route, asArray(many)) };
         }),
       ),
   ],
@@ -199,9 +199,9 @@ const fixtureOf = (title: string, routes: readonly unknown[], ref: ObjectRef = r
   restores: true,
   testsGeneration: true,
 });
-const inserted = (route: Fields, many: readonly unknown[]): Fields => ({
+const inserted = (route: UnknownRecord, many: readonly unknown[]): UnknownRecord => ({
   routeAction: {
-    ...fieldsOf(route['routeAction']),
+    ...asRecord(route['routeAction']),
     multi: { destinations: [weighted(kube('new'), 0), ...many] },
   },
 });

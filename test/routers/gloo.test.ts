@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gloo } from '../../src/routers/gloo.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, toCacheKey } from '../../src/kube/objects/objects.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { glooRouter } from '../../src/routers/gloo.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import {
@@ -23,23 +23,23 @@ import {
 import { targetOf } from './routes.ts';
 
 const target = targetOf([ref], { router: 'gloo' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const claimed = (world: World): World => {
   const object = objectAt(world, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
-  return new Map(world).set(refKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
+  return new Map(world).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const read = (world: World) => seenOf(world, gloo.reads(target));
+const read = (world: World) => seenOf(world, glooRouter.reads(target));
 const start = (route: unknown) => {
   const world = claimed(worldWith([route]));
-  return { world, original: gloo.original(read(world), target) };
+  return { world, original: glooRouter.original(read(world), target) };
 };
-const set = (world: World, weight: number, original = gloo.original(read(world), target)): World => {
-  const result = gloo.plan(read(world), target, weightOnly(weight), guard, original);
+const set = (world: World, weight: number, original = glooRouter.original(read(world), target)): World => {
+  const result = glooRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
   if (!result.ok) throw new Error(result.problem);
   return sendAll(world, result.value);
 };
-const action = (world: World) => fieldsOf(routesOf(objectAt(world, ref))[0])['routeAction'];
+const action = (world: World) => asRecord(routesOf(objectAt(world, ref))[0])['routeAction'];
 const edit = (world: World, change: (destinations: unknown[]) => unknown): World => {
   const object: KubeObject = structuredClone(objectAt(world, ref));
   const [route] = routesOf(object) as { routeAction: { multi: { destinations: unknown[] } } }[];
@@ -47,7 +47,7 @@ const edit = (world: World, change: (destinations: unknown[]) => unknown): World
   return write(world, ref, withRoutes(object, [route]));
 };
 const check = (object: KubeObject, to = target) =>
-  gloo.check(seenOf(worldOf([{ ref: to.routes[0] ?? ref, object }]), gloo.reads(to)), to);
+  glooRouter.check(seenOf(worldOf([{ ref: to.routes[0] ?? ref, object }]), glooRouter.reads(to)), to);
 
 describe('a route with a single destination', () => {
   test.each([
@@ -62,7 +62,7 @@ describe('a route with a single destination', () => {
     const { world, original } = start(single(stable));
 
     const at10 = set(world, 1000, original);
-    const restored = sendAll(at10, gloo.restore(read(at10), target, original, guard));
+    const restored = sendAll(at10, glooRouter.restore(read(at10), target, original, guard));
 
     expect(action(at10)).toEqual({ multi: { destinations: [weighted(stable, 90), weighted(canary, 10)] } });
     expect(action(restored)).toEqual({ single: stable });
@@ -71,7 +71,7 @@ describe('a route with a single destination', () => {
   test('is never without a destination: one patch takes the one form and gives the other', () => {
     const { world, original } = start(single(kube('checkout')));
 
-    const result = gloo.plan(read(world), target, weightOnly(0), guard, original);
+    const result = glooRouter.plan(read(world), target, toWeightOnlyTraffic(0), guard, original);
 
     expect(result.ok && result.value).toHaveLength(1);
     expect(action(set(world, 0, original))).toEqual({
@@ -83,19 +83,19 @@ describe('a route with a single destination', () => {
     const { world, original } = start(single(kube('checkout')));
     const edited = edit(set(world, 1000, original), (list) => list.push(weighted(kube('search'), 25)));
 
-    const restored = sendAll(edited, gloo.restore(read(edited), target, original, guard));
+    const restored = sendAll(edited, glooRouter.restore(read(edited), target, original, guard));
 
     expect(action(restored)).toEqual({
       multi: { destinations: [weighted(kube('checkout'), 100), weighted(kube('search'), 25)] },
     });
-    expect(gloo.restore(read(restored), target, original, guard)).toEqual([]);
+    expect(glooRouter.restore(read(restored), target, original, guard)).toEqual([]);
   });
 
   test('is single again where somebody took our destination out', () => {
     const { world, original } = start(single(kube('checkout')));
     const edited = edit(set(world, 1000, original), (list) => list.pop());
 
-    const restored = sendAll(edited, gloo.restore(read(edited), target, original, guard));
+    const restored = sendAll(edited, glooRouter.restore(read(edited), target, original, guard));
 
     expect(action(restored)).toEqual({ single: kube('checkout') });
   });
@@ -105,7 +105,7 @@ describe('a route with a single destination', () => {
     const options = { headerManipulation: { requestHeadersToRemove: ['x'] } };
     const edited = edit(set(world, 1000, original), (list) => Object.assign(list[0] as object, { options }));
 
-    const restored = sendAll(edited, gloo.restore(read(edited), target, original, guard));
+    const restored = sendAll(edited, glooRouter.restore(read(edited), target, original, guard));
 
     expect(action(restored)).toEqual({
       multi: { destinations: [{ ...weighted(kube('checkout'), 100), options }] },
@@ -177,13 +177,18 @@ describe('what Gloo says', () => {
   const written = set(world, 1000, original);
   const verify = (state: unknown, reason?: string) => {
     const object = withStatus(objectAt(written, ref), state, reason);
-    return gloo.verify(read(new Map(written).set(refKey(ref), object)), target, weightOnly(1000), original);
+    return glooRouter.verify(
+      read(new Map(written).set(toCacheKey(ref), object)),
+      target,
+      toWeightOnlyTraffic(1000),
+      original,
+    );
   };
 
   test('an acceptance names no generation, so the settle time is waited', () => {
     expect(verify('Accepted')).toEqual({ kind: 'reached', rung: 'V0' });
     expect(verify(1)).toEqual({ kind: 'reached', rung: 'V0' });
-    expect(gloo.abilities.settleMs).toBe(10_000);
+    expect(glooRouter.abilities.settleMs).toBe(10_000);
   });
 
   test('a warning is waited out: mostly discovery has not made the canary’s Upstream yet', () => {

@@ -1,5 +1,5 @@
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { withAnnotations } from './lists.ts';
 
 // Ingresses as users write them, for the routers that work with their annotations.
@@ -39,10 +39,10 @@ export const ingressOf = (
 export const annotated = (object: KubeObject, annotations: Readonly<Record<string, string>>): KubeObject =>
   withAnnotations(object, annotations);
 
-export const pathsOf = (rule: unknown): readonly unknown[] => listOf(fieldsOf(fieldsOf(rule)['http'])['paths']);
-export const ingressRules = (object: KubeObject): readonly unknown[] => listOf(fieldsOf(object['spec'])['rules']);
+export const pathsOf = (rule: unknown): readonly unknown[] => asArray(asRecord(asRecord(rule)['http'])['paths']);
+export const ingressRules = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['rules']);
 export const serviceOf = (path: unknown): string =>
-  String(fieldsOf(fieldsOf(fieldsOf(path)['backend'])['service'])['name']);
+  String(asRecord(asRecord(asRecord(path)['backend'])['service'])['name']);
 
 /** The same of a text that may be none: as an object with a member that no controller knows. */
 export const parsed = (text: string): Readonly<Record<string, unknown>> => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, type World, worldOf } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
@@ -16,7 +16,10 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = targetOf([ref], { router: 'traefik' });
-const driver = driverOf({ router: traefik, target, written: [ref] }, guardOf('shop', 'checkout', 'token-1', 'r-1'));
+const driver = driverOf(
+  { router: traefikRouter, target, written: [ref] },
+  createFencingGuard('shop', 'checkout', 'token-1', 'r-1'),
+);
 
 const specOf = (...lists: readonly (readonly unknown[])[]) => ({
   routes: lists.map((services, index) => ({ kind: 'Rule', match: `PathPrefix(\`/${index}\`)`, services })),
@@ -24,7 +27,7 @@ const specOf = (...lists: readonly (readonly unknown[])[]) => ({
 const worldWith = (...lists: readonly (readonly unknown[])[]): World =>
   worldOf([{ ref, object: objectFor(ref, specOf(...lists)) }]);
 const servicesIn = (world: World): readonly unknown[] =>
-  listOf(fieldsOf(objectAt(world, ref)['spec'])['routes']).map((route) => fieldsOf(route)['services']);
+  asArray(asRecord(objectAt(world, ref)['spec'])['routes']).map((route) => asRecord(route)['services']);
 const checkout = { name: 'checkout', port: 80 };
 
 test('a Service that is alone gets a copy of its entry beside it, with every setting, and is alone again at the end', () => {
@@ -56,7 +59,7 @@ test('a weight of 0 means nothing while the Service is alone: it is split like a
   const { world, original } = driver.start(worldWith([{ ...checkout, weight: 0 }]));
   const now = driver.set(world, 5000, original);
 
-  expect(traefik.check(driver.read(world), target).filter(({ severity }) => severity === 'error')).toEqual([]);
+  expect(traefikRouter.check(driver.read(world), target).filter(({ severity }) => severity === 'error')).toEqual([]);
   expect(servicesIn(now)).toEqual([
     [
       { ...checkout, weight: 50 },
@@ -64,14 +67,14 @@ test('a weight of 0 means nothing while the Service is alone: it is split like a
     ],
   ]);
   expect(servicesIn(driver.restore(now, original))).toEqual([[{ ...checkout, weight: 0 }]]);
-  expect(traefik.leadsTo(objectAt(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(true);
+  expect(traefikRouter.leadsTo(objectAt(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(true);
 });
 
 test('a weight of 0 is not put back beside what somebody has added since: nobody would get anything', () => {
   const { world, original } = driver.start(worldWith([{ ...checkout, weight: 0 }]));
   const now = objectAt(driver.set(world, 5000, original), ref);
   const [services] = servicesIn(worldOf([{ ref, object: now }]));
-  const added = specOf([{ name: 'search', port: 80, weight: 0 }, ...listOf(services)]);
+  const added = specOf([{ name: 'search', port: 80, weight: 0 }, ...asArray(services)]);
   const moved = worldOf([{ ref, object: { ...now, spec: added } }]);
 
   expect(servicesIn(driver.restore(moved, original))).toEqual([[{ name: 'search', port: 80, weight: 0 }, checkout]]);
@@ -80,14 +83,14 @@ test('a weight of 0 is not put back beside what somebody has added since: nobody
 test('one that leads to a TraefikService is no route to the Service: the weights are there', () => {
   const through = objectFor(ref, specOf([{ name: 'checkout', kind: 'TraefikService' }]));
   const direct = objectFor({ ...ref, name: 'direct' }, specOf([checkout]));
-  const found = traefik.candidates([through, direct], { namespace: 'shop', name: 'checkout' });
+  const found = traefikRouter.candidates([through, direct], { namespace: 'shop', name: 'checkout' });
 
   expect(found.map(({ name }) => name)).toEqual(['direct']);
 });
 
 describe('what users on stable would notice of a second Service', () => {
   const errors = (...lists: readonly (readonly unknown[])[]) =>
-    traefik
+    traefikRouter
       .check(driver.read(worldWith(...lists)), target)
       .filter(({ severity }) => severity === 'error')
       .map((one) => ({ code: one.code, message: lineOf(one), allow: one.allow }));
@@ -131,7 +134,7 @@ describe('what users on stable would notice of a second Service', () => {
   test('is only told of a TraefikService, which was released like this before, unless it holds users on a version', () => {
     const service: ObjectRef = { ...ref, kind: 'TraefikService', plural: 'traefikservices' };
     const found = (weighted: object) =>
-      traefik
+      traefikRouter
         .check(
           seenOf(worldOf([{ ref: service, object: objectFor(service, { weighted }) }]), [service]),
           targetOf([service], { router: 'traefik' }),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { istio } from '../../src/routers/istio/istio.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { istioRouter } from '../../src/routers/istio/istio.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -24,7 +24,7 @@ import {
 
 const HOSTS = ['checkout', 'checkout.shop', 'checkout.shop.svc', 'checkout.shop.svc.cluster.local'] as const;
 const port = (number: number) => ({ port: { number } });
-const uri = (prefix: string): Fields => ({ match: [{ uri: { prefix } }] });
+const uri = (prefix: string): UnknownRecord => ({ match: [{ uri: { prefix } }] });
 
 // --- random worlds ----------------------------------------------------------------
 
@@ -41,7 +41,7 @@ const stableArbitrary = fc
     fc.constantFrom(...HOSTS),
     fc.constantFrom([{}], [port(80)], [{ subset: 'v1' }], [port(80), port(81)], [{ subset: 'v1', ...port(80) }]),
     fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 2, maxLength: 2 }),
-    fc.constantFrom<Fields>({}, { headers: { request: { set: { 'x-arm': 'a' } } } }),
+    fc.constantFrom<UnknownRecord>({}, { headers: { request: { set: { 'x-arm': 'a' } } } }),
   )
   .map(([host, rests, sizes, more]) => rests.map((rest, index) => ({ ...to(host, sizes[index], rest), ...more })));
 /** Alone, the weight may be absent, or anything. */
@@ -61,7 +61,7 @@ const besideArbitrary = fc
 const ruleArbitrary = fc
   .tuple(fc.oneof(aloneArbitrary, besideArbitrary), fc.constantFrom('/', '/a', '/b', null))
   .map(([route, prefix]) => ({ ...(prefix === null ? {} : uri(prefix)), timeout: '10s', route }));
-const others: readonly Fields[] = [
+const others: readonly UnknownRecord[] = [
   { ...uri('/old'), redirect: { uri: '/new' } },
   { ...uri('/up'), directResponse: { status: 200 } },
   { ...uri('/search'), route: [to('search')], mirror: { host: 'audit' } },
@@ -168,15 +168,15 @@ const broken: RouterFixture['broken'] = [
 // --- the fixtures ---------------------------------------------------------------------
 
 const withHttp = (route: KubeObject, edit: (http: readonly unknown[]) => readonly unknown[]): KubeObject => {
-  const spec = fieldsOf(route['spec']);
-  return { ...route, spec: { ...spec, http: edit(listOf(spec['http'])) } };
+  const spec = asRecord(route['spec']);
+  return { ...route, spec: { ...spec, http: edit(asArray(spec['http'])) } };
 };
 const insertEntries = (route: KubeObject): KubeObject =>
   mapEntries(route, (entries) => (entries.length === 1 ? entries : [to('new', 0), ...entries]));
 
-const fixtureOf = (title: string, spec: Fields): RouterFixture => ({
+const fixtureOf = (title: string, spec: UnknownRecord): RouterFixture => ({
   title: `istio, ${title}`,
-  router: istio,
+  router: istioRouter,
   target: targetOf([virtualService()]),
   written: [virtualService()],
   world: worldWith(spec),

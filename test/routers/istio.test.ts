@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { CopiedResource, Target } from '../../src/rollout/model/plan.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { istio } from '../../src/routers/istio/istio.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { istioRouter } from '../../src/routers/istio/istio.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, seenOf, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import {
@@ -19,17 +19,17 @@ import {
 
 const ref = virtualService();
 const target = targetOf([ref]);
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
 const claimed = (world: World): World => {
   const object = objectAt(world, ref);
   const annotations = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
   return write(world, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
-const read = (world: World, of: Target = target) => seenOf(world, istio.reads(of));
-const originalOf = (world: World) => istio.original(read(world), target);
+const read = (world: World, of: Target = target) => seenOf(world, istioRouter.reads(of));
+const originalOf = (world: World) => istioRouter.original(read(world), target);
 const requests = (world: World, weight: number, original = originalOf(world), of = target) => {
-  const planned = istio.plan(read(world), of, weightOnly(weight), guard, original);
+  const planned = istioRouter.plan(read(world), of, toWeightOnlyTraffic(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
@@ -95,7 +95,7 @@ describe('the entry of the canary', () => {
       mapEntries(objectAt(world, ref), (all) => all.slice(1)),
     );
 
-    const home = sendAll(lost, istio.wayBack(read(lost), of, guard, originalOf(start)));
+    const home = sendAll(lost, istioRouter.wayBack(read(lost), of, guard, originalOf(start)));
 
     expect(entries(home)).toEqual([to('checkout', 10, { subset: 'v1' })]);
   });
@@ -129,10 +129,10 @@ describe('weights', () => {
         mapEntries(objectAt(world, ref), (all) => [...all, to('search', 0)]),
       );
 
-      const restored = sendAll(beside, istio.restore(read(beside), target, original, guard));
+      const restored = sendAll(beside, istioRouter.restore(read(beside), target, original, guard));
 
       expect(entries(restored)).toEqual([to('checkout', 100), to('search', 0)]);
-      expect(istio.restore(read(restored), target, original, guard)).toEqual([]);
+      expect(istioRouter.restore(read(restored), target, original, guard)).toEqual([]);
     }
   });
 
@@ -159,7 +159,7 @@ describe('the fields that a plan shows', () => {
       http: [{ route: [to('checkout.shop.svc.k8s.example')] }, { route: [to('checkout', 1), to('search', 1)] }],
     });
 
-    expect(Object.values(istio.fields(read(world), target))).toEqual([
+    expect(Object.values(istioRouter.fields(read(world), target))).toEqual([
       [
         'spec.http[0].route[destination.host=checkout-canary.shop.svc.k8s.example]',
         'spec.http[0].route[destination.host=checkout.shop.svc.k8s.example].weight',
@@ -185,13 +185,16 @@ describe('subsets of stable’s host', () => {
     let world = start;
     for (const weight of [0, 5000, 10_000]) {
       world = set(world, weight, original);
-      expect(istio.current(read(world), target, original)).toEqual({ ok: true, value: weightOnly(weight) });
+      expect(istioRouter.current(read(world), target, original)).toEqual({
+        ok: true,
+        value: toWeightOnlyTraffic(weight),
+      });
       expect(others(world)).toEqual(v2(0));
     }
-    world = sendAll(world, istio.wayBack(read(world), target, guard, original));
+    world = sendAll(world, istioRouter.wayBack(read(world), target, guard, original));
 
     expect(entries(world).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
-    expect(entries(sendAll(world, istio.restore(read(world), target, original, guard)))).toEqual(route);
+    expect(entries(sendAll(world, istioRouter.restore(read(world), target, original, guard)))).toEqual(route);
   });
 
   test('a weight that somebody gives to another of them during the rollout is not stable’s', () => {
@@ -203,7 +206,7 @@ describe('subsets of stable’s host', () => {
       mapEntries(objectAt(world, ref), (all) => [...all.slice(0, 2), v2(30)]),
     );
 
-    const home = sendAll(given, istio.wayBack(read(given), target, guard, originalOf(start)));
+    const home = sendAll(given, istioRouter.wayBack(read(given), target, guard, originalOf(start)));
 
     expect(entries(home)).toEqual([v1(100), to('checkout-canary', 0), v2(30)]);
   });
@@ -222,14 +225,14 @@ const found = (
   pods: readonly KubeObject[] = [],
   labels: Record<string, string> = {},
 ) => {
-  const [own] = istio.reads(target).filter(({ kind }) => kind === 'Deployment');
+  const [own] = istioRouter.reads(target).filter(({ kind }) => kind === 'Deployment');
   if (own === undefined || !('name' in own)) throw new Error('the Deployment is not read');
   const world = worldOf([
     { ref, object: serviceOf(ref, spec) },
     { ref: own, object: deployment(labels) },
   ]);
   const seen = { ...read(world), lists: new Map([['pods', pods]]) };
-  return istio.check(seen, target);
+  return istioRouter.check(seen, target);
 };
 
 describe('what surprises', () => {
@@ -275,7 +278,7 @@ describe('what istiod’s analysis says', () => {
   const message = (code: unknown, level = 'ERROR') => ({ type: { name: 'x', code }, level });
   const statusOf = (status: unknown) => {
     const world = worldOf([{ ref, object: { ...serviceOf(ref, { http: [{ route: [to('checkout')] }] }), status } }]);
-    return istio.check(read(world), target).map(lineOf);
+    return istioRouter.check(read(world), target).map(lineOf);
   };
 
   test('of a host that it does not know is a warning, with the code', () => {
@@ -348,7 +351,7 @@ describe('without `route`', () => {
       serviceOf(virtualService('broken'), { http: 7 }),
     ];
 
-    const names = istio.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
+    const names = istioRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
 
     expect(names).toEqual(['a', 'delegate']);
   });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { knative } from '../../src/routers/knative.ts';
-import { type Fields, fieldsOf } from '../../src/util/shape.ts';
+import { knativeRouter } from '../../src/routers/knative.ts';
+import { asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -13,11 +13,12 @@ import { mapWorld, withSpec } from './lists.ts';
 const worldWith = (traffic: unknown, metadata: object = {}): World =>
   worldOf([{ ref, object: serviceOf(traffic, { metadata }) }]);
 
-const isStables = (entry: Fields): boolean =>
+const isStables = (entry: UnknownRecord): boolean =>
   (entry['revisionName'] === STABLE && entry['tag'] !== 'prev') ||
   (entry['latestRevision'] === true && entry['percent'] !== 0);
-const isCanarys = ({ revisionName }: Fields): boolean => revisionName === CANARY;
-const sum = (entries: readonly Fields[]): number => entries.reduce((all, { percent }) => all + Number(percent), 0);
+const isCanarys = ({ revisionName }: UnknownRecord): boolean => revisionName === CANARY;
+const sum = (entries: readonly UnknownRecord[]): number =>
+  entries.reduce((all, { percent }) => all + Number(percent), 0);
 
 const isPercent = (percent: unknown): boolean =>
   percent === undefined || (Number.isInteger(percent) && Number(percent) >= 0 && Number(percent) <= 100);
@@ -43,7 +44,7 @@ const foreign = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
   const others = entriesOf(object).filter((entry) => !isCanarys(entry));
   const traffic = others.map((entry) => (isStables(entry) ? { tag: entry['tag'] } : entry));
-  return { metadata, spec: { ...fieldsOf(object['spec']), traffic } };
+  return { metadata, spec: { ...asRecord(object['spec']), traffic } };
 };
 
 const idle = (tag: string, index: number) =>
@@ -76,7 +77,7 @@ const broken: RouterFixture['broken'] = [
     'traffic that Knative is still moving',
     mapWorld(worldWith([LATEST]), (object) => ({
       ...object,
-      status: { ...fieldsOf(object['status']), traffic: [pin('checkout-00006', 70), pin(STABLE, 30)] },
+      status: { ...asRecord(object['status']), traffic: [pin('checkout-00006', 70), pin(STABLE, 30)] },
     })),
     'knative-traffic-moving',
     /\(checkout-00006 70%.*checkout-00007 30%\)/,
@@ -109,7 +110,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, traffic: readonly object[]): RouterFixture => ({
   title: `knative, ${title}`,
-  router: knative,
+  router: knativeRouter,
   target,
   written: [ref],
   world: worldWith(traffic),

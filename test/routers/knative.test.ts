@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectCache, refKey } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { knative } from '../../src/routers/knative.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectCache, toCacheKey } from '../../src/kube/objects/objects.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { knativeRouter } from '../../src/routers/knative.ts';
 import { objectAt, sendAll, worldOf } from '../conformance/world.ts';
 import {
   CANARY,
@@ -19,12 +19,12 @@ import {
   target,
 } from './ksvc.ts';
 
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const MARKS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
 const COMMITTED = { [guard.holder.key]: 'token-1' };
 
-const seen = (object: KubeObject): ObjectCache => ({ objects: new Map([[refKey(ref), object]]), lists: new Map() });
-const original = { [refKey(ref)]: [LATEST] };
+const seen = (object: KubeObject): ObjectCache => ({ objects: new Map([[toCacheKey(ref), object]]), lists: new Map() });
+const original = { [toCacheKey(ref)]: [LATEST] };
 
 /** What `restore` leaves of this traffic. */
 const restored = (
@@ -34,7 +34,7 @@ const restored = (
   before = original,
 ) => {
   const object = serviceOf(traffic, { ...told, metadata: { annotations } });
-  const world = sendAll(worldOf([{ ref, object }]), knative.restore(seen(object), target, before, guard));
+  const world = sendAll(worldOf([{ ref, object }]), knativeRouter.restore(seen(object), target, before, guard));
   return entriesOf(objectAt(world, ref));
 };
 
@@ -46,7 +46,7 @@ describe('putting spec.traffic back', () => {
   });
 
   test('names the new revision where the old one was named, with its tag', () => {
-    const before = { [refKey(ref)]: [pin(STABLE, 100, { tag: 'current' })] };
+    const before = { [toCacheKey(ref)]: [pin(STABLE, 100, { tag: 'current' })] };
     const now = [pin(STABLE, 0, { tag: 'current' }), pin(CANARY, 100)];
 
     expect(restored(now, COMMITTED, { template: NEW, created: CANARY, ready: CANARY }, before)).toEqual([
@@ -77,21 +77,24 @@ describe('traffic of a Service of Knative', () => {
       metadata: { annotations: MARKS },
     });
 
-    expect(knative.current(seen(object), target, original)).toEqual({ ok: true, value: weightOnly(10_000) });
-    const world = sendAll(worldOf([{ ref, object }]), knative.wayBack(seen(object), target, guard, original));
+    expect(knativeRouter.current(seen(object), target, original)).toEqual({
+      ok: true,
+      value: toWeightOnlyTraffic(10_000),
+    });
+    const world = sendAll(worldOf([{ ref, object }]), knativeRouter.wayBack(seen(object), target, guard, original));
     expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
   });
 
   test('without a share for the canary does not name it: a revision that is not ready would keep the list from its effect', () => {
     const object = serviceOf([pin(STABLE, 95), pin(CANARY, 5)], { metadata: { annotations: MARKS } });
-    const world = sendAll(worldOf([{ ref, object }]), knative.wayBack(seen(object), target, guard, original));
+    const world = sendAll(worldOf([{ ref, object }]), knativeRouter.wayBack(seen(object), target, guard, original));
 
     expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
   });
 
   test('all on the canary still names stable, which is not collected then', () => {
     const object = serviceOf([pin(STABLE, 50), pin(CANARY, 50)], { metadata: { annotations: MARKS } });
-    const planned = knative.plan(seen(object), target, weightOnly(10_000), guard, original);
+    const planned = knativeRouter.plan(seen(object), target, toWeightOnlyTraffic(10_000), guard, original);
     if (!planned.ok) throw new Error(planned.problem);
 
     expect(entriesOf(objectAt(sendAll(worldOf([{ ref, object }]), planned.value), ref))).toEqual([
@@ -103,11 +106,13 @@ describe('traffic of a Service of Knative', () => {
   test('is not in force while another revision has a part of it, and cannot be set then', () => {
     const object = serviceOf([pin(STABLE, 80), pin('checkout-00005', 10), pin(CANARY, 10)]);
 
-    expect(knative.current(seen(object), target, original)).toMatchObject({
+    expect(knativeRouter.current(seen(object), target, original)).toMatchObject({
       ok: false,
       problem: /another revision has 10%/,
     });
-    expect(knative.plan(seen(object), target, weightOnly(500), guard, original)).toMatchObject({ ok: false });
+    expect(knativeRouter.plan(seen(object), target, toWeightOnlyTraffic(500), guard, original)).toMatchObject({
+      ok: false,
+    });
   });
 
   test('waits for Knative in its own words', () => {
@@ -115,7 +120,7 @@ describe('traffic of a Service of Knative', () => {
       conditions: [condition('RoutesReady', 'Unknown', 'IngressNotConfigured', 'Ingress has not yet been reconciled.')],
     });
 
-    expect(knative.verify(seen(object), target, weightOnly(500), original)).toEqual({
+    expect(knativeRouter.verify(seen(object), target, toWeightOnlyTraffic(500), original)).toEqual({
       kind: 'pending',
       waitingFor: 'Knative to apply Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
     });

@@ -1,7 +1,7 @@
-import { REVISION } from '../../src/kube/objects/knative.ts';
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
+import { KNATIVE_REVISION_KIND } from '../../src/kube/objects/knative.ts';
+import { createObjectRef, type KubeObject, type ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { targetOf } from './routes.ts';
 
 // Services of Knative, told without the help of the adapters.
@@ -14,7 +14,7 @@ export const ref: ObjectRef = {
   name: 'checkout',
 };
 export const [STABLE, CANARY] = ['checkout-00007', 'checkout-00008'];
-export const revisionRef = (name: string): ObjectRef => objectRef(REVISION, 'shop', name);
+export const revisionRef = (name: string): ObjectRef => createObjectRef(KNATIVE_REVISION_KIND, 'shop', name);
 
 const templateWith = (image: string) => ({
   metadata: { annotations: { 'autoscaling.knative.dev/max-scale': '10' } },
@@ -54,12 +54,12 @@ export interface Told {
   readonly metadata?: object;
 }
 
-export const entriesOf = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['traffic']).map(fieldsOf);
+export const entriesOf = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['traffic']).map(asRecord);
 
 /** Its controllers have seen the present generation. */
 export const settled = (object: KubeObject, told: Told = {}): KubeObject => {
-  const before = fieldsOf(object['status']);
+  const before = asRecord(object['status']);
   const ready = told.ready ?? before['latestReadyRevisionName'] ?? STABLE;
   return {
     ...object,

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { meshHttpRoute, meshTcpRoute } from '../../e2e/schemas/kuma.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { kuma } from '../../src/routers/kuma.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { kumaRouter } from '../../src/routers/kuma.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -35,17 +35,17 @@ const foreign = (object: KubeObject): unknown => {
       .filter((one) => !isCanary(one))
       .map((one) => {
         const copies = isStable(one) ? refs.filter((other) => isCanary(other) && sameForm(one, other)) : [];
-        return { ...fieldsOf(one), weight: total([one, ...copies]) / (total(refs) || 1) };
+        return { ...asRecord(one), weight: total([one, ...copies]) / (total(refs) || 1) };
       }),
   );
   return { ...parts, metadata };
 };
 const sameForm = (one: unknown, other: unknown): boolean =>
-  fieldsOf(one)['port'] === fieldsOf(other)['port'] &&
-  (fieldsOf(one)['labels'] === undefined) === (fieldsOf(other)['labels'] === undefined);
+  asRecord(one)['port'] === asRecord(other)['port'] &&
+  (asRecord(one)['labels'] === undefined) === (asRecord(other)['labels'] === undefined);
 
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
-const weighted = (weight: number | undefined): Fields => (weight === undefined ? {} : { weight });
+const weighted = (weight: number | undefined): UnknownRecord => (weight === undefined ? {} : { weight });
 const foreignArbitrary = fc
   .tuple(fc.constantFrom('search', 'legacy'), fc.constantFrom(byName, byTag, byLabels), weightArbitrary)
   .map(([name, form, weight]) => form(name, weighted(weight)));
@@ -61,8 +61,8 @@ const rulesArbitrary = fc.array(
 
 const search = toOf([ruleOf([byName('search')])], 'search');
 const elsewhere = (object: KubeObject): KubeObject => {
-  const spec = fieldsOf(object['spec']);
-  return { ...object, spec: { ...spec, to: [search, ...listOf(spec['to'])] } };
+  const spec = asRecord(object['spec']);
+  return { ...object, spec: { ...spec, to: [search, ...asArray(spec['to'])] } };
 };
 
 const broken: RouterFixture['broken'] = [
@@ -137,7 +137,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, to: readonly unknown[], ref = meshRoute()): RouterFixture => ({
   title: `kuma, ${title}`,
-  router: kuma,
+  router: kumaRouter,
   target: targetOf([ref], { router: 'kuma' }),
   written: [ref],
   world: worldWith(to, ref),

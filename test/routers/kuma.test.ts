@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { kuma } from '../../src/routers/kuma.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, toCacheKey } from '../../src/kube/objects/objects.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { kumaRouter } from '../../src/routers/kuma.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, seenOf, sendAll, type World, worldOf } from '../conformance/world.ts';
 import {
@@ -21,21 +21,27 @@ import { targetOf } from './routes.ts';
 
 const ref = meshRoute();
 const target = targetOf([ref], { router: 'kuma' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const claimed = (world: World): World => {
   const object = objectAt(world, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
-  return new Map(world).set(refKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
+  return new Map(world).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const read = (world: World) => seenOf(world, kuma.reads(target));
+const read = (world: World) => seenOf(world, kumaRouter.reads(target));
 const set = (world: World, weight: number): World => {
-  const result = kuma.plan(read(world), target, weightOnly(weight), guard, kuma.original(read(world), target));
+  const result = kumaRouter.plan(
+    read(world),
+    target,
+    toWeightOnlyTraffic(weight),
+    guard,
+    kumaRouter.original(read(world), target),
+  );
   if (!result.ok) throw new Error(result.problem);
   return sendAll(world, result.value);
 };
 const refsAfter = (entry: unknown): readonly unknown[] =>
   allRules(objectAt(set(claimed(worldWith([toOf([ruleOf([entry])])])), 1000), ref)).flatMap(refsOf);
-const check = (object: KubeObject) => kuma.check(read(worldOf([{ ref, object }])), target).map(lineOf);
+const check = (object: KubeObject) => kumaRouter.check(read(worldOf([{ ref, object }])), target).map(lineOf);
 const plain = [toOf([ruleOf([byName('checkout')])])];
 
 describe('an entry for the canary', () => {
@@ -90,7 +96,7 @@ describe('rules without backends', () => {
   test('are refused with what to write', () => {
     const world = worldOf([{ ref, object: routeOf([toOf([ruleOf([byName('checkout')]), empty])]) }]);
 
-    expect(kuma.check(read(world), target).map(({ advice }) => advice)).toEqual([
+    expect(kumaRouter.check(read(world), target).map(({ advice }) => advice)).toEqual([
       'Add `backendRefs: [{ kind: MeshService, name: checkout, namespace: shop, port: PORT }]`.',
     ]);
   });
@@ -107,7 +113,7 @@ test('TCP connections that are open stay, which is said', () => {
   const to = targetOf([tcp], { router: 'kuma' });
   const world = worldWith([toOf([{ default: { backendRefs: [byName('checkout')] } }])], tcp);
 
-  expect(kuma.check(seenOf(world, kuma.reads(to)), to).map(lineOf)).toEqual([
+  expect(kumaRouter.check(seenOf(world, kumaRouter.reads(to)), to).map(lineOf)).toEqual([
     expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/),
   ]);
 });
@@ -115,8 +121,8 @@ test('TCP connections that are open stay, which is said', () => {
 test('nothing tells that the proxies have a weight, so the settle time is waited', () => {
   const written = set(claimed(worldWith(plain)), 1000);
 
-  expect(kuma.verify(read(written), target, weightOnly(1000))).toEqual({ kind: 'reached', rung: 'V0' });
-  expect(kuma.abilities).toMatchObject({ rung: 'V0', settleMs: 15_000 });
+  expect(kumaRouter.verify(read(written), target, toWeightOnlyTraffic(1000))).toEqual({ kind: 'reached', rung: 'V0' });
+  expect(kumaRouter.abilities).toMatchObject({ rung: 'V0', settleMs: 15_000 });
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { type Placed, type World, worldOf } from '../conformance/world.ts';
 
 // How the objects of a router split traffic, told without the help of its adapter: as lists of Services with weights.
@@ -64,7 +64,7 @@ export const foreignBy =
 
 export const withSpec = (object: KubeObject, changes: Readonly<Record<string, unknown>>): KubeObject => ({
   ...object,
-  spec: { ...fieldsOf(object['spec']), ...changes },
+  spec: { ...asRecord(object['spec']), ...changes },
 });
 
 export const withAnnotations = (object: KubeObject, annotations: Readonly<Record<string, string>>): KubeObject => ({

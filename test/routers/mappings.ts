@@ -1,6 +1,6 @@
-import { MARK_PREFIX } from '../../src/kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 
 // Mappings of Emissary, for tests. Nothing here asks the adapter anything.
@@ -39,11 +39,11 @@ export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
   ...content,
   labels: metadata.labels ?? {},
   annotations: Object.fromEntries(
-    Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MARK_PREFIX)),
+    Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith(ANNOTATION_PREFIX)),
   ),
 });
 
-const specOf = (object: KubeObject) => fieldsOf(object['spec']);
+const specOf = (object: KubeObject) => asRecord(object['spec']);
 const matchOf = (object: KubeObject): string => {
   const { service: _s, weight: _w, stats_name: _n, add_linkerd_headers: _l, ...match } = specOf(object);
   return JSON.stringify(match);

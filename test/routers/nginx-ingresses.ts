@@ -1,6 +1,6 @@
-import { MARK_PREFIX } from '../../src/kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 
 // Ingresses as ingress-nginx reads them, for tests. Nothing here asks the adapter anything.
@@ -57,7 +57,7 @@ export const untouched = ({ metadata, ...content }: KubeObject): unknown => ({
   name: metadata.name,
   labels: metadata.labels ?? {},
   annotations: Object.fromEntries(
-    Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MARK_PREFIX)),
+    Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith(ANNOTATION_PREFIX)),
   ),
 });
 
@@ -67,12 +67,12 @@ interface Location {
 }
 
 const locationsOf = (object: KubeObject): readonly Location[] =>
-  listOf(fieldsOf(object['spec'])['rules']).flatMap((one) =>
-    listOf(fieldsOf(fieldsOf(one)['http'])['paths']).map((entry) => {
-      const { path: value, pathType, backend } = fieldsOf(entry);
+  asArray(asRecord(object['spec'])['rules']).flatMap((one) =>
+    asArray(asRecord(asRecord(one)['http'])['paths']).map((entry) => {
+      const { path: value, pathType, backend } = asRecord(entry);
       return {
-        key: JSON.stringify([fieldsOf(one)['host'] ?? '', value, pathType]),
-        service: fieldsOf(fieldsOf(backend)['service'])['name'],
+        key: JSON.stringify([asRecord(one)['host'] ?? '', value, pathType]),
+        service: asRecord(asRecord(backend)['service'])['name'],
       };
     }),
   );

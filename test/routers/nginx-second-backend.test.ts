@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
@@ -20,8 +20,8 @@ const OLDER = { creationTimestamp: '2026-01-01T00:00:00Z' };
 const NEWER = { creationTimestamp: '2026-01-03T00:00:00Z' };
 
 const found = (...objects: readonly KubeObject[]) =>
-  nginx
-    .check(seenOf(ingressWorld(...objects), nginx.reads(target)), target)
+  nginxRouter
+    .check(seenOf(ingressWorld(...objects), nginxRouter.reads(target)), target)
     .filter(({ rule }) => rule !== 'router-end-of-life');
 
 describe('hashing by a value of the request', () => {
@@ -151,5 +151,5 @@ test("an Ingress of F5's controller is told to be another's, with what works the
   const annotations = { 'nginx.org/proxy-connect-timeout': '30s' };
   const object = ingressOf(ingress(), [rule('shop.example', path('checkout'))], { annotations });
 
-  expect(nginx.others?.(object)).toMatchObject({ wayOut: expect.stringContaining('virtualserver/NAME') });
+  expect(nginxRouter.others?.(object)).toMatchObject({ wayOut: expect.stringContaining('virtualserver/NAME') });
 });

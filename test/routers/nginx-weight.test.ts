@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, refKey } from '../../src/kube/objects/objects.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, toCacheKey } from '../../src/kube/objects/objects.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, type World, write } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
 import { targetOf } from './routes.ts';
 
 const target = targetOf([ingress()], { router: 'nginx' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const made = ingress('checkout-canary');
-const driver = driverOf({ router: nginx, target, written: [made], kept: target.routes } as never, guard);
+const driver = driverOf({ router: nginxRouter, target, written: [made], kept: target.routes } as never, guard);
 
 const plain = (more: Parameters<typeof ingressOf>[2] = {}): KubeObject =>
   ingressOf(ingress(), [rule('shop.example', path('checkout'))], more);
@@ -69,10 +69,10 @@ describe('a rollout that the action before this one left open, with a total at e
 
   test('is read as it was meant, and told nothing', () => {
     expect(driver.share(open, original)).toBe(500);
-    expect(nginx.verify(driver.read(open), target, { canary: 500, cohort: null, mirror: 0 })).toMatchObject({
+    expect(nginxRouter.verify(driver.read(open), target, { canary: 500, cohort: null, mirror: 0 })).toMatchObject({
       kind: 'reached',
     });
-    expect(nginx.check(driver.read(open), target, original)).toEqual([]);
+    expect(nginxRouter.check(driver.read(open), target, original)).toEqual([]);
   });
 
   test('goes on in whole percents', () => {
@@ -83,7 +83,7 @@ describe('a rollout that the action before this one left open, with a total at e
   test('goes back at once, by us and by the watchdog, and leaves nothing behind', () => {
     expect(held(driver.back(open, original))).toEqual(['0', '1000']);
     expect(driver.share(driver.back(open, original), original)).toBe(0);
-    const [late] = nginx.returns(driver.read(open), target, guard);
+    const [late] = nginxRouter.returns(driver.read(open), target, guard);
     expect(late && held(send(open, late) ?? open)).toEqual(['0', '1000']);
     const restored = driver.restore(driver.back(open, original), original);
     expect(driver.read(restored).objects.get('networking.k8s.io/v1/Ingress/shop/checkout-canary')).toBeNull();
@@ -108,9 +108,9 @@ describe('weights in tenths of a percent', () => {
   };
   const coarser = (object: KubeObject, found: KubeObject | null = null) => {
     const seen = driver.read(ingressWorld(object));
-    const [ref] = nginx.hints?.(seen, target) ?? [];
-    const objects = new Map([...seen.objects, ...(ref === undefined ? [] : [[refKey(ref), found] as const])]);
-    return nginx.coarser?.({ ...seen, objects }, target)?.granularity ?? null;
+    const [ref] = nginxRouter.hints?.(seen, target) ?? [];
+    const objects = new Map([...seen.objects, ...(ref === undefined ? [] : [[toCacheKey(ref), found] as const])]);
+    return nginxRouter.coarser?.({ ...seen, objects }, target)?.granularity ?? null;
   };
 
   test.each([

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -175,7 +175,7 @@ const oneBackend = (worldWith: (annotations: Record<string, string>) => World): 
 });
 
 const base = {
-  router: nginx,
+  router: nginxRouter,
   weights,
   faults: faultsIn,
   settle: (world) => world,

@@ -1,31 +1,31 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { ingress, ingressOf, ingressWorld, NGINX, path, rule } from './nginx-ingresses.ts';
 import { targetOf } from './routes.ts';
 
 const target = targetOf([ingress()], { router: 'nginx' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const made = ingress('checkout-canary');
 const ours = [rule('shop.example', path('checkout'))];
 const plain = (more: Parameters<typeof ingressOf>[2] = {}, rules: readonly unknown[] = ours): KubeObject =>
   ingressOf(ingress(), rules, more);
 
 const driver = (to: Target = target) =>
-  driverOf({ router: nginx, target: to, written: [made], kept: to.routes } as never, guard);
+  driverOf({ router: nginxRouter, target: to, written: [made], kept: to.routes } as never, guard);
 const started = (object: KubeObject, weight = 0) => {
   const { world, original } = driver().start(ingressWorld(object));
   return { world: driver().set(world, weight, original), original };
 };
 const madeFrom = (object: KubeObject): KubeObject => objectAt(started(object).world, made);
 const annotationsOf = (object: KubeObject) => object.metadata.annotations ?? {};
-const check = (world: World, original?: Parameters<typeof nginx.check>[2]) =>
-  nginx.check(driver().read(world), target, original);
+const check = (world: World, original?: Parameters<typeof nginxRouter.check>[2]) =>
+  nginxRouter.check(driver().read(world), target, original);
 const messages = (world: World, severity: 'error' | 'warning') =>
   check(world)
     .filter((finding) => finding.severity === severity)
@@ -51,7 +51,7 @@ describe("the canary's Ingress", () => {
       ]),
     );
 
-    expect(fieldsOf(object['spec'])['rules']).toEqual([
+    expect(asRecord(object['spec'])['rules']).toEqual([
       rule('a.example', path('checkout-canary', '/pay', { name: 'http' }, 'Exact')),
     ]);
   });
@@ -59,8 +59,8 @@ describe("the canary's Ingress", () => {
   test('names a certificate that nobody has: Traefik before 3.7 passes it over, and would split by no weight', () => {
     const spec = { tls: [{ hosts: ['shop.example'], secretName: 'shop' }] };
 
-    expect(fieldsOf(madeFrom(plain())['spec'])['tls']).toEqual([{ secretName: 'canary-rollout-none' }]);
-    expect(fieldsOf(madeFrom(plain({ spec }))['spec'])['tls']).toEqual([{ secretName: 'canary-rollout-none' }]);
+    expect(asRecord(madeFrom(plain())['spec'])['tls']).toEqual([{ secretName: 'canary-rollout-none' }]);
+    expect(asRecord(madeFrom(plain({ spec }))['spec'])['tls']).toEqual([{ secretName: 'canary-rollout-none' }]);
   });
 
   test('has only the annotations of the upstream', () => {
@@ -117,7 +117,7 @@ describe("the canary's Ingress", () => {
   ] as const)('has the class by %s', (_name, more, field, annotation) => {
     const object = madeFrom(plain(more));
 
-    expect(fieldsOf(object['spec'])['ingressClassName']).toBe(field);
+    expect(asRecord(object['spec'])['ingressClassName']).toBe(field);
     expect(annotationsOf(object)['kubernetes.io/ingress.class']).toBe(annotation);
   });
 
@@ -145,8 +145,8 @@ describe("the canary's Ingress", () => {
   });
 
   test('is named after the Ingress where that is not called like the Service', () => {
-    expect(nginx.creates?.(targetOf([ingress('shop')]))).toEqual([ingress('shop-checkout-canary')]);
-    expect(nginx.creates?.(targetOf([ingress('x'.repeat(253))]))?.[0]?.name).toHaveLength(253);
+    expect(nginxRouter.creates?.(targetOf([ingress('shop')]))).toEqual([ingress('shop-checkout-canary')]);
+    expect(nginxRouter.creates?.(targetOf([ingress('x'.repeat(253))]))?.[0]?.name).toHaveLength(253);
   });
 });
 
@@ -190,16 +190,16 @@ describe('what others do meanwhile', () => {
   ] as const)('a copy that has %s gets no traffic', (_name, more, annotations, ingressClassName) => {
     const { world, original } = started(plain(more));
     const object = objectAt(annotate(world, annotations), made);
-    const spec = { ...fieldsOf(object['spec']), ingressClassName };
+    const spec = { ...asRecord(object['spec']), ingressClassName };
     const other = write(world, made, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
     const want = { canary: 2000, cohort: null, mirror: 0 };
 
-    expect(nginx.plan(driver().read(other), target, want, guard, original)).toMatchObject({
+    expect(nginxRouter.plan(driver().read(other), target, want, guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('A different controller may serve it'),
     });
     for (const request of driver().planned(world, 2000, original)) expect(send(other, request)).toBeNull();
-    expect(nginx.verify(driver().read(other), target, { ...want, canary: 0 })).toMatchObject({ kind: 'refused' });
+    expect(nginxRouter.verify(driver().read(other), target, { ...want, canary: 0 })).toMatchObject({ kind: 'refused' });
   });
 
   test('a rule that leads elsewhere stops the raising, and not the way back', () => {
@@ -211,7 +211,7 @@ describe('what others do meanwhile', () => {
     const want = { canary: 2000, cohort: null, mirror: 0 };
 
     expect(driver().share(moved, original)).toMatch(/shop\.example\/ no longer routes to Service checkout/);
-    expect(nginx.plan(driver().read(moved), target, want, guard, original)).toMatchObject({ ok: false });
+    expect(nginxRouter.plan(driver().read(moved), target, want, guard, original)).toMatchObject({ ok: false });
     expect(annotationsOf(objectAt(driver().back(moved, original), made))[`${NGINX}canary-weight`]).toBe('0');
   });
 
@@ -251,7 +251,8 @@ describe('what others do meanwhile', () => {
 });
 
 describe('an Ingress that does not show whose it is', () => {
-  const told = (ingressClassName: string) => nginx.others?.(ingressOf(ingress(), [], { spec: { ingressClassName } }));
+  const told = (ingressClassName: string) =>
+    nginxRouter.others?.(ingressOf(ingress(), [], { spec: { ingressClassName } }));
 
   test('is told by the class, with the way on where its controller is known', () => {
     expect(told('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
@@ -268,7 +269,7 @@ describe('an Ingress whose class says nothing', () => {
     const object = ingressOf(ingress(), [rule('one.example', path('checkout'))], { spec: { ingressClassName } });
     return { ...object, metadata: { ...object.metadata, managedFields } } as KubeObject;
   };
-  const found = (object: KubeObject) => nginx.candidates([object], { namespace: 'shop', name: 'checkout' });
+  const found = (object: KubeObject) => nginxRouter.candidates([object], { namespace: 'shop', name: 'checkout' });
 
   test('is known by the program that wrote its address', () => {
     expect(found(servedBy('nginx-ingress-controller', 'public'))).toHaveLength(1);
@@ -279,7 +280,7 @@ describe('an Ingress whose class says nothing', () => {
 
   test('is refused where that is Traefik, which would take the canary’s for a second rule', () => {
     expect(found(servedBy('traefik'))).toEqual([]);
-    expect(nginx.others?.(servedBy('traefik'))?.whose).toMatch(/^is served by Traefik, which does not support/);
+    expect(nginxRouter.others?.(servedBy('traefik'))?.whose).toMatch(/^is served by Traefik, which does not support/);
     expect(messages(ingressWorld(servedBy('traefik')), 'error')).toEqual([
       expect.stringMatching(/nginx-other-controller .*Traefik/),
     ]);
@@ -336,7 +337,7 @@ describe('the check', () => {
 
 describe('finding the Ingress', () => {
   const found = (more: Parameters<typeof ingressOf>[2], rules = ours) =>
-    nginx.candidates([ingressOf(ingress(), rules, more)], { namespace: 'shop', name: 'checkout' }).length;
+    nginxRouter.candidates([ingressOf(ingress(), rules, more)], { namespace: 'shop', name: 'checkout' }).length;
 
   test.each([
     ['a class of nginx', {}, 1],

@@ -1,5 +1,5 @@
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, type World } from '../conformance/world.ts';
 import { httpRoute, routeOf, routesWorld } from './routes.ts';
@@ -8,14 +8,14 @@ import { entriesOf, rulesOf, to, virtualService, worldWith } from './virtual-ser
 // What routes of the Gateway API and of Istio say of a Service that is served alone, and where that goes beside the canary.
 
 const entryIn = (entries: readonly unknown[], named: (entry: unknown) => unknown, service: string, field: string) =>
-  fieldsOf(entries.find((entry) => named(entry) === service))[field] ?? null;
+  asRecord(entries.find((entry) => named(entry) === service))[field] ?? null;
 
 const untouched = (source: string): Fares => ({ how: 'not touched', source });
 
 // --- Gateway API ------------------------------------------------------------------------
 
 const HTTP_TYPES = 'sigs.k8s.io/gateway-api v1.5.1, apis/v1/httproute_types.go';
-/** What hangs on a Service is no part of a route: `gatewayPolicies` refuses it where the canary's Service lacks it. */
+/** What hangs on a Service is no part of a route: `gatewayPoliciesCheck` refuses it where the canary's Service lacks it. */
 const ON_THE_SERVICE = 'src/rules/policies/services.ts refuses policies that only the Service of stable has';
 
 const httpRef: ObjectRef = httpRoute();
@@ -25,7 +25,7 @@ const httpWorld = (rule: object, entry: object = {}): World =>
     object: routeOf(httpRef, [{ backendRefs: [{ name: 'checkout', port: 80, ...entry }], ...rule }]),
   });
 const backendsIn = (world: World): readonly unknown[] =>
-  listOf(fieldsOf(listOf(fieldsOf(objectAt(world, httpRef)['spec'])['rules'])[0])['backendRefs']);
+  asArray(asRecord(asArray(asRecord(objectAt(world, httpRef)['spec'])['rules'])[0])['backendRefs']);
 
 export const httpRouteSettings: OneBackend = {
   authentication: untouched(`${HTTP_TYPES}, HTTPRouteRule.Filters (ExternalAuth)`),
@@ -33,7 +33,7 @@ export const httpRouteSettings: OneBackend = {
     how: 'with each backend',
     source: `${HTTP_TYPES}, HTTPBackendRef.Filters`,
     world: httpWorld({}, { filters: [{ type: 'URLRewrite', urlRewrite: { hostname: 'checkout.internal' } }] }),
-    read: (world, service) => entryIn(backendsIn(world), (entry) => fieldsOf(entry)['name'], service, 'filters'),
+    read: (world, service) => entryIn(backendsIn(world), (entry) => asRecord(entry)['name'], service, 'filters'),
   },
   stickiness: {
     how: 'warned of',
@@ -64,7 +64,7 @@ export const virtualServiceSettings: OneBackend = {
     world: worldWith({ http: [{ route: [{ ...to('checkout'), headers: { request: { set: { 'x-team': 'a' } } } }] }] }),
     read: (world, service) => {
       const [rule] = rulesOf(objectAt(world, virtualService()));
-      const hostOf = (entry: unknown): unknown => fieldsOf(fieldsOf(entry)['destination'])['host'];
+      const hostOf = (entry: unknown): unknown => asRecord(asRecord(entry)['destination'])['host'];
       return entryIn(entriesOf(rule), hostOf, service, 'headers');
     },
   },

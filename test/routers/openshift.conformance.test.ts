@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { openshift } from '../../src/routers/openshift.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { openshiftRouter } from '../../src/routers/openshift.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -28,28 +28,28 @@ const ref = (name = 'checkout'): ObjectRef => ({
   name,
 });
 
-const alternatesOf = (object: KubeObject): readonly unknown[] => listOf(fieldsOf(object['spec'])['alternateBackends']);
-const entriesOf = (object: KubeObject): readonly unknown[] => [fieldsOf(object['spec'])['to'], ...alternatesOf(object)];
+const alternatesOf = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['alternateBackends']);
+const entriesOf = (object: KubeObject): readonly unknown[] => [asRecord(object['spec'])['to'], ...alternatesOf(object)];
 
 const reading: Reading = {
   kind: 'Route',
   lists: (object) => [
     entriesOf(object).map((entry) => {
-      const { name, weight, ...rest } = fieldsOf(entry);
+      const { name, weight, ...rest } = asRecord(entry);
       return { name: String(name), weight: typeof weight === 'number' ? weight : 100, rest };
     }),
   ],
   blank: (object) => {
-    const { to: _to, alternateBackends: _alternates, ...spec } = fieldsOf(object['spec']);
+    const { to: _to, alternateBackends: _alternates, ...spec } = asRecord(object['spec']);
     return { ...object, spec };
   },
 };
 
 /** What the API server fills in, and that it keeps no empty list. */
 const defaulted = (object: KubeObject): KubeObject => {
-  const fill = (entry: unknown) => ({ kind: 'Service', weight: 100, ...fieldsOf(entry) });
-  const { to, alternateBackends, ...spec } = fieldsOf(object['spec']);
-  const list = listOf(alternateBackends).map(fill);
+  const fill = (entry: unknown) => ({ kind: 'Service', weight: 100, ...asRecord(entry) });
+  const { to, alternateBackends, ...spec } = asRecord(object['spec']);
+  const list = asArray(alternateBackends).map(fill);
   return { ...object, spec: { ...spec, to: fill(to), ...(list.length === 0 ? {} : { alternateBackends: list }) } };
 };
 
@@ -222,7 +222,7 @@ const oneBackendOf = (object: KubeObject): OneBackend => ({
 
 const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
   title: `openshift, ${title}`,
-  router: openshift,
+  router: openshiftRouter,
   target: targetOf([ref()], { router: 'openshift' }),
   written: [ref()],
   world: worldOfRoutes(object),

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { openshift } from '../../src/routers/openshift.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { openshiftRouter } from '../../src/routers/openshift.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World, write } from '../conformance/world.ts';
 import { objectFor, withAnnotations, withSpec, worldWith } from './lists.ts';
@@ -16,8 +16,8 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = targetOf([ref], { router: 'openshift' });
-const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
-const driver = driverOf({ router: openshift, target, written: [ref] } as never, guard);
+const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const driver = driverOf({ router: openshiftRouter, target, written: [ref] } as never, guard);
 
 const to = (name: string, weight = 100) => ({ kind: 'Service', name, weight });
 const COOKIES_OFF = { 'haproxy.router.openshift.io/disable_cookies': 'true' };
@@ -42,9 +42,9 @@ const bare = (now: World): World => {
   const { generation: _generation, ...metadata } = object.metadata;
   return world({ ...object, metadata });
 };
-const specOf = (now: World) => fieldsOf(objectAt(now, ref)['spec']);
+const specOf = (now: World) => asRecord(objectAt(now, ref)['spec']);
 const messages = (object: KubeObject): string =>
-  openshift
+  openshiftRouter
     .check(driver.read(world(object)), target)
     .map(lineOf)
     .join('\n');
@@ -107,7 +107,7 @@ describe('what a second Service would break is refused before the start', () => 
   const LEASTCONN = { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'leastconn' };
   const reencrypt = (tls: object = {}): KubeObject =>
     withSpec(route('reencrypt'), { tls: { termination: 'reencrypt', ...tls } });
-  const found = (object: KubeObject) => openshift.check(driver.read(world(object)), target);
+  const found = (object: KubeObject) => openshiftRouter.check(driver.read(world(object)), target);
 
   test('reencrypt without a CA: the certificate of the canary names another Service', () => {
     expect(found(reencrypt())).toEqual([
@@ -154,9 +154,9 @@ describe('what a second Service would break is refused before the start', () => 
     const { world: start, original } = driver.start(world(object));
     const now = driver.set(start, 500, original);
 
-    expect(openshift.check(driver.read(now), target, original)).toEqual([]);
+    expect(openshiftRouter.check(driver.read(now), target, original)).toEqual([]);
     expect(driver.share(driver.set(now, 2000, original), original)).toBe(2000);
-    expect(specOf(driver.restore(driver.back(now, original), original))).toEqual(fieldsOf(object['spec']));
+    expect(specOf(driver.restore(driver.back(now, original), original))).toEqual(asRecord(object['spec']));
   });
 });
 
@@ -188,7 +188,7 @@ describe('what is written', () => {
   test('a way back from before somebody added an alternate is refused: it would take that one out too', () => {
     const { world: start, original } = driver.start(world(route()));
     const now = driver.set(start, 3000, original);
-    const back = openshift.returns(driver.read(now), target, guard);
+    const back = openshiftRouter.returns(driver.read(now), target, guard);
     const alternateBackends = [to('checkout-canary', 30), to('other', 50)];
     const added = write(now, ref, withSpec(objectAt(now, ref), { alternateBackends }));
 
@@ -228,8 +228,8 @@ describe('what is written', () => {
     const other = withSpec(route(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
 
     expect(messages(other)).toMatch(/route-no-stable-backend .*Service checkout/);
-    expect(openshift.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
-    expect(openshift.candidates([route()], { namespace: 'other', name: 'checkout' })).toEqual([]);
+    expect(openshiftRouter.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(openshiftRouter.candidates([route()], { namespace: 'other', name: 'checkout' })).toEqual([]);
   });
 });
 

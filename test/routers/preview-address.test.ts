@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { alb } from '../../src/routers/alb/alb.ts';
-import { apisix } from '../../src/routers/apisix.ts';
-import { contour } from '../../src/routers/contour.ts';
-import { emissary } from '../../src/routers/emissary.ts';
-import { f5 } from '../../src/routers/f5/f5.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
-import { gloo } from '../../src/routers/gloo.ts';
-import { istio } from '../../src/routers/istio/istio.ts';
-import { kuma } from '../../src/routers/kuma.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import type { Fields } from '../../src/util/shape.ts';
+import { albRouter } from '../../src/routers/alb/alb.ts';
+import { apisixRouter } from '../../src/routers/apisix.ts';
+import { contourRouter } from '../../src/routers/contour.ts';
+import { emissaryRouter } from '../../src/routers/emissary.ts';
+import { f5Router } from '../../src/routers/f5/f5.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
+import { glooRouter } from '../../src/routers/gloo.ts';
+import { istioRouter } from '../../src/routers/istio/istio.ts';
+import { kumaRouter } from '../../src/routers/kuma.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import type { UnknownRecord } from '../../src/util/shape.ts';
 import { ALONE, withAction } from './alb-ingresses.ts';
 import { ingressOf, pathTo } from './ingresses.ts';
 import { objectFor } from './lists.ts';
@@ -24,15 +24,15 @@ const group = { backends: [{ name: 'app', type: 'service', serviceName: 'checkou
 const action = { pass: 'app' };
 
 /** Each leads `shop.example/pay` to the Service. */
-const ROUTES: readonly (readonly [router: TrafficRouter, apiVersion: string, kind: string, spec: Fields])[] = [
+const ROUTES: readonly (readonly [router: TrafficRouter, apiVersion: string, kind: string, spec: UnknownRecord])[] = [
   [
-    gatewayApi,
+    gatewayApiRouter,
     'gateway.networking.k8s.io/v1',
     'HTTPRoute',
     { hostnames: ['shop.example'], rules: [{ matches: [{ path: { value: '/pay' } }], backendRefs: [entry] }] },
   ],
   [
-    istio,
+    istioRouter,
     'networking.istio.io/v1',
     'VirtualService',
     {
@@ -41,38 +41,43 @@ const ROUTES: readonly (readonly [router: TrafficRouter, apiVersion: string, kin
     },
   ],
   [
-    traefik,
+    traefikRouter,
     'traefik.io/v1alpha1',
     'IngressRoute',
     { routes: [{ match: 'Host(`shop.example`) && PathPrefix(`/pay`)', services: [entry] }] },
   ],
   [
-    contour,
+    contourRouter,
     'projectcontour.io/v1',
     'HTTPProxy',
     { virtualhost: { fqdn: 'shop.example' }, routes: [{ conditions: [{ prefix: '/pay' }], services: [entry] }] },
   ],
   [
-    f5,
+    f5Router,
     'k8s.nginx.org/v1',
     'VirtualServer',
     { host: 'shop.example', upstreams: [{ name: 'app', service: 'checkout' }], routes: [{ path: '= /pay', action }] },
   ],
   [
-    apisix,
+    apisixRouter,
     'apisix.apache.org/v2',
     'ApisixRoute',
     { http: [{ match: { hosts: ['shop.example'], paths: ['/pay*'] }, backends: [{ serviceName: 'checkout' }] }] },
   ],
-  [emissary, 'getambassador.io/v3alpha1', 'Mapping', { hostname: 'shop.example', prefix: '/pay', service: 'checkout' }],
   [
-    gloo,
+    emissaryRouter,
+    'getambassador.io/v3alpha1',
+    'Mapping',
+    { hostname: 'shop.example', prefix: '/pay', service: 'checkout' },
+  ],
+  [
+    glooRouter,
     'gateway.solo.io/v1',
     'VirtualService',
     { virtualHost: { domains: ['shop.example'], routes: [{ matchers: [{ prefix: '/pay' }], routeAction: kube }] } },
   ],
   [
-    skipper,
+    skipperRouter,
     'zalando.org/v1',
     'RouteGroup',
     { ...group, hosts: ['shop.example'], routes: [{ path: '/pay', backends: [{ backendName: 'app' }] }] },
@@ -99,9 +104,9 @@ describe('the address at which testers meet the preview', () => {
       metadata,
     };
 
-    expect(nginx.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
-    expect(skipper.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
-    expect(alb.preview?.address(byAction, 'checkout')).toBe('shop.example/');
+    expect(nginxRouter.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
+    expect(skipperRouter.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
+    expect(albRouter.preview?.address(byAction, 'checkout')).toBe('shop.example/');
   });
 
   test('is not known for calls inside a mesh, nor for a host that stands for many', () => {
@@ -111,7 +116,9 @@ describe('the address at which testers meet the preview', () => {
       service: 'a',
     });
 
-    expect(kuma.preview?.address(objectFor(refOf('kuma.io/v1alpha1', 'MeshHTTPRoute'), {}), 'checkout')).toBeNull();
-    expect(emissary.preview?.address(mapping, 'a')).toBeNull();
+    expect(
+      kumaRouter.preview?.address(objectFor(refOf('kuma.io/v1alpha1', 'MeshHTTPRoute'), {}), 'checkout'),
+    ).toBeNull();
+    expect(emissaryRouter.preview?.address(mapping, 'a')).toBeNull();
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
 import type { Cohort } from '../../src/rollout/model/traffic.ts';
-import { alb } from '../../src/routers/alb/alb.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { albRouter } from '../../src/routers/alb/alb.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { ALONE, forward, withAction } from './alb-ingresses.ts';
 import { annotated, ingressOf, ingressRef, pathTo } from './ingresses.ts';
@@ -14,15 +14,15 @@ const PREVIEW = forward([{ serviceName: 'preview-checkout', servicePort: 80, wei
 const ref = ingressRef();
 
 const opened = (object: KubeObject, cohort: Cohort = HEADER): KubeObject =>
-  objectAt(openedWorld({ router: alb, ref, object, cohort }), ref);
+  objectAt(openedWorld({ router: albRouter, ref, object, cohort }), ref);
 const asks = (httpHeaderName: string, ...values: readonly string[]) => ({
   field: 'http-header',
   httpHeaderConfig: { httpHeaderName, values },
 });
 const servicesIn = (object: KubeObject): readonly unknown[] =>
-  listOf(fieldsOf(object['spec'])['rules'])
-    .flatMap((rule) => listOf(fieldsOf(fieldsOf(rule)['http'])['paths']))
-    .map((path) => fieldsOf(fieldsOf(fieldsOf(path)['backend'])['service'])['name']);
+  asArray(asRecord(object['spec'])['rules'])
+    .flatMap((rule) => asArray(asRecord(asRecord(rule)['http'])['paths']))
+    .map((path) => asRecord(asRecord(asRecord(path)['backend'])['service'])['name']);
 
 describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
   test('stand before those that they are copies of, with their conditions and transforms', () => {
@@ -73,16 +73,16 @@ describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
   ])('are refused where the path %s', (_name, conditions, message) => {
     const object = withAction(ALONE, { [`${PREFIX}conditions.checkout`]: JSON.stringify(conditions) });
 
-    expect(refusalOf({ router: alb, ref, object, cohort: HEADER })).toMatch(message);
+    expect(refusalOf({ router: albRouter, ref, object, cohort: HEADER })).toMatch(message);
   });
 
   test('are closed where somebody took their conditions away, and are not opened again', () => {
-    const world = openedWorld({ router: alb, ref, object: withAction(ALONE), cohort: HEADER });
+    const world = openedWorld({ router: albRouter, ref, object: withAction(ALONE), cohort: HEADER });
     const now = withoutAnnotation(world, ref, `${PREFIX}conditions.${NAME}-0`);
 
-    expect(isOpen(alb, ref, HEADER, world)).toBe(true);
-    expect(isOpen(alb, ref, HEADER, now)).toBe(false);
-    expect(returned(alb, ref, HEADER, now).metadata.annotations).toMatchObject({
+    expect(isOpen(albRouter, ref, HEADER, world)).toBe(true);
+    expect(isOpen(albRouter, ref, HEADER, now)).toBe(false);
+    expect(returned(albRouter, ref, HEADER, now).metadata.annotations).toMatchObject({
       [`${PREFIX}actions.${NAME}-0`]: forward([{ serviceName: 'checkout', servicePort: 80, weight: 1 }]),
     });
   });
@@ -90,9 +90,9 @@ describe('paths within an Ingress of the AWS Load Balancer Controller', () => {
   test('are refused for a default backend, which can have no conditions', () => {
     const ingress = annotated(ingressOf([]), { [`${PREFIX}actions.checkout`]: ALONE });
     const service = { name: 'checkout', port: { name: 'use-annotation' } };
-    const object = { ...ingress, spec: { ...fieldsOf(ingress['spec']), defaultBackend: { service } } };
+    const object = { ...ingress, spec: { ...asRecord(ingress['spec']), defaultBackend: { service } } };
 
-    expect(refusalOf({ router: alb, ref, object, cohort: HEADER })).toMatch(
+    expect(refusalOf({ router: albRouter, ref, object, cohort: HEADER })).toMatch(
       /preview-route-unsupported .*spec\.defaultBackend/,
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { apisix } from '../../src/routers/apisix.ts';
-import type { Fields } from '../../src/util/shape.ts';
+import { apisixRouter } from '../../src/routers/apisix.ts';
+import type { UnknownRecord } from '../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, refOf, refusal, refusalOf } from './preview-opening.ts';
 
@@ -45,7 +45,7 @@ describe('a route beside an ApisixRoute', () => {
   const preview = [{ serviceName: 'preview-checkout', servicePort: 80 }];
 
   test('comes before what it is a copy of by its priority, with its login, plugins and timeouts', () => {
-    expect(opened(apisix, ref, { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] }, HEADER)).toEqual({
+    expect(opened(apisixRouter, ref, { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] }, HEADER)).toEqual({
       ingressClassName: 'apisix',
       http: [
         { ...http[1], priority: 8, match: { ...pay, exprs: [...pay.exprs, asked] }, backends: preview },
@@ -55,7 +55,7 @@ describe('a route beside an ApisixRoute', () => {
   });
 
   test('asks for a cookie by its name', () => {
-    expect(opened(apisix, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE)).toMatchObject({
+    expect(opened(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE)).toMatchObject({
       http: [{ match: { exprs: [{ subject: { scope: 'Cookie', name: 'canary' }, op: 'Equal', value: 'always' }] } }],
     });
   });
@@ -64,7 +64,7 @@ describe('a route beside an ApisixRoute', () => {
 describe('a preview by an ApisixRoute', () => {
   const exprs = [{ subject: { scope: 'Header', name: 'x-team' }, op: 'Equal', value: 'pay' }];
 
-  test.each<[string, Fields, boolean]>([
+  test.each<[string, UnknownRecord, boolean]>([
     ['with a path of the Service', { match: { ...match, exprs } }, true],
     ['with the priority that ours would have', { priority: 1, match: { ...match, exprs } }, true],
     ['that is found by the same part of a path', { match: { paths: ['/*/cards'] } }, true],
@@ -78,7 +78,7 @@ describe('a preview by an ApisixRoute', () => {
       { name: 'rest', match: { ...match, methods: ['GET'] }, backends },
     ];
 
-    const text = refusal(apisix, ref, { http }, HEADER);
+    const text = refusal(apisixRouter, ref, { http }, HEADER);
 
     if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
     else expect(text).toBe('');
@@ -89,7 +89,7 @@ describe('a preview by an ApisixRoute', () => {
     const object = objectFor(ref, { http: [{ name: 'rest', match, backends }] });
     const refused = (...names: readonly string[]): string =>
       refusalOf({
-        router: apisix,
+        router: apisixRouter,
         ref,
         object,
         cohort: HEADER,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Cohort } from '../../src/rollout/model/traffic.ts';
-import { contour } from '../../src/routers/contour.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { contourRouter } from '../../src/routers/contour.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import { COOKIE, HEADER, openedWorld, PATTERN, refOf, refusalOf } from './preview-opening.ts';
@@ -11,14 +11,14 @@ const asked = { header: { name: 'x-canary', exact: 'always' } };
 const team = { header: { name: 'x-team', exact: 'pay' } };
 const checkout = { name: 'checkout', port: 80 };
 
-const proxy = (routes: readonly Fields[]) => ({
+const proxy = (routes: readonly UnknownRecord[]) => ({
   ...objectFor(ref, { virtualhost: { fqdn: 'shop.example' }, routes }),
   status: { conditions: [{ type: 'Valid', status: 'True', observedGeneration: 3 }] },
 });
 
-const opened = (routes: readonly Fields[], cohort: Cohort = HEADER): readonly unknown[] => {
-  const object = objectAt(openedWorld({ router: contour, ref, object: proxy(routes), cohort }), ref);
-  return listOf(fieldsOf(object['spec'])['routes']).slice(routes.length);
+const opened = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER): readonly unknown[] => {
+  const object = objectAt(openedWorld({ router: contourRouter, ref, object: proxy(routes), cohort }), ref);
+  return asArray(asRecord(object['spec'])['routes']).slice(routes.length);
 };
 
 describe('routes within an HTTPProxy', () => {
@@ -71,7 +71,7 @@ describe('routes within an HTTPProxy', () => {
     ]);
   });
 
-  test.each<[string, readonly Fields[], boolean]>([
+  test.each<[string, readonly UnknownRecord[], boolean]>([
     ['with a header', [team], true],
     ['with a header, and the path in words', [{ prefix: '/' }, team], true],
     ['with two headers', [team, { header: { name: 'x-more', present: true } }, { queryParameter: {} }], false],
@@ -82,7 +82,7 @@ describe('routes within an HTTPProxy', () => {
   ])('look at a route that leads elsewhere, %s', (_name, conditions, isRefused) => {
     const object = proxy([{ conditions, services: [{ name: 'pay', port: 80 }] }, { services: [checkout] }]);
 
-    const text = refusalOf({ router: contour, ref, object, cohort: HEADER });
+    const text = refusalOf({ router: contourRouter, ref, object, cohort: HEADER });
 
     if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.routes\[0\]/);
     else expect(text).toBe('');
@@ -91,7 +91,7 @@ describe('routes within an HTTPProxy', () => {
   test('are refused where the routes ask for that header already: two exact values make a route invalid', () => {
     const object = proxy([{ conditions: [{ header: { name: 'X-Canary', exact: '1' } }], services: [checkout] }]);
 
-    expect(refusalOf({ router: contour, ref, object, cohort: HEADER })).toMatch(
+    expect(refusalOf({ router: contourRouter, ref, object, cohort: HEADER })).toMatch(
       /preview-route-unsupported .*already .*x-canary/,
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { emissary } from '../../src/routers/emissary.ts';
-import type { Fields } from '../../src/util/shape.ts';
+import { emissaryRouter } from '../../src/routers/emissary.ts';
+import type { UnknownRecord } from '../../src/util/shape.ts';
 import { objectFor } from './lists.ts';
 import { beside, COOKIE, HEADER, opened, PATTERN, refOf, refusal, refusalOf } from './preview-opening.ts';
 
@@ -18,7 +18,7 @@ describe('a Mapping beside the one that leads to the Service', () => {
   };
 
   test('is a copy of it with one header more', () => {
-    expect(opened(emissary, ref, mapping, HEADER)).toEqual({
+    expect(opened(emissaryRouter, ref, mapping, HEADER)).toEqual({
       ...mapping,
       service: 'https://preview-checkout.shop:443',
       headers: { 'x-team': 'pay', 'x-canary': 'always' },
@@ -27,19 +27,19 @@ describe('a Mapping beside the one that leads to the Service', () => {
   });
 
   test('asks for a cookie by an expression', () => {
-    expect(opened(emissary, ref, mapping, COOKIE)).toMatchObject({
+    expect(opened(emissaryRouter, ref, mapping, COOKIE)).toMatchObject({
       headers: { 'x-team': 'pay' },
       regex_headers: { Cookie: PATTERN },
     });
   });
 
   test('is refused where the Mapping asks for that header already', () => {
-    expect(refusal(emissary, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toMatch(
+    expect(refusal(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toMatch(
       /preview-route-unsupported .*x-canary.*x-canary/,
     );
   });
 
-  test.each<[string, Fields, RegExp | '']>([
+  test.each<[string, UnknownRecord, RegExp | '']>([
     [
       'would lose requests with both headers',
       { headers: { 'x-team': 'pay' } },
@@ -53,7 +53,7 @@ describe('a Mapping beside the one that leads to the Service', () => {
     const spec = { hostname: 'shop.example', prefix: '/', service: 'checkout' };
     const others = beside(ref, { other: { ...spec, service: 'pay', ...other } });
 
-    const text = refusalOf({ router: emissary, ref, object: objectFor(ref, spec), cohort: HEADER, others });
+    const text = refusalOf({ router: emissaryRouter, ref, object: objectFor(ref, spec), cohort: HEADER, others });
 
     if (message === '') expect(text).toBe('');
     else expect(text).toMatch(message);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Cohort } from '../../src/rollout/model/traffic.ts';
-import { f5 } from '../../src/routers/f5/f5.ts';
-import { type Fields, fieldsOf } from '../../src/util/shape.ts';
+import { f5Router } from '../../src/routers/f5/f5.ts';
+import { asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import { COOKIE, HEADER, isOpen, openedWorld, refOf, refusalOf, returned } from './preview-opening.ts';
@@ -11,12 +11,12 @@ const upstreams = [
   { name: 'shop', service: 'checkout', port: 80, 'read-timeout': '5s', sessionCookie: { enable: true, name: 'pod' } },
   { name: 'pay', service: 'pay', port: 80 },
 ];
-const object = (routes: readonly Fields[], more: readonly Fields[] = []) => ({
+const object = (routes: readonly UnknownRecord[], more: readonly UnknownRecord[] = []) => ({
   ...objectFor(ref, { host: 'shop.example', upstreams: [...upstreams, ...more], routes }),
   status: { state: 'Valid' },
 });
-const opened = (routes: readonly Fields[], cohort: Cohort = HEADER): Fields =>
-  fieldsOf(objectAt(openedWorld({ router: f5, ref, object: object(routes), cohort }), ref)['spec']);
+const opened = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER): UnknownRecord =>
+  asRecord(objectAt(openedWorld({ router: f5Router, ref, object: object(routes), cohort }), ref)['spec']);
 
 const team = { header: 'x-team', value: 'pay' };
 const asked = { header: 'x-canary', value: 'always' };
@@ -35,7 +35,7 @@ describe('matches within a VirtualServer', () => {
       { path: '/pay', action: { pass: 'pay' } },
     ]);
 
-    const [first, second] = (routes as readonly Fields[]).map(({ matches }) => matches);
+    const [first, second] = (routes as readonly UnknownRecord[]).map(({ matches }) => matches);
     expect(first).toMatchObject([
       elsewhere,
       { conditions: [...beta.conditions, asked], action: { proxy: { upstream: 'shop-preview', rewritePath: '/' } } },
@@ -59,11 +59,11 @@ describe('matches within a VirtualServer', () => {
       [{ name: 'pay-preview', service: 'preview-pay' }],
     );
 
-    const world = openedWorld({ router: f5, ref, object: shared, cohort: HEADER });
-    const home = returned(f5, ref, HEADER, world);
+    const world = openedWorld({ router: f5Router, ref, object: shared, cohort: HEADER });
+    const home = returned(f5Router, ref, HEADER, world);
 
-    expect(isOpen(f5, ref, HEADER, world)).toBe(true);
-    const { upstreams: defined, routes } = fieldsOf(home['spec']);
+    expect(isOpen(f5Router, ref, HEADER, world)).toBe(true);
+    const { upstreams: defined, routes } = asRecord(home['spec']);
     expect(defined).toContainEqual({ name: 'pay-preview', service: 'preview-pay' });
     expect(routes).toContainEqual(pay);
   });
@@ -74,15 +74,15 @@ describe('matches within a VirtualServer', () => {
       { weight: 0, action: { pass: 'pay' } },
     ];
 
-    const asksFor = (route: Fields): unknown =>
-      (opened([route], COOKIE)['routes'] as readonly Fields[]).map(({ matches }) => matches);
+    const asksFor = (route: UnknownRecord): unknown =>
+      (opened([route], COOKIE)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
 
     const match = { conditions: [{ cookie: 'canary', value: 'always' }], action: preview };
     expect(asksFor({ path: '/', action: { pass: 'shop' } })).toEqual([[match]]);
     expect(asksFor({ path: '/', splits })).toEqual([[match]]);
   });
 
-  test.each<[string, Cohort, readonly Fields[], readonly Fields[], RegExp]>([
+  test.each<[string, Cohort, readonly UnknownRecord[], readonly UnknownRecord[], RegExp]>([
     [
       'a cookie that the controller does not take',
       { ...COOKIE, name: 'my-canary' },
@@ -108,6 +108,6 @@ describe('matches within a VirtualServer', () => {
   ])('are refused for %s', (_name, cohort, matches, more, message) => {
     const route = { path: '/', action: { pass: 'shop' }, ...(matches.length === 0 ? {} : { matches }) };
 
-    expect(refusalOf({ router: f5, ref, object: object([route], more), cohort })).toMatch(message);
+    expect(refusalOf({ router: f5Router, ref, object: object([route], more), cohort })).toMatch(message);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { glooRouteTable, glooVirtualService } from '../../e2e/schemas/gloo.ts';
-import { gloo } from '../../src/routers/gloo.ts';
+import { glooRouter } from '../../src/routers/gloo.ts';
 import { objectAt } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
 import {
@@ -23,7 +23,7 @@ const asked = { name: 'x-canary', value: 'always' };
 describe.each([routeTable, virtualService])('routes within a $kind of Gloo', (ref) => {
   const opened = (routes: readonly unknown[], cohort = HEADER) => {
     const object = objectAt(
-      openedWorld({ router: gloo, ref, object: withStatus(routeOf(routes, ref), 'Accepted'), cohort }),
+      openedWorld({ router: glooRouter, ref, object: withStatus(routeOf(routes, ref), 'Accepted'), cohort }),
       ref,
     );
     expect(schemaFaults(glooRouteTable, glooVirtualService)(object)).toEqual([]);
@@ -61,7 +61,7 @@ describe.each([routeTable, virtualService])('routes within a $kind of Gloo', (re
     const route = { ...single(kube('checkout')), matchers: [{ prefix: '/', headers: [{ name: 'X-Canary' }] }] };
     const object = withStatus(routeOf([route], ref), 'Accepted');
 
-    expect(refusalOf({ router: gloo, ref, object, cohort: HEADER })).toMatch(
+    expect(refusalOf({ router: glooRouter, ref, object, cohort: HEADER })).toMatch(
       /preview-route-unsupported .*x-canary.*x-canary/,
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { meshHttpRoute } from '../../e2e/schemas/kuma.ts';
-import { kuma } from '../../src/routers/kuma.ts';
+import { kumaRouter } from '../../src/routers/kuma.ts';
 import { objectAt } from '../conformance/world.ts';
 import { schemaFaults } from './faults.ts';
 import { byLabels, byName, byTag, meshRoute, routeOf, ruleOf, toOf } from './kuma-routes.ts';
@@ -20,7 +20,7 @@ describe('a policy beside a MeshHTTPRoute', () => {
       toOf([ruleOf([byTag('checkout')])], 'shop'),
     ];
 
-    const world = openedWorld({ router: kuma, ref, object: routeOf(to, ref, { labels }), cohort: HEADER });
+    const world = openedWorld({ router: kumaRouter, ref, object: routeOf(to, ref, { labels }), cohort: HEADER });
 
     const made = objectAt(world, { ...ref, name: 'preview-checkout' });
     const { weight: _weight, ...preview } = byLabels('preview-checkout');
@@ -42,7 +42,7 @@ describe('a policy beside a MeshHTTPRoute', () => {
   test('asks for a cookie by an expression', () => {
     const object = routeOf([toOf([ruleOf([byName('checkout')])])]);
 
-    const world = openedWorld({ router: kuma, ref, object, cohort: COOKIE });
+    const world = openedWorld({ router: kumaRouter, ref, object, cohort: COOKIE });
 
     const cookie = { type: 'RegularExpression', name: 'cookie', value: PATTERN };
     expect(objectAt(world, { ...ref, name: 'preview-checkout' })['spec']).toMatchObject({
@@ -59,7 +59,7 @@ describe('a policy beside a MeshHTTPRoute', () => {
     const other = { ...ruleOf([byName('pay')]), matches: [{ ...path('/'), ...match }] };
     const object = routeOf([toOf([other, ruleOf([byName('checkout')])])]);
 
-    const text = refusalOf({ router: kuma, ref, object, cohort: HEADER });
+    const text = refusalOf({ router: kumaRouter, ref, object, cohort: HEADER });
 
     if (isRefused) expect(text).toMatch(/preview-route-unsupported/);
     else expect(text).toBe('');

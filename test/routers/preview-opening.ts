@@ -1,8 +1,8 @@
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, refKey } from '../../src/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import { type KubeObject, type ObjectRef, toCacheKey } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { Cohort } from '../../src/rollout/model/traffic.ts';
-import type { Fields } from '../../src/util/shape.ts';
+import type { UnknownRecord } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, sendAll, type World, worldOf, write } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
@@ -32,7 +32,7 @@ export interface Asked {
 
 const startOf = ({ router, object, ref, cohort, others }: Asked) => {
   const target = targetOf([ref], { router: router.name, preview: { cohort, own: OWN } });
-  const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+  const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = driverOf({ router, target, written: [ref] }, guard);
   const world: World = new Map([...(others ?? []), ...worldOf([{ ref, object }])]);
   return { target, guard, driver, world };
@@ -75,7 +75,7 @@ export const withoutAnnotation = (world: World, ref: ObjectRef, key: string): Wo
 export const opened = (
   router: TrafficRouter,
   ref: ObjectRef,
-  spec: Fields,
+  spec: UnknownRecord,
   cohort: Cohort,
   name = 'preview-checkout',
 ): unknown => objectAt(openedWorld({ router, ref, object: objectFor(ref, spec), cohort }), { ...ref, name })['spec'];
@@ -90,17 +90,19 @@ export const refusalOf = (asked: Asked): string => {
     .join();
 };
 
-export const refusal = (router: TrafficRouter, ref: ObjectRef, spec: Fields, cohort: Cohort): string =>
+export const refusal = (router: TrafficRouter, ref: ObjectRef, spec: UnknownRecord, cohort: Cohort): string =>
   refusalOf({ router, ref, object: objectFor(ref, spec), cohort });
 
 /** What is written to the user's route, as a plan tells it. */
-export const writtenFields = (router: TrafficRouter, ref: ObjectRef, spec: Fields): readonly string[] => {
+export const writtenFields = (router: TrafficRouter, ref: ObjectRef, spec: UnknownRecord): readonly string[] => {
   const { target, driver, world } = startOf({ router, ref, object: objectFor(ref, spec), cohort: HEADER });
-  return router.fields(driver.read(world), target)[refKey(ref)] ?? [];
+  return router.fields(driver.read(world), target)[toCacheKey(ref)] ?? [];
 };
 
 /** Other objects of the kind in the namespace. */
-export const beside = (ref: ObjectRef, specs: Readonly<Record<string, Fields>>): World =>
+export const beside = (ref: ObjectRef, specs: Readonly<Record<string, UnknownRecord>>): World =>
   new Map(
-    Object.entries(specs).map(([name, spec]) => [refKey({ ...ref, name }), objectFor({ ...ref, name }, spec)] as const),
+    Object.entries(specs).map(
+      ([name, spec]) => [toCacheKey({ ...ref, name }), objectFor({ ...ref, name }, spec)] as const,
+    ),
   );

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
-import { type Fields, fieldsOf } from '../../src/util/shape.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
+import { asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { objectAt } from '../conformance/world.ts';
 import { objectFor } from './lists.ts';
 import {
@@ -40,7 +40,12 @@ describe('an Ingress beside one of Skipper', () => {
   };
 
   test('has its filters, and predicates that come before those of the canary', () => {
-    const world = openedWorld({ router: skipper, ref, object: objectFor(ref, spec, annotations), cohort: HEADER });
+    const world = openedWorld({
+      router: skipperRouter,
+      ref,
+      object: objectFor(ref, spec, annotations),
+      cohort: HEADER,
+    });
 
     const made = objectAt(world, { ...ref, name: 'preview-checkout' });
     expect(made['spec']).toEqual({
@@ -56,12 +61,17 @@ describe('an Ingress beside one of Skipper', () => {
 
   test('is closed where somebody took its predicates away: it would take half of the users', () => {
     const made = { ...ref, name: 'preview-checkout' };
-    const world = openedWorld({ router: skipper, ref, object: objectFor(ref, spec, annotations), cohort: HEADER });
+    const world = openedWorld({
+      router: skipperRouter,
+      ref,
+      object: objectFor(ref, spec, annotations),
+      cohort: HEADER,
+    });
     const now = withoutAnnotation(world, made, 'zalando.org/skipper-predicate');
 
-    expect(isOpen(skipper, ref, HEADER, world)).toBe(true);
-    expect(isOpen(skipper, ref, HEADER, now)).toBe(false);
-    expect(returned(skipper, ref, HEADER, now, made)['spec']).toMatchObject({
+    expect(isOpen(skipperRouter, ref, HEADER, world)).toBe(true);
+    expect(isOpen(skipperRouter, ref, HEADER, now)).toBe(false);
+    expect(returned(skipperRouter, ref, HEADER, now, made)['spec']).toMatchObject({
       rules: [{ http: { paths: [pathTo('checkout')] } }],
     });
   });
@@ -72,7 +82,7 @@ describe('an Ingress beside one of Skipper', () => {
   ])('is refused for what annotation %s has', (key, text, message) => {
     const object = objectFor(ref, spec, { [key]: text });
 
-    expect(refusalOf({ router: skipper, ref, object, cohort: HEADER })).toMatch(message);
+    expect(refusalOf({ router: skipperRouter, ref, object, cohort: HEADER })).toMatch(message);
   });
 });
 
@@ -92,7 +102,7 @@ describe('routes within a RouteGroup', () => {
       { pathSubtree: '/search', backends: [{ backendName: 'search' }] },
     ];
 
-    const spec = fieldsOf(opened(skipper, ref, { ...group, routes }, HEADER, 'checkout'));
+    const spec = asRecord(opened(skipperRouter, ref, { ...group, routes }, HEADER, 'checkout'));
 
     expect(spec['routes']).toEqual([
       ...routes,
@@ -106,16 +116,16 @@ describe('routes within a RouteGroup', () => {
     const defined = { name: 'search-preview', type: 'service', serviceName: 'preview-search', servicePort: 80 };
     const shared = { ...group, backends: [...backends, defined], routes: [{ path: '/' }, theirs] };
 
-    const world = openedWorld({ router: skipper, ref, object: objectFor(ref, shared), cohort: HEADER });
-    const home = fieldsOf(returned(skipper, ref, HEADER, world)['spec']);
+    const world = openedWorld({ router: skipperRouter, ref, object: objectFor(ref, shared), cohort: HEADER });
+    const home = asRecord(returned(skipperRouter, ref, HEADER, world)['spec']);
 
-    expect(isOpen(skipper, ref, HEADER, world)).toBe(true);
+    expect(isOpen(skipperRouter, ref, HEADER, world)).toBe(true);
     expect(home['backends']).toContainEqual(defined);
     expect(home['routes']).toContainEqual(theirs);
   });
 
   test('come with what a group without routes means', () => {
-    expect(opened(skipper, ref, group, COOKIE, 'checkout')).toMatchObject({
+    expect(opened(skipperRouter, ref, group, COOKIE, 'checkout')).toMatchObject({
       routes: [
         { filters: [], methods: [], predicates: [] },
         { predicates: ['Cookie("canary", "^always$")', 'Weight(1)'], backends: preview },
@@ -123,7 +133,7 @@ describe('routes within a RouteGroup', () => {
     });
   });
 
-  test.each<[string, Fields, RegExp]>([
+  test.each<[string, UnknownRecord, RegExp]>([
     [
       'a route for another Service that would come after them',
       { routes: [{ path: '/' }, { path: '/', predicates: ['Weight(2)'], backends: [{ backendName: 'search' }] }] },
@@ -140,6 +150,6 @@ describe('routes within a RouteGroup', () => {
       /preview-route-unsupported .*app-preview/,
     ],
   ])('are refused for %s', (_name, changes, message) => {
-    expect(refusal(skipper, ref, { ...group, ...changes }, HEADER)).toMatch(message);
+    expect(refusal(skipperRouter, ref, { ...group, ...changes }, HEADER)).toMatch(message);
   });
 });

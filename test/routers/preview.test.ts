@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
-import { istio } from '../../src/routers/istio/istio.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import type { Fields } from '../../src/util/shape.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
+import { istioRouter } from '../../src/routers/istio/istio.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import type { UnknownRecord } from '../../src/util/shape.ts';
 import { COOKIE, HEADER, opened, PATTERN, refOf, refusal, writtenFields } from './preview-opening.ts';
 import { targetOf } from './routes.ts';
 
@@ -10,7 +10,7 @@ test('two Services that share a route have a preview each', () => {
   const routes = [{ ...refOf('gateway.networking.k8s.io/v1', 'HTTPRoute'), name: 'shop' }];
   const own = { deployment: 'preview', service: 'preview', relabel: {} };
   const madeFor = (service: string) =>
-    gatewayApi.creates?.(targetOf(routes, { service, preview: { cohort: HEADER, own } })).map(({ name }) => name);
+    gatewayApiRouter.creates?.(targetOf(routes, { service, preview: { cohort: HEADER, own } })).map(({ name }) => name);
 
   expect([madeFor('checkout'), madeFor('search'), madeFor('shop')]).toEqual([
     ['preview-shop-checkout'],
@@ -50,7 +50,7 @@ describe('a route beside an HTTPRoute', () => {
     };
     const asked = { type: 'Exact', name: 'x-canary', value: 'always' };
 
-    expect(opened(gatewayApi, ref, spec, HEADER)).toEqual({
+    expect(opened(gatewayApiRouter, ref, spec, HEADER)).toEqual({
       parentRefs,
       hostnames,
       rules: [
@@ -70,7 +70,7 @@ describe('a route beside an HTTPRoute', () => {
   test('finds the cookie wherever it stands in its header, and no other that ends like it', () => {
     const spec = { parentRefs, rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] };
 
-    expect(opened(gatewayApi, ref, spec, COOKIE)).toMatchObject({
+    expect(opened(gatewayApiRouter, ref, spec, COOKIE)).toMatchObject({
       rules: [{ matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: PATTERN }] }] }],
     });
     const pattern = new RegExp(PATTERN);
@@ -96,7 +96,7 @@ describe('a route beside an HTTPRoute', () => {
       { backendRefs: [{ name: 'checkout', port: 80 }] },
     ];
 
-    const text = refusal(gatewayApi, ref, { parentRefs, rules }, HEADER);
+    const text = refusal(gatewayApiRouter, ref, { parentRefs, rules }, HEADER);
 
     if (isRefused) expect(text).toMatch(/preview-route-unsupported .*another backend/);
     else expect(text).not.toContain('preview-route-unsupported');
@@ -108,7 +108,7 @@ describe('a route beside an HTTPRoute', () => {
       backendRefs: [{ name: 'checkout', port: 80 }],
     };
 
-    expect(refusal(gatewayApi, ref, { parentRefs, rules: [rule] }, HEADER)).toMatch(
+    expect(refusal(gatewayApiRouter, ref, { parentRefs, rules: [rule] }, HEADER)).toMatch(
       /preview-route-unsupported .*HTTPRoute shop\/checkout.*x-canary.*x-canary/,
     );
   });
@@ -131,7 +131,7 @@ describe('a route beside an IngressRoute', () => {
     };
     const preview = [{ name: 'preview-checkout', port: 80 }];
 
-    expect(opened(traefik, ref, spec, HEADER)).toEqual({
+    expect(opened(traefikRouter, ref, spec, HEADER)).toEqual({
       entryPoints: ['websecure'],
       tls: { secretName: 'shop' },
       routes: [
@@ -163,7 +163,7 @@ describe('a route beside an IngressRoute', () => {
       { kind: 'Rule', match: match(path), services: [{ name: 'search', port: 80 }] },
     ];
 
-    const text = refusal(traefik, ref, { routes }, HEADER);
+    const text = refusal(traefikRouter, ref, { routes }, HEADER);
 
     if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
     else expect(text).toBe('');
@@ -172,7 +172,7 @@ describe('a route beside an IngressRoute', () => {
   test('speaks the syntax of the rule', () => {
     const routes = [{ kind: 'Rule', match: 'PathPrefix(`/`)', syntax: 'v2', services }];
 
-    expect(opened(traefik, ref, { routes }, COOKIE)).toMatchObject({
+    expect(opened(traefikRouter, ref, { routes }, COOKIE)).toMatchObject({
       routes: [{ match: `(PathPrefix(\`/\`)) && HeadersRegexp(\`Cookie\`, \`${PATTERN}\`)` }],
     });
   });
@@ -184,7 +184,7 @@ describe('rules within a VirtualService', () => {
   test('are among the fields that a GitOps tool has to leave alone', () => {
     const spec = { hosts: ['shop.example'], http: [{ route: [{ destination: { host: 'checkout' } }] }] };
 
-    expect(writtenFields(istio, ref, spec)).toContain('spec.http[canary-rollout-preview-checkout]');
+    expect(writtenFields(istioRouter, ref, spec)).toContain('spec.http[canary-rollout-preview-checkout]');
   });
 
   test('stand before those that they are copies of, so that what leads elsewhere still does', () => {
@@ -198,8 +198,14 @@ describe('rules within a VirtualService', () => {
     const asked = { headers: { 'x-canary': { exact: 'always' } } };
     const name = 'canary-rollout-preview-checkout';
 
-    const { http } = opened(istio, ref, { hosts: ['shop.example'], http: [search, pay, rest] }, HEADER, 'checkout') as {
-      http: readonly Fields[];
+    const { http } = opened(
+      istioRouter,
+      ref,
+      { hosts: ['shop.example'], http: [search, pay, rest] },
+      HEADER,
+      'checkout',
+    ) as {
+      http: readonly UnknownRecord[];
     };
 
     expect(http.map((rule) => rule['name'] ?? null)).toEqual([null, name, null, name, null]);

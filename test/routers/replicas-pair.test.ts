@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
-import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from '../../src/kube/objects/objects.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { replicas } from '../../src/routers/replicas.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  ENDPOINT_SLICE,
+  type KubeObject,
+  SERVICE,
+} from '../../src/kube/objects/objects.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { replicasRouter } from '../../src/routers/replicas.ts';
 import { seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
@@ -32,15 +38,17 @@ const STABLE = ['checkout-primary-5d8f9c7b6-x2x2x', 'checkout-primary-5d8f9c7b6-
 
 const verified = (weight: number, count: number, pods: readonly string[]) => {
   const world = worldOf([
-    { ref: objectRef(DEPLOYMENT, 'shop', 'checkout-primary'), object: deployment('checkout-primary', 2) },
-    { ref: objectRef(DEPLOYMENT, 'shop', 'checkout'), object: deployment('checkout', count) },
+    { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout-primary'), object: deployment('checkout-primary', 2) },
+    { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout'), object: deployment('checkout', count) },
     {
-      ref: objectRef(SERVICE, 'shop', 'checkout'),
+      ref: createObjectRef(SERVICE, 'shop', 'checkout'),
       object: { apiVersion: 'v1', kind: 'Service', metadata: { name: 'checkout', namespace: 'shop' }, spec: {} },
     },
-    { ref: objectRef(ENDPOINT_SLICE, 'shop', 's'), object: slice(pods) },
+    { ref: createObjectRef(ENDPOINT_SLICE, 'shop', 's'), object: slice(pods) },
   ]);
-  return replicas.verify(seenOf(world, replicas.reads(target)), target, weightOnly(weight), { stableReplicas: 2 });
+  return replicasRouter.verify(seenOf(world, replicasRouter.reads(target)), target, toWeightOnlyTraffic(weight), {
+    stableReplicas: 2,
+  });
 };
 
 test("pods of a stable whose name begins with the pair's are not counted as the pair's", () => {

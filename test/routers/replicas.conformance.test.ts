@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import {
+  createObjectRef,
   DEPLOYMENT,
   ENDPOINT_SLICE,
   type KubeObject,
-  objectRef,
-  refKey,
   SERVICE,
+  toCacheKey,
 } from '../../src/kube/objects/objects.ts';
-import { replicas } from '../../src/routers/replicas.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { replicasRouter } from '../../src/routers/replicas.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -17,12 +17,12 @@ import { objectAt, type World, worldOf } from '../conformance/world.ts';
 import { weightFaults } from './faults.ts';
 import { targetOf } from './routes.ts';
 
-const stable = objectRef(DEPLOYMENT, 'shop', 'checkout');
-const canary = objectRef(DEPLOYMENT, 'shop', 'checkout-canary');
-const service = objectRef(SERVICE, 'shop', 'checkout');
-const slice = objectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
+const stable = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
+const canary = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
+const service = createObjectRef(SERVICE, 'shop', 'checkout');
+const slice = createObjectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
 
-const countOf = (object: KubeObject): number => Number(fieldsOf(object['spec'])['replicas'] ?? 1);
+const countOf = (object: KubeObject): number => Number(asRecord(object['spec'])['replicas'] ?? 1);
 
 const deployment = (name: string, count: unknown, extra: object = {}): KubeObject => ({
   apiVersion: 'apps/v1',
@@ -66,7 +66,7 @@ const settled = (world: World): World => {
   for (const ref of [stable, canary]) {
     const object = objectAt(world, ref);
     const count = countOf(object);
-    next.set(refKey(ref), {
+    next.set(toCacheKey(ref), {
       ...object,
       status: { observedGeneration: object.metadata.generation, replicas: count, readyReplicas: count },
     });
@@ -79,7 +79,7 @@ const settled = (world: World): World => {
   );
   const leaving = endpoint('checkout-canary-7d9f6-zzzzz', { ready: true, terminating: true });
   const unready = endpoint('checkout-canary-7d9f6-yyyyy', { ready: false });
-  next.set(refKey(slice), { ...objectAt(world, slice), endpoints: [...others, ...pods, leaving, unready] });
+  next.set(toCacheKey(slice), { ...objectAt(world, slice), endpoints: [...others, ...pods, leaving, unready] });
   return next;
 };
 
@@ -89,7 +89,7 @@ const ofService: Fares = {
   source:
     'https://kubernetes.io/docs/reference/networking/virtual-ips/: a Service leads to pods, and knows no versions',
 };
-const behind = (spec: object): World => new Map([...worldWith(9)]).set(refKey(service), serviceObject(spec));
+const behind = (spec: object): World => new Map([...worldWith(9)]).set(toCacheKey(service), serviceObject(spec));
 const oneBackend: OneBackend = {
   authentication: ofService,
   rewrites: ofService,
@@ -114,7 +114,7 @@ const oneBackend: OneBackend = {
 
 const fixture: RouterFixture = {
   title: 'replicas, with a Service',
-  router: replicas,
+  router: replicasRouter,
   target: targetOf([], { router: 'replicas', canaryService: null }),
   written: [canary],
   world: worldWith(9),
@@ -123,17 +123,17 @@ const fixture: RouterFixture = {
     .map(([minReadySeconds, paused]) => worldWith(9, { minReadySeconds, paused, strategy: { type: 'RollingUpdate' } })),
   weights: [1000, 2500, 5000, 7500],
   // k8s.io/kubernetes 1.36.3, pkg/apis/apps/validation/validation.go (ValidateDeploymentSpec).
-  faults: (object) => weightFaults([{ weight: fieldsOf(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
+  faults: (object) => weightFaults([{ weight: asRecord(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
   settle: settled,
   refuse: null,
   splits: (world) => [{ stable: countOf(objectAt(world, stable)), canary: countOf(objectAt(world, canary)) }],
   foreign: (object) => {
     const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
-    const { replicas: _replicas, ...spec } = fieldsOf(object['spec']);
+    const { replicas: _replicas, ...spec } = asRecord(object['spec']);
     return { ...object, metadata, spec, status: null };
   },
   inserts: [],
-  revert: (object) => ({ ...object, spec: { ...fieldsOf(object['spec']), replicas: 0 } }),
+  revert: (object) => ({ ...object, spec: { ...asRecord(object['spec']), replicas: 0 } }),
   broken: [
     wrong('a Deployment that does not exist', worldOf([]), 'replicas-stable-missing', /Deployment shop\/checkout/),
     wrong('a Deployment without pods', worldWith(0), 'replicas-stable-empty'),

@@ -1,16 +1,27 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, objectRef, SERVICE } from '../../src/kube/objects/objects.ts';
-import { expressibleSteps, podShare, podsFor, tooCoarse } from '../../src/rollout/model/pod-share.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { replicas } from '../../src/routers/replicas.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  ENDPOINT_SLICE,
+  type KubeObject,
+  SERVICE,
+} from '../../src/kube/objects/objects.ts';
+import {
+  computePodShare,
+  countCanaryPodsForWeight,
+  findCoarseFirstWeightProblem,
+  toReplicaSteps,
+} from '../../src/rollout/model/pod-share.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { replicasRouter } from '../../src/routers/replicas.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { operationsOf, seenOf, worldOf } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
 const target = targetOf([], { router: 'replicas', canaryService: null });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const deployment = (name: string, count: number, status: object = {}, generation = 1): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -33,12 +44,12 @@ const service = (spec: object): KubeObject => ({
 const seen = (stable: KubeObject, canary: KubeObject | null, slices: readonly KubeObject[] = [], spec: object = {}) =>
   seenOf(
     worldOf([
-      { ref: objectRef(DEPLOYMENT, 'shop', 'checkout'), object: stable },
-      ...(canary === null ? [] : [{ ref: objectRef(DEPLOYMENT, 'shop', 'checkout-canary'), object: canary }]),
-      { ref: objectRef(SERVICE, 'shop', 'checkout'), object: service(spec) },
-      ...slices.map((object, index) => ({ ref: objectRef(ENDPOINT_SLICE, 'shop', `s${index}`), object })),
+      { ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout'), object: stable },
+      ...(canary === null ? [] : [{ ref: createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), object: canary }]),
+      { ref: createObjectRef(SERVICE, 'shop', 'checkout'), object: service(spec) },
+      ...slices.map((object, index) => ({ ref: createObjectRef(ENDPOINT_SLICE, 'shop', `s${index}`), object })),
     ]),
-    replicas.reads(target),
+    replicasRouter.reads(target),
   );
 const original = { stableReplicas: 4 };
 
@@ -46,7 +57,7 @@ describe('the share of pods', () => {
   test('is never below what was asked, and one pod fewer would be', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 9990 }), fc.integer({ min: 1, max: 2000 }), (weight, stable) => {
-        const pods = podsFor(weight, stable) ?? 0;
+        const pods = countCanaryPodsForWeight(weight, stable) ?? 0;
 
         expect(pods / (pods + stable)).toBeGreaterThanOrEqual(weight / 10_000 - 1e-9);
         expect((pods - 1) / (pods - 1 + stable)).toBeLessThan(weight / 10_000);
@@ -58,10 +69,10 @@ describe('the share of pods', () => {
   test('asks for the pods that have it', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 500 }), fc.integer({ min: 1, max: 500 }), (canary, stable) => {
-        const share = podShare(canary, stable);
-        const pods = podsFor(share, stable) ?? 0;
+        const share = computePodShare(canary, stable);
+        const pods = countCanaryPodsForWeight(share, stable) ?? 0;
 
-        expect(podShare(pods, stable)).toBe(share);
+        expect(computePodShare(pods, stable)).toBe(share);
         expect(pods).toBeLessThanOrEqual(canary);
       }),
       { seed: 7, numRuns: 2000 },
@@ -69,8 +80,8 @@ describe('the share of pods', () => {
   });
 
   test('all traffic is out of reach', () => {
-    expect(podsFor(10_000, 4)).toBeNull();
-    expect(expressibleSteps([1000, 10_000], 20)).toMatchObject({
+    expect(countCanaryPodsForWeight(10_000, 4)).toBeNull();
+    expect(toReplicaSteps([1000, 10_000], 20)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('100% is not possible'),
     });
@@ -79,7 +90,7 @@ describe('the share of pods', () => {
 
 describe('the steps that pods can express', () => {
   test('steps that ask for as many pods are one step', () => {
-    expect(expressibleSteps([500, 1000, 2000, 5000], 10)).toEqual({
+    expect(toReplicaSteps([500, 1000, 2000, 5000], 10)).toEqual({
       ok: true,
       value: [
         { asked: 500, merged: [], weight: 909, canaryReplicas: 1 },
@@ -88,7 +99,7 @@ describe('the steps that pods can express', () => {
         { asked: 5000, merged: [], weight: 5000, canaryReplicas: 10 },
       ],
     });
-    expect(expressibleSteps([1000, 1500, 1666, 5000], 5)).toMatchObject({
+    expect(toReplicaSteps([1000, 1500, 1666, 5000], 5)).toMatchObject({
       value: [
         { asked: 1666, merged: [1000, 1500], weight: 1666, canaryReplicas: 1 },
         { asked: 5000, merged: [], weight: 5000, canaryReplicas: 5 },
@@ -97,30 +108,30 @@ describe('the steps that pods can express', () => {
   });
 
   test('a first step of more than twice what was asked names the pods that it needs', () => {
-    expect(tooCoarse(500, 4)).toBe(
+    expect(findCoarseFirstWeightProblem(500, 4)).toBe(
       'The first weight is 5%, but one canary pod next to 4 stable pods gets 20%. That weight needs at least 9 stable pods',
     );
-    expect(tooCoarse(500, 8)).not.toBeNull();
-    expect(tooCoarse(500, 9)).toBeNull();
+    expect(findCoarseFirstWeightProblem(500, 8)).not.toBeNull();
+    expect(findCoarseFirstWeightProblem(500, 9)).toBeNull();
   });
 
   test('the count that is named is the smallest that is taken', () => {
     for (let first = 10; first <= 5000; first += 10) {
-      const refused = tooCoarse(first, 1);
+      const refused = findCoarseFirstWeightProblem(first, 1);
       if (refused === null) continue;
       const needed = Number(/at least (\d+) stable/.exec(refused)?.[1]);
-      expect(tooCoarse(first, needed)).toBeNull();
-      expect(tooCoarse(first, needed - 1)).not.toBeNull();
+      expect(findCoarseFirstWeightProblem(first, needed)).toBeNull();
+      expect(findCoarseFirstWeightProblem(first, needed - 1)).not.toBeNull();
     }
   });
 });
 
 describe('the router', () => {
   test('scales the canary alone, guarded by uid and mark', () => {
-    const plan = replicas.plan(
+    const plan = replicasRouter.plan(
       seen(deployment('checkout', 4), deployment('checkout-canary', 0)),
       target,
-      weightOnly(2000),
+      toWeightOnlyTraffic(2000),
       guard,
       original,
     );
@@ -140,10 +151,10 @@ describe('the router', () => {
 
   test('measures against the start when stable has shrunk, and against stable when it has grown', () => {
     const asked = (stable: number) => {
-      const plan = replicas.plan(
+      const plan = replicasRouter.plan(
         seen(deployment('checkout', stable), deployment('checkout-canary', 0)),
         target,
-        weightOnly(5000),
+        toWeightOnlyTraffic(5000),
         guard,
         original,
       );
@@ -160,13 +171,13 @@ describe('the router', () => {
         fc.integer({ min: 0, max: 60 }),
         fc.integer({ min: 1, max: 60 }),
         (start, more, pods) => {
-          const share = podShare(pods, start);
+          const share = computePodShare(pods, start);
           const stable = deployment('checkout', start + more);
-          const canary = deployment('checkout-canary', podsFor(share, start + more) ?? 0);
+          const canary = deployment('checkout-canary', countCanaryPodsForWeight(share, start + more) ?? 0);
 
-          const current = replicas.current(seen(stable, canary), target, { stableReplicas: start });
+          const current = replicasRouter.current(seen(stable, canary), target, { stableReplicas: start });
 
-          expect(current).toEqual({ ok: true, value: weightOnly(share) });
+          expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(share) });
         },
       ),
       { seed: 7, numRuns: 500 },
@@ -174,26 +185,29 @@ describe('the router', () => {
   });
 
   test('tells the truth when stable has shrunk', () => {
-    const current = replicas.current(
+    const current = replicasRouter.current(
       seen(deployment('checkout', 1), deployment('checkout-canary', 1)),
       target,
       original,
     );
 
-    expect(current).toEqual({ ok: true, value: weightOnly(5000) });
+    expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(5000) });
   });
 
   test('a canary that does not exist yet has no traffic, and cannot get any', () => {
     const none = seen(deployment('checkout', 4), null);
 
-    expect(replicas.current(none, target, original)).toEqual({ ok: true, value: weightOnly(0) });
-    expect(replicas.plan(none, target, weightOnly(0), guard, original)).toEqual({ ok: true, value: [] });
-    expect(replicas.plan(none, target, weightOnly(2000), guard, original)).toMatchObject({
+    expect(replicasRouter.current(none, target, original)).toEqual({ ok: true, value: toWeightOnlyTraffic(0) });
+    expect(replicasRouter.plan(none, target, toWeightOnlyTraffic(0), guard, original)).toEqual({ ok: true, value: [] });
+    expect(replicasRouter.plan(none, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('does not exist'),
     });
-    expect(replicas.verify(none, target, weightOnly(0), original)).toEqual({ kind: 'reached', rung: 'V2' });
-    expect(replicas.wayBack(none, target, guard, original)).toEqual([]);
+    expect(replicasRouter.verify(none, target, toWeightOnlyTraffic(0), original)).toEqual({
+      kind: 'reached',
+      rung: 'V2',
+    });
+    expect(replicasRouter.wayBack(none, target, guard, original)).toEqual([]);
   });
 
   test.each([
@@ -217,7 +231,12 @@ describe('the router', () => {
     ],
   ])('waits while %s', (_name, canary, slices, text) => {
     expect(
-      replicas.verify(seen(deployment('checkout', 4), canary, slices), target, weightOnly(2000), original),
+      replicasRouter.verify(
+        seen(deployment('checkout', 4), canary, slices),
+        target,
+        toWeightOnlyTraffic(2000),
+        original,
+      ),
     ).toEqual({
       kind: 'pending',
       waitingFor: expect.stringMatching(text),
@@ -227,24 +246,27 @@ describe('the router', () => {
   test('reaches V1 alone where the endpoints were not read', () => {
     const light = { ...seen(deployment('checkout', 4), deployment('checkout-canary', 1)), lists: new Map() };
 
-    expect(replicas.verify(light, target, weightOnly(2000), original)).toEqual({ kind: 'reached', rung: 'V1' });
+    expect(replicasRouter.verify(light, target, toWeightOnlyTraffic(2000), original)).toEqual({
+      kind: 'reached',
+      rung: 'V1',
+    });
   });
 
   test('counts a pod with two address families once', () => {
     const both = [slice(['checkout-canary-6f-aaaaa']), slice(['checkout-canary-6f-aaaaa'])];
 
     expect(
-      replicas.verify(
+      replicasRouter.verify(
         seen(deployment('checkout', 4), deployment('checkout-canary', 1), both),
         target,
-        weightOnly(2000),
+        toWeightOnlyTraffic(2000),
         original,
       ),
     ).toEqual({ kind: 'reached', rung: 'V2' });
   });
 
   test('warns of a Service that keeps clients where they are or prefers near pods', () => {
-    const warnings = replicas
+    const warnings = replicasRouter
       .check(
         seen(deployment('checkout', 4), null, [], { sessionAffinity: 'ClientIP', internalTrafficPolicy: 'Local' }),
         target,

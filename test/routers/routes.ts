@@ -1,6 +1,6 @@
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { type Placed, type World, worldOf } from '../conformance/world.ts';
 
 // Routes as the Gateway API has them, for tests. Nothing here asks the adapter anything.
@@ -39,7 +39,7 @@ export const targetOf = (routes: readonly ObjectRef[], changes: Partial<Target> 
     ...changes,
   }) as Target;
 
-export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: Fields = {}): KubeObject => ({
+export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: UnknownRecord = {}): KubeObject => ({
   apiVersion: ref.apiVersion,
   kind: ref.kind,
   metadata: {
@@ -54,20 +54,20 @@ export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: Fiel
 
 /** The CRD's defaults, as the API server fills them in on every write. */
 export const defaulted = (route: KubeObject): KubeObject => {
-  const spec = fieldsOf(route['spec']);
+  const spec = asRecord(route['spec']);
   return {
     ...route,
     spec: {
       ...spec,
-      parentRefs: listOf(spec['parentRefs']).map((parent) => ({ group: GROUP, kind: 'Gateway', ...fieldsOf(parent) })),
-      rules: listOf(spec['rules']).map((rule) => ({
+      parentRefs: asArray(spec['parentRefs']).map((parent) => ({ group: GROUP, kind: 'Gateway', ...asRecord(parent) })),
+      rules: asArray(spec['rules']).map((rule) => ({
         ...(route.kind === 'HTTPRoute' ? { matches: [{ path: { type: 'PathPrefix', value: '/' } }] } : {}),
-        ...fieldsOf(rule),
-        backendRefs: listOf(fieldsOf(rule)['backendRefs']).map((entry) => ({
+        ...asRecord(rule),
+        backendRefs: asArray(asRecord(rule)['backendRefs']).map((entry) => ({
           group: '',
           kind: 'Service',
           weight: 1,
-          ...fieldsOf(entry),
+          ...asRecord(entry),
         })),
       })),
     },
@@ -86,8 +86,8 @@ const condition = (type: string, status: string, observedGeneration: number, rea
 export const accepted = (route: KubeObject, conditions: Readonly<Record<string, string>> = {}): KubeObject => ({
   ...route,
   status: {
-    parents: listOf(fieldsOf(route['spec'])['parentRefs']).map((parent) => ({
-      parentRef: { group: GROUP, kind: 'Gateway', ...fieldsOf(parent) },
+    parents: asArray(asRecord(route['spec'])['parentRefs']).map((parent) => ({
+      parentRef: { group: GROUP, kind: 'Gateway', ...asRecord(parent) },
       controllerName: 'traefik.io/gateway-controller',
       conditions: Object.entries({ Accepted: 'True', ResolvedRefs: 'True', ...conditions }).map(([type, status]) =>
         condition(type, status, route.metadata.generation ?? 0),
@@ -105,19 +105,20 @@ export const mapRoutes = (world: World, change: (route: KubeObject) => KubeObjec
 export const routesWorld = (...placed: readonly Placed[]): World =>
   worldOf(placed.map(({ ref, object }) => ({ ref, object: accepted(object) })));
 
-const nameOf = (entry: unknown): unknown => fieldsOf(entry)['name'];
+const nameOf = (entry: unknown): unknown => asRecord(entry)['name'];
 const isStable = (entry: unknown): boolean =>
-  nameOf(entry) === 'checkout' && (fieldsOf(entry)['kind'] ?? 'Service') === 'Service';
+  nameOf(entry) === 'checkout' && (asRecord(entry)['kind'] ?? 'Service') === 'Service';
 const isCanary = (entry: unknown): boolean => nameOf(entry) === 'checkout-canary';
 export const weightOf = (entry: unknown): number => {
-  const weight = fieldsOf(entry)['weight'];
+  const weight = asRecord(entry)['weight'];
   return typeof weight === 'number' ? weight : 1;
 };
 const sum = (entries: readonly unknown[]): number =>
   entries.reduce<number>((total, entry) => total + weightOf(entry), 0);
 
-export const rulesOf = (route: KubeObject): readonly Fields[] => listOf(fieldsOf(route['spec'])['rules']).map(fieldsOf);
-export const backendsOf = (rule: Fields | undefined): readonly unknown[] => listOf(rule?.['backendRefs']);
+export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(route['spec'])['rules']).map(asRecord);
+export const backendsOf = (rule: UnknownRecord | undefined): readonly unknown[] => asArray(rule?.['backendRefs']);
 
 /** What stable and canary get in each rule that leads to stable. */
 export const splitsOf = (world: World) =>
@@ -137,7 +138,7 @@ const fraction = (part: number, whole: number): string => {
 /** The route without our entries, with each weight as its part of the rule: in proportion, nobody else may notice us. */
 export const foreignOf = (route: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = route.metadata;
-  const spec = fieldsOf(route['spec']);
+  const spec = asRecord(route['spec']);
   return {
     ...route,
     metadata,
@@ -153,9 +154,9 @@ export const foreignOf = (route: KubeObject): unknown => {
           ...rule,
           backendRefs: kept.map((entry) => {
             // Each of stable's entries with its copy is as much of the rule as it was alone.
-            const copies = entries.filter((one) => isCanary(one) && fieldsOf(one)['port'] === fieldsOf(entry)['port']);
+            const copies = entries.filter((one) => isCanary(one) && asRecord(one)['port'] === asRecord(entry)['port']);
             const own = weightOf(entry) + (isStable(entry) ? sum(copies) : 0);
-            return { ...fieldsOf(entry), weight: fraction(own, sum(entries)), of: stables.length };
+            return { ...asRecord(entry), weight: fraction(own, sum(entries)), of: stables.length };
           }),
         };
       }),

@@ -1,24 +1,30 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
-import { ENDPOINT_SLICE, type KubeObject, objectRef, refKey, SERVICE } from '../../src/kube/objects/objects.ts';
-import { type Labels, texts } from '../../src/kube/objects/selecting.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { selector } from '../../src/routers/selector.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
+import {
+  createObjectRef,
+  ENDPOINT_SLICE,
+  type KubeObject,
+  SERVICE,
+  toCacheKey,
+} from '../../src/kube/objects/objects.ts';
+import { asStringMap, type Labels } from '../../src/kube/objects/selecting.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { selectorRouter } from '../../src/routers/selector.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import { driverOf, type RouterFixture, wrong } from '../conformance/router-fixture.ts';
 import type { Fares, OneBackend } from '../conformance/router-one-backend.ts';
 import { objectAt, send, type World, worldOf, write } from '../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
-const service = objectRef(SERVICE, 'shop', 'checkout');
-const slice = objectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
+const service = createObjectRef(SERVICE, 'shop', 'checkout');
+const slice = createObjectRef(ENDPOINT_SLICE, 'shop', 'checkout-abc');
 
-const selectorOf = (object: KubeObject): Labels => texts(fieldsOf(object['spec'])['selector']);
+const selectorOf = (object: KubeObject): Labels => asStringMap(asRecord(object['spec'])['selector']);
 const withSelector = (object: KubeObject, labels: Labels): KubeObject => ({
   ...object,
-  spec: { ...fieldsOf(object['spec']), selector: labels },
+  spec: { ...asRecord(object['spec']), selector: labels },
 });
 
 /** k8s.io/apimachinery, pkg/util/validation (IsValidLabelValue). */
@@ -35,7 +41,12 @@ const fixtureOf = (title: string, stable: Labels, canary: Labels): RouterFixture
     ];
     const metadata = { name: slice.name, namespace: 'shop', labels: { 'kubernetes.io/service-name': 'checkout' } };
     const endpoints = pods.map((name) => ({ conditions: { ready: true }, targetRef: { kind: 'Pod', name } }));
-    return new Map(world).set(refKey(slice), { apiVersion: slice.apiVersion, kind: slice.kind, metadata, endpoints });
+    return new Map(world).set(toCacheKey(slice), {
+      apiVersion: slice.apiVersion,
+      kind: slice.kind,
+      metadata,
+      endpoints,
+    });
   };
   const worldWith = (spec: object = {}, more: object = {}): World => {
     const metadata = { name: 'checkout', namespace: 'shop', uid: 'uid-1', resourceVersion: '5', ...more };
@@ -50,7 +61,7 @@ const fixtureOf = (title: string, stable: Labels, canary: Labels): RouterFixture
   const owner = { apiVersion: 'example.com/v1', kind: 'App', name: 'shop', uid: 'u', controller: true };
   return {
     title: `selector, ${title}`,
-    router: selector,
+    router: selectorRouter,
     target: targetOf([service], { router: 'selector', selectors: { stable, canary } }),
     written: [service],
     world: worldWith(),
@@ -116,7 +127,7 @@ routerConformance(
 
 describe('a selector switch', () => {
   const { target } = fixture;
-  const guard = guardOf('shop', 'checkout', 'token-1', target.rolloutId);
+  const guard = createFencingGuard('shop', 'checkout', 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
   const { world, original } = driver.start(fixture.world);
   const changed = (now: World, change: (object: KubeObject) => KubeObject): World =>
@@ -124,11 +135,13 @@ describe('a selector switch', () => {
   const narrowed = changed(world, (object) => withSelector(object, { ...STABLE, zone: 'a' }));
 
   test('has no weight between 0 and 100', () => {
-    expect(selector.plan(driver.read(world), target, weightOnly(5_000), guard, original).ok).toBe(false);
+    expect(selectorRouter.plan(driver.read(world), target, toWeightOnlyTraffic(5_000), guard, original).ok).toBe(false);
   });
 
   test('is neither planned nor applied after somebody changed the selector', () => {
-    expect(selector.plan(driver.read(narrowed), target, weightOnly(10_000), guard, original).ok).toBe(false);
+    expect(selectorRouter.plan(driver.read(narrowed), target, toWeightOnlyTraffic(10_000), guard, original).ok).toBe(
+      false,
+    );
     expect(driver.planned(world, 10_000, original).map((request) => send(narrowed, request))).toEqual([null]);
   });
 
@@ -137,14 +150,14 @@ describe('a selector switch', () => {
       withSelector(object, { ...STABLE, 'app.kubernetes.io/name': 'maintenance' }),
     );
 
-    expect(selector.current(driver.read(elsewhere), target).ok).toBe(false);
-    expect(selector.wayBack(driver.read(elsewhere), target, guard, original)).toEqual([]);
+    expect(selectorRouter.current(driver.read(elsewhere), target).ok).toBe(false);
+    expect(selectorRouter.wayBack(driver.read(elsewhere), target, guard, original)).toEqual([]);
   });
 
   test('is rejected where the Service selects both versions', () => {
     const same = { ...target, selectors: { stable: STABLE, canary: STABLE } };
 
-    expect(selector.check(driver.read(world), same).map(({ rule }) => rule)).toEqual(['selector-overlap']);
+    expect(selectorRouter.check(driver.read(world), same).map(({ rule }) => rule)).toEqual(['selector-overlap']);
   });
 
   test.each([
@@ -157,10 +170,10 @@ describe('a selector switch', () => {
     const slow = changed(world, (object) => ({
       ...object,
       metadata: { ...object.metadata, annotations },
-      spec: { ...fieldsOf(object['spec']), ...spec },
+      spec: { ...asRecord(object['spec']), ...spec },
     }));
 
-    expect(selector.check(driver.read(slow), target)).toMatchObject([
+    expect(selectorRouter.check(driver.read(slow), target)).toMatchObject([
       { rule: 'selector-switch-delayed', severity: 'warning' },
     ]);
   });

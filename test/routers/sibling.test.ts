@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
-import { weightOnly } from '../../src/rollout/model/traffic.ts';
-import { emissary } from '../../src/routers/emissary.ts';
-import { nginx } from '../../src/routers/nginx/nginx.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { emissaryRouter } from '../../src/routers/emissary.ts';
+import { nginxRouter } from '../../src/routers/nginx/nginx.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, seenOf, send, type World, without, worldOf, write } from '../conformance/world.ts';
 import { mapping, mappingOf } from './mappings.ts';
@@ -15,7 +15,7 @@ import { targetOf } from './routes.ts';
 
 // What the engine of routers that make a second object does, whichever object it is.
 
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
 const leaf = fc.oneof(
   fc.constantFrom('checkout', 'checkout:80', 'checkout-canary', '/', 'nginx', 'true', ''),
@@ -50,8 +50,8 @@ const hostile = fc.letrec<{ value: unknown }>((tie) => ({
 })).value;
 
 describe.each([
-  ['nginx', nginx, ingress()],
-  ['emissary', emissary, mapping()],
+  ['nginx', nginxRouter, ingress()],
+  ['emissary', emissaryRouter, mapping()],
 ] as const)('hostile objects: %s', (_name, router: TrafficRouter, ref: ObjectRef) => {
   const target = targetOf([ref]);
   const object = (of: ObjectRef, spec: unknown): KubeObject => ({
@@ -82,11 +82,11 @@ describe.each([
         router.candidates([object(ref, main)], { namespace: 'shop', name: 'checkout' });
         router.original(seen, target);
         router.current(seen, target, saved);
-        for (const weight of [0, 5000]) router.plan(seen, target, weightOnly(weight), guard, saved);
+        for (const weight of [0, 5000]) router.plan(seen, target, toWeightOnlyTraffic(weight), guard, saved);
         router.wayBack(seen, target, guard, saved);
         router.returns(seen, target, guard);
         router.restore(seen, target, saved, guard);
-        router.verify(seen, target, weightOnly(0), saved);
+        router.verify(seen, target, toWeightOnlyTraffic(0), saved);
       }),
       { seed: 20_261_122, numRuns: 300 },
     );
@@ -97,9 +97,9 @@ describe('several objects', () => {
   const routes = [ingress('checkout'), ingress('shop')];
   const written = [ingress('checkout-canary'), ingress('shop-checkout-canary')];
   const target = targetOf(routes, { router: 'nginx' });
-  const driver = driverOf({ router: nginx, target, written, kept: routes } as never, guard);
+  const driver = driverOf({ router: nginxRouter, target, written, kept: routes } as never, guard);
   const [first = ingress(), second = ingress()] = written;
-  const started = (weight: number): { world: World; original: ReturnType<typeof nginx.original> } => {
+  const started = (weight: number): { world: World; original: ReturnType<typeof nginxRouter.original> } => {
     const { world, original } = driver.start(
       ingressWorld(
         ingressOf(ingress('checkout'), [rule('a.example', path('checkout'))]),
@@ -145,7 +145,7 @@ describe('several objects', () => {
     const metadata = { ...object.metadata, deletionTimestamp: '2026-11-22T00:00:00Z' };
     const going = write(world, first, { ...object, metadata });
 
-    const requests = nginx.restore(driver.read(going), target, original, guard);
+    const requests = nginxRouter.restore(driver.read(going), target, original, guard);
 
     expect(requests.map(({ verb, ref }) => `${verb} ${ref.name}`)).toEqual([`delete ${second.name}`]);
   });
@@ -153,8 +153,8 @@ describe('several objects', () => {
 
 describe('a copy that another controller may read', () => {
   const cases = [
-    ['nginx', nginx, ingress(), ingressOf(ingress(), [rule('a.example', path('checkout'))]), 'ingressClassName'],
-    ['emissary', emissary, mapping(), mappingOf(mapping(), {}), 'ambassador_id'],
+    ['nginx', nginxRouter, ingress(), ingressOf(ingress(), [rule('a.example', path('checkout'))]), 'ingressClassName'],
+    ['emissary', emissaryRouter, mapping(), mappingOf(mapping(), {}), 'ambassador_id'],
   ] as const;
 
   test.each(cases)('%s: gets no traffic, has none left, and is told', (_name, router, ref, object, field) => {
@@ -166,17 +166,17 @@ describe('a copy that another controller may read', () => {
     const moved = driver.set(world, 500, original);
     const other = write(moved, made, {
       ...objectAt(moved, made),
-      spec: { ...fieldsOf(objectAt(moved, made)['spec']), [field]: 'other' },
+      spec: { ...asRecord(objectAt(moved, made)['spec']), [field]: 'other' },
     });
     const seen = driver.read(other);
 
     expect(driver.share(other, original)).toContain(`spec.${field} is "other", but `);
-    expect(router.verify(seen, target, weightOnly(500), original)).toMatchObject({
+    expect(router.verify(seen, target, toWeightOnlyTraffic(500), original)).toMatchObject({
       kind: 'refused',
       code: 'route-changed',
       reason: expect.stringContaining('A different controller may serve it'),
     });
-    expect(router.plan(seen, target, weightOnly(2000), guard, original)).toMatchObject({ ok: false });
+    expect(router.plan(seen, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({ ok: false });
     for (const request of driver.planned(moved, 2000, original)) expect(send(other, request)).toBeNull();
     expect(router.wayBack(seen, target, guard, original)).toHaveLength(1);
     expect(router.restore(seen, target, original, guard)).toHaveLength(1);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -19,15 +19,15 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 
-const specOf = (object: KubeObject) => fieldsOf(object['spec']);
+const specOf = (object: KubeObject) => asRecord(object['spec']);
 const definedAs = (object: KubeObject, name: unknown): string => {
-  const found = listOf(specOf(object)['backends'])
-    .map(fieldsOf)
+  const found = asArray(specOf(object)['backends'])
+    .map(asRecord)
     .find((backend) => backend['name'] === name);
   return String(found?.['serviceName'] ?? name);
 };
 const split = (object: KubeObject, list: unknown) => {
-  const entries = listOf(list).map(fieldsOf);
+  const entries = asArray(list).map(asRecord);
   const isEven = entries.every(({ weight }) => Number(weight ?? 0) === 0);
   return entries.map(({ weight, backendName, ...rest }) => ({
     name: definedAs(object, backendName),
@@ -41,8 +41,8 @@ const reading: Reading = {
   kind: 'RouteGroup',
   lists: (object) => {
     const { defaultBackends, routes } = specOf(object);
-    return [defaultBackends, ...listOf(routes).map((route) => fieldsOf(route)['backends'])]
-      .filter((list) => listOf(list).length > 0)
+    return [defaultBackends, ...asArray(routes).map((route) => asRecord(route)['backends'])]
+      .filter((list) => asArray(list).length > 0)
       .map((list) => split(object, list));
   },
   blank: (object) => {
@@ -51,8 +51,8 @@ const reading: Reading = {
       ...object,
       spec: {
         ...rest,
-        backends: listOf(backends).filter((backend) => fieldsOf(backend)['serviceName'] !== 'checkout-canary'),
-        routes: listOf(routes).map((route) => ({ ...fieldsOf(route), backends: null })),
+        backends: asArray(backends).filter((backend) => asRecord(backend)['serviceName'] !== 'checkout-canary'),
+        routes: asArray(routes).map((route) => ({ ...asRecord(route), backends: null })),
       },
     };
   },
@@ -175,10 +175,10 @@ const broken: RouterFixture['broken'] = [
 const insertEntries = (object: KubeObject): KubeObject => {
   const { defaultBackends, routes } = specOf(object);
   return withSpec(object, {
-    ...(defaultBackends === undefined ? {} : { defaultBackends: [to('gone', 0), ...listOf(defaultBackends)] }),
-    routes: listOf(routes).map((route) => {
-      const { backends, ...rest } = fieldsOf(route);
-      return backends === undefined ? rest : { ...rest, backends: [to('gone', 0), ...listOf(backends)] };
+    ...(defaultBackends === undefined ? {} : { defaultBackends: [to('gone', 0), ...asArray(defaultBackends)] }),
+    routes: asArray(routes).map((route) => {
+      const { backends, ...rest } = asRecord(route);
+      return backends === undefined ? rest : { ...rest, backends: [to('gone', 0), ...asArray(backends)] };
     }),
   });
 };
@@ -213,7 +213,7 @@ const oneBackend: OneBackend = {
     world: withAlgorithm('powerOfRandomNChoices'),
     read: (world, name) =>
       [...world.values()]
-        .flatMap((object) => listOf(specOf(object)['backends']).map(fieldsOf))
+        .flatMap((object) => asArray(specOf(object)['backends']).map(asRecord))
         .find(({ serviceName }) => serviceName === name)?.['algorithm'],
   },
 };
@@ -221,14 +221,14 @@ const oneBackend: OneBackend = {
 /** github.com/zalando/skipper 0.16.0, dataclients/kubernetes/definitions/routegroups.go (validate). */
 const faultsIn = (object: KubeObject): readonly string[] => {
   const { backends, defaultBackends, routes } = specOf(object);
-  const names = listOf(backends).map((backend) => fieldsOf(backend)['name']);
-  const lists = [defaultBackends, ...listOf(routes).map((route) => fieldsOf(route)['backends'])].map(listOf);
+  const names = asArray(backends).map((backend) => asRecord(backend)['name']);
+  const lists = [defaultBackends, ...asArray(routes).map((route) => asRecord(route)['backends'])].map(asArray);
   return [
     ...names.filter((name, index) => names.indexOf(name) !== index).map((name) => `${name} is defined twice`),
     ...lists.flatMap((list) => weightFaults(list, { most: Number.MAX_SAFE_INTEGER })),
     ...lists
       .flat()
-      .map((entry) => fieldsOf(entry)['backendName'])
+      .map((entry) => asRecord(entry)['backendName'])
       .filter((name) => !names.includes(name))
       .map((name) => `${name} is not defined`),
   ];
@@ -236,7 +236,7 @@ const faultsIn = (object: KubeObject): readonly string[] => {
 
 const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
   title: `skipper, ${title}`,
-  router: skipper,
+  router: skipperRouter,
   target: targetOf([ref], { router: 'skipper' }),
   written: [ref],
   world: worldOfGroups(object),
@@ -249,8 +249,8 @@ const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
   foreign: foreignBy([reading]),
   inserts: [
     insertEntries,
-    (one) => withSpec(one, { backends: [service('new', 'new'), ...listOf(specOf(one)['backends'])] }),
-    (one) => withSpec(one, { routes: [{ path: '/new', backends: [to('search')] }, ...listOf(specOf(one)['routes'])] }),
+    (one) => withSpec(one, { backends: [service('new', 'new'), ...asArray(specOf(one)['backends'])] }),
+    (one) => withSpec(one, { routes: [{ path: '/new', backends: [to('search')] }, ...asArray(specOf(one)['routes'])] }),
   ],
   revert: (_object, start) => start,
   broken,

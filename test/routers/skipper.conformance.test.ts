@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject } from '../../src/kube/objects/objects.ts';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
-import { fieldsOf } from '../../src/util/shape.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
+import { asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -38,8 +38,8 @@ const split = (object: KubeObject, paths: readonly unknown[]) => {
 
 const groupsOf = (rule: unknown): readonly (readonly unknown[])[] => {
   const paths = pathsOf(rule);
-  const texts = [...new Set(paths.map((path) => fieldsOf(path)['path']))];
-  return texts.map((text) => paths.filter((path) => fieldsOf(path)['path'] === text));
+  const texts = [...new Set(paths.map((path) => asRecord(path)['path']))];
+  return texts.map((text) => paths.filter((path) => asRecord(path)['path'] === text));
 };
 
 const reading: Reading = {
@@ -49,10 +49,10 @@ const reading: Reading = {
     ...object,
     metadata: { ...object.metadata, annotations: without(object.metadata.annotations, [WEIGHTS]) },
     spec: {
-      ...fieldsOf(object['spec']),
+      ...asRecord(object['spec']),
       // Others stay in their order, whatever is between them.
       rules: ingressRules(object).map((rule) => ({
-        ...fieldsOf(rule),
+        ...asRecord(rule),
         http: pathsOf(rule).filter((path) => serviceOf(path) !== 'checkout-canary'),
       })),
     },
@@ -151,7 +151,7 @@ const broken: RouterFixture['broken'] = [
 
 const withFirst = (object: KubeObject, path: unknown): KubeObject =>
   withSpec(object, {
-    rules: ingressRules(object).map((rule) => ({ ...fieldsOf(rule), http: { paths: [path, ...pathsOf(rule)] } })),
+    rules: ingressRules(object).map((rule) => ({ ...asRecord(rule), http: { paths: [path, ...pathsOf(rule)] } })),
   });
 
 const SKIPPER = 'github.com/zalando/skipper at v0.27.65';
@@ -180,7 +180,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
   title: `skipper, ${title}`,
-  router: skipper,
+  router: skipperRouter,
   target: targetOf([ingressRef()], { router: 'skipper' }),
   written: [ingressRef()],
   world: worldOfIngresses(object),

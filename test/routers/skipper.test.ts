@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { skipper } from '../../src/routers/skipper/skipper.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { skipperRouter } from '../../src/routers/skipper/skipper.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, send, type World, write } from '../conformance/world.ts';
 import { annotated, ingressOf, ingressRef, ingressRules, jsonIn, pathsOf, pathTo, serviceOf } from './ingresses.ts';
@@ -27,10 +27,10 @@ const predicatesOf = <Entry>(entries: readonly Entry[], weigh: (entry: Entry) =>
 
 const driverFor = (ref: ObjectRef) => {
   const target = targetOf([ref], { router: 'skipper' });
-  const guard = guardOf(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  const driver = driverOf({ router: skipper, target, written: [ref] } as never, guard);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const driver = driverOf({ router: skipperRouter, target, written: [ref] } as never, guard);
   const errors = (world: World): readonly string[] =>
-    skipper
+    skipperRouter
       .check(driver.read(world), target)
       .filter(({ severity }) => severity === 'error')
       .map(lineOf);
@@ -72,7 +72,7 @@ describe('an Ingress', () => {
     const weigh = (one: World) => (path: unknown) => Number(jsonIn(now(one), WEIGHTS)[serviceOf(path)] ?? 0);
     const predicates = (one: World) =>
       ingressRules(now(one))
-        .flatMap((rule) => Object.values(Object.groupBy(pathsOf(rule), (path) => String(fieldsOf(path)['path']))))
+        .flatMap((rule) => Object.values(Object.groupBy(pathsOf(rule), (path) => String(asRecord(path)['path']))))
         .flatMap((group) => predicatesOf(group ?? [], weigh(one)))
         .filter(({ entry }) => serviceOf(entry) !== 'checkout-canary');
 
@@ -113,12 +113,12 @@ describe('an Ingress', () => {
     const moved = driver.set(world, 500, original);
     const { [WEIGHTS]: _gone, ...annotations } = now(moved).metadata.annotations ?? {};
     const without = write(moved, ingressRef(), { ...now(moved), metadata: { ...now(moved).metadata, annotations } });
-    const [request] = skipper.restore(driver.read(without), driver.target, original, driver.guard);
+    const [request] = skipperRouter.restore(driver.read(without), driver.target, original, driver.guard);
     const restored = driver.restore(without, original);
 
     expect(now(restored).metadata.annotations).not.toHaveProperty([WEIGHTS]);
     expect(services(restored)).toEqual(['checkout']);
-    expect(skipper.restore(driver.read(restored), driver.target, original, driver.guard)).toEqual([]);
+    expect(skipperRouter.restore(driver.read(restored), driver.target, original, driver.guard)).toEqual([]);
     expect(request && send(moved, request)).toBeNull();
   });
 
@@ -130,7 +130,7 @@ describe('an Ingress', () => {
     const lost = write(
       moved,
       ingressRef(),
-      withSpec(now(moved), { rules: [{ ...fieldsOf(first), http: { paths } }, second] }),
+      withSpec(now(moved), { rules: [{ ...asRecord(first), http: { paths } }, second] }),
     );
 
     expect(driver.share(lost, original)).toMatch(/has no canary backend/);
@@ -142,7 +142,7 @@ describe('an Ingress', () => {
     const { world, original } = driver.start(ingresses(several));
     const moved = driver.set(world, 500, original);
     const rules = ingressRules(now(moved)).map((rule) => ({
-      ...fieldsOf(rule),
+      ...asRecord(rule),
       http: { paths: [...pathsOf(rule)].reverse() },
     }));
     const reversed = write(moved, ingressRef(), withSpec(now(moved), { rules }));
@@ -189,7 +189,8 @@ describe('an Ingress', () => {
 
   test('is found by the class or by the annotation', () => {
     const one = (spec: Readonly<Record<string, unknown>>) => ingressOf([{ paths: [pathTo('checkout')] }], spec);
-    const found = (object: KubeObject) => skipper.candidates([object], { namespace: 'shop', name: 'checkout' }).length;
+    const found = (object: KubeObject) =>
+      skipperRouter.candidates([object], { namespace: 'shop', name: 'checkout' }).length;
 
     expect(found(one({ ingressClassName: 'skipper' }))).toBe(1);
     expect(found(annotated(one({}), { 'kubernetes.io/ingress.class': 'skipper' }))).toBe(1);
@@ -209,7 +210,7 @@ describe('a RouteGroup', () => {
   const driver = driverFor(ref);
   const app = { name: 'app', type: 'service', serviceName: 'checkout', servicePort: 80, algorithm: 'random' };
   const group = objectFor(ref, { backends: [app], defaultBackends: [{ backendName: 'app' }] });
-  const specOf = (world: World) => fieldsOf(objectAt(world, ref)['spec']);
+  const specOf = (world: World) => asRecord(objectAt(world, ref)['spec']);
   const copy = { ...app, name: 'app-canary', serviceName: 'checkout-canary' };
 
   test('the backend of the canary is defined as a copy with the first entry, and goes with the last', () => {
@@ -229,7 +230,7 @@ describe('a RouteGroup', () => {
     const shared = withSpec(group, { defaultBackends: [search, { backendName: 'app', weight: 3 }] });
     const { world, original } = driver.start(worldWith('routegroups')(shared));
     const predicates = (one: World) =>
-      predicatesOf(listOf(specOf(one)['defaultBackends']).map(fieldsOf), (entry) => Number(entry['weight'] ?? 0))
+      predicatesOf(asArray(specOf(one)['defaultBackends']).map(asRecord), (entry) => Number(entry['weight'] ?? 0))
         .filter(({ entry }) => entry['backendName'] !== 'app-canary')
         .map((one) => ({ name: one.entry['backendName'], predicates: one.predicates }));
 
@@ -263,7 +264,7 @@ describe('a RouteGroup', () => {
     const moved = driver.set(world, 500, original);
     const lost = write(moved, ref, withSpec(objectAt(moved, ref), { backends: [app] }));
 
-    expect(listOf(specOf(driver.set(lost, 2000, original))['backends'])).toEqual([app, copy]);
+    expect(asArray(specOf(driver.set(lost, 2000, original))['backends'])).toEqual([app, copy]);
     expect(specOf(driver.restore(lost, original))).toEqual(group['spec']);
   });
 

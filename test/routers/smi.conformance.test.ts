@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { smi } from '../../src/routers/smi.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { smiRouter } from '../../src/routers/smi.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -19,13 +19,13 @@ const ref = (version: string, name = 'checkout'): ObjectRef => ({
   name,
 });
 const V4 = ref('v1alpha4');
-const backendsOf = (object: KubeObject): readonly unknown[] => listOf(fieldsOf(object['spec'])['backends']);
+const backendsOf = (object: KubeObject): readonly unknown[] => asArray(asRecord(object['spec'])['backends']);
 
 const reading: Reading = {
   kind: 'TrafficSplit',
   lists: (object) => [
     backendsOf(object).map((entry) => {
-      const { service, weight, ...rest } = fieldsOf(entry);
+      const { service, weight, ...rest } = asRecord(entry);
       return { name: String(service), weight: Number(weight), rest };
     }),
   ],
@@ -130,7 +130,7 @@ const oneBackend: OneBackend = {
 
 const fixtureOf = (title: string, at: ObjectRef, backends: readonly unknown[]): RouterFixture => ({
   title: `smi, ${title}`,
-  router: smi,
+  router: smiRouter,
   target: targetOf([at], { router: 'smi' }),
   written: [at],
   world: worldOfSplits(split(at, backends)),
@@ -153,5 +153,5 @@ routerConformance({ ...fixtureOf('one backend', V4, [entry('checkout', 100)]), o
 routerConformance(
   fixtureOf('foreign backends around stable', V4, [entry('search', 3), entry('checkout', 7), entry('legacy', 0)]),
 );
-for (const version of smi.kinds.flatMap(({ versions }) => versions).slice(1))
+for (const version of smiRouter.kinds.flatMap(({ versions }) => versions).slice(1))
   routerConformance(fixtureOf(version, ref(version), [entry('checkout', 1)]));

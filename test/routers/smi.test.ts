@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ObjectRef } from '../../src/kube/objects/objects.ts';
-import { smi } from '../../src/routers/smi.ts';
+import { smiRouter } from '../../src/routers/smi.ts';
 import { lineOf } from '../conformance/router-fixture.ts';
 import { seenOf } from '../conformance/world.ts';
 import { objectFor, worldWith } from './lists.ts';
@@ -17,7 +17,7 @@ const target = targetOf([ref], { router: 'smi' });
 const split = (spec: Readonly<Record<string, unknown>>) =>
   objectFor(ref, { service: 'all', backends: [{ service: 'checkout', weight: 1 }], ...spec });
 const found = (spec: Readonly<Record<string, unknown>>) =>
-  smi.check(seenOf(worldWith('trafficsplits')(split(spec)), smi.reads(target)), target);
+  smiRouter.check(seenOf(worldWith('trafficsplits')(split(spec)), smiRouter.reads(target)), target);
 
 test('every rollout is warned that SMI is archived, with the way out', () => {
   const [finding, ...others] = found({});
@@ -41,10 +41,10 @@ test('a split of some requests only is warned of', () => {
 });
 
 test('the quantities of v1alpha1 are not among the versions', () => {
-  expect(smi.kinds.flatMap(({ versions }) => versions)).toEqual(['v1alpha4', 'v1alpha3', 'v1alpha2']);
+  expect(smiRouter.kinds.flatMap(({ versions }) => versions)).toEqual(['v1alpha4', 'v1alpha3', 'v1alpha2']);
 });
 
 test('a split of another namespace is somebody else', () => {
-  expect(smi.candidates([split({})], { namespace: 'shop', name: 'checkout' })).toHaveLength(1);
-  expect(smi.candidates([split({})], { namespace: 'other', name: 'checkout' })).toEqual([]);
+  expect(smiRouter.candidates([split({})], { namespace: 'shop', name: 'checkout' })).toHaveLength(1);
+  expect(smiRouter.candidates([split({})], { namespace: 'other', name: 'checkout' })).toEqual([]);
 });

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../src/ports/traffic-router.ts';
 import type { Target } from '../../src/rollout/model/plan.ts';
-import { stickyCookie } from '../../src/rollout/model/sticky.ts';
-import { type Traffic, weightOnly } from '../../src/rollout/model/traffic.ts';
-import { gatewayApi } from '../../src/routers/gateway-api/gateway-api.ts';
-import { istio } from '../../src/routers/istio/istio.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { buildStickyCookie } from '../../src/rollout/model/sticky.ts';
+import { type Traffic, toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import { gatewayApiRouter } from '../../src/routers/gateway-api/gateway-api.ts';
+import { istioRouter } from '../../src/routers/istio/istio.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { driverOf } from '../conformance/router-fixture.ts';
 import { COOKIE, pinned } from '../conformance/router-sticky.ts';
 import { objectAt, sendAll, type World, worldOf } from '../conformance/world.ts';
@@ -16,7 +16,7 @@ import { HEADER, refOf } from './preview-opening.ts';
 import { defaulted, grpcRoute, httpRoute, routeOf, targetOf } from './routes.ts';
 import { serviceOf, to, virtualService } from './virtual-services.ts';
 
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const setCookie = (version: string): string => `${COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
 const pattern = (value: string): string => `^(.*; *)?${COOKIE.name}=${value}(;.*)?$`;
 const PREVIEW = { cohort: HEADER, own: { deployment: 'preview-checkout', service: 'preview-checkout', relabel: {} } };
@@ -37,7 +37,7 @@ const rolloutOn = (router: TrafficRouter, ref: ObjectRef, object: KubeObject, ch
     current: (now: World) => router.current(driver.read(now), target, original),
     back: (now: World): World => driver.back(now, original),
     restore: (now: World): World => driver.restore(now, original),
-    spec: (now: World): Fields => fieldsOf(objectAt(now, ref)['spec']),
+    spec: (now: World): UnknownRecord => asRecord(objectAt(now, ref)['spec']),
   };
 };
 
@@ -46,7 +46,7 @@ test('each rollout and each Deployment has its own cookie, which outlives the ro
     { rolloutId: 'a', deployment: 'checkout' },
     { rolloutId: 'b', deployment: 'checkout' },
     { rolloutId: 'a', deployment: 'cart' },
-  ].map((target) => stickyCookie(target, 3_600_000));
+  ].map((target) => buildStickyCookie(target, 3_600_000));
 
   expect(new Set(cookies.map(({ name }) => name)).size).toBe(3);
   expect(cookies[0]?.maxAge).toBe(25 * 3_600);
@@ -54,15 +54,20 @@ test('each rollout and each Deployment has its own cookie, which outlives the ro
 
 describe('an HTTPRoute', () => {
   const stable = { name: 'checkout', port: 80 };
-  const on = (rules: readonly Fields[], controller = 'istio.io', changes: Partial<Target> = {}, ref = httpRoute()) => {
+  const on = (
+    rules: readonly UnknownRecord[],
+    controller = 'istio.io',
+    changes: Partial<Target> = {},
+    ref = httpRoute(),
+  ) => {
     const status = { parents: [{ controllerName: `${controller}/gateway-controller`, conditions: [] }] };
-    return rolloutOn(gatewayApi, ref, { ...defaulted(routeOf(ref, rules)), status }, changes);
+    return rolloutOn(gatewayApiRouter, ref, { ...defaulted(routeOf(ref, rules)), status }, changes);
   };
-  const filter = (version: string, others: readonly Fields[] = []): Fields => ({
+  const filter = (version: string, others: readonly UnknownRecord[] = []): UnknownRecord => ({
     type: 'ResponseHeaderModifier',
     responseHeaderModifier: { add: [...others, { name: 'Set-Cookie', value: setCookie(version) }] },
   });
-  const copy = (value: string, name: string): Fields => ({
+  const copy = (value: string, name: string): UnknownRecord => ({
     matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: pattern(value) }] }],
     backendRefs: [{ name, weight: 1 }],
   });
@@ -76,19 +81,19 @@ describe('an HTTPRoute', () => {
       { ...kept, ...copy('canary', 'checkout-canary') },
       { ...kept, ...copy('stable', 'checkout') },
     ]);
-    expect(listOf(spec(back(at(pinned(500))))['rules'])[1]).toMatchObject(copy('canary-released', 'checkout-canary'));
+    expect(asArray(spec(back(at(pinned(500))))['rules'])[1]).toMatchObject(copy('canary-released', 'checkout-canary'));
   });
 
   test('sets no cookie before the first weight, which would keep everybody on stable', () => {
     const { at, spec } = on([{ backendRefs: [stable] }]);
 
-    expect(JSON.stringify(spec(at(weightOnly(0))))).not.toContain('Set-Cookie');
+    expect(JSON.stringify(spec(at(toWeightOnlyTraffic(0))))).not.toContain('Set-Cookie');
   });
 
   test('repeats the cookie in the copies only on Traefik', () => {
     const filtersOn = (controller: string): unknown => {
       const { at, spec } = on([{ backendRefs: [stable] }], controller);
-      return fieldsOf(listOf(fieldsOf(listOf(spec(at(pinned(500)))['rules'])[1])['backendRefs'])[0])['filters'];
+      return asRecord(asArray(asRecord(asArray(spec(at(pinned(500)))['rules'])[1])['backendRefs'])[0])['filters'];
     };
 
     expect([filtersOn('traefik.io'), filtersOn('istio.io')]).toEqual([[filter('canary')], undefined]);
@@ -99,7 +104,7 @@ describe('an HTTPRoute', () => {
     const filters = [{ type: 'ResponseHeaderModifier', responseHeaderModifier: { add: [header] } }];
     const { at, spec, restore } = on([{ backendRefs: [{ ...stable, filters }] }]);
 
-    expect(listOf(spec(at(pinned(500)))['rules'])[0]).toMatchObject({
+    expect(asArray(spec(at(pinned(500)))['rules'])[0]).toMatchObject({
       backendRefs: [{ filters: [filter('stable', [header])] }, { filters: [filter('canary', [header])] }],
     });
     expect(spec(restore(at(pinned(500))))).toEqual(spec(at()));
@@ -108,7 +113,7 @@ describe('an HTTPRoute', () => {
   test("reports it when stable's copy is removed, because all clients would drift to the canary", () => {
     const { at, spec, current } = on([{ backendRefs: [stable] }]);
     const now = at(pinned(500));
-    const object = { ...objectAt(now, httpRoute()), spec: { rules: listOf(spec(now)['rules']).slice(0, 2) } };
+    const object = { ...objectAt(now, httpRoute()), spec: { rules: asArray(spec(now)['rules']).slice(0, 2) } };
 
     expect(current(worldOf([{ ref: httpRoute(), object: object as KubeObject }])).ok).toBe(false);
   });
@@ -140,17 +145,17 @@ describe('an HTTPRoute', () => {
 });
 
 describe('a VirtualService', () => {
-  const on = (spec: Fields, changes: Partial<Target> = {}) =>
-    rolloutOn(istio, virtualService(), serviceOf(virtualService(), spec), changes);
+  const on = (spec: UnknownRecord, changes: Partial<Target> = {}) =>
+    rolloutOn(istioRouter, virtualService(), serviceOf(virtualService(), spec), changes);
   const http = [
     { match: [{ uri: { prefix: '/search' } }], route: [to('search')] },
     { match: [{ uri: { prefix: '/pay' } }], timeout: '5s', route: [to('checkout')] },
     { route: [to('checkout')] },
   ];
-  const hostsIn = (spec: Fields): readonly string[] =>
-    listOf(spec['http']).map((rule) =>
-      listOf(fieldsOf(rule)['route'])
-        .map((entry) => fieldsOf(fieldsOf(entry)['destination'])['host'])
+  const hostsIn = (spec: UnknownRecord): readonly string[] =>
+    asArray(spec['http']).map((rule) =>
+      asArray(asRecord(rule)['route'])
+        .map((entry) => asRecord(asRecord(entry)['destination'])['host'])
         .join('+'),
     );
   const SPLIT = ['checkout-canary', 'checkout', 'checkout+checkout-canary'];
@@ -158,12 +163,12 @@ describe('a VirtualService', () => {
   test('gets its copies directly before each rule, because the first match wins', () => {
     const { at, spec } = on({ http });
     const now = spec(at(pinned(500)));
-    const headers = (version: string): Fields => ({
+    const headers = (version: string): UnknownRecord => ({
       headers: { response: { add: { 'set-cookie': setCookie(version) } } },
     });
 
     expect(hostsIn(now)).toEqual(['search', ...SPLIT, ...SPLIT]);
-    expect(listOf(now['http']).slice(1, 4)).toMatchObject([
+    expect(asArray(now['http']).slice(1, 4)).toMatchObject([
       { timeout: '5s', match: [{ uri: { prefix: '/pay' }, headers: { cookie: { regex: pattern('canary') } } }] },
       { timeout: '5s', match: [{ uri: { prefix: '/pay' }, headers: { cookie: { regex: pattern('stable') } } }] },
       { route: [headers('stable'), headers('canary')] },
@@ -172,7 +177,11 @@ describe('a VirtualService', () => {
 
   test('sends testers to the preview whatever cookie they have', () => {
     const { at, spec, restore, back } = on({ http }, { preview: PREVIEW });
-    const now = at(weightOnly(0), { ...weightOnly(0), cohort: HEADER }, { ...pinned(500), cohort: HEADER });
+    const now = at(
+      toWeightOnlyTraffic(0),
+      { ...toWeightOnlyTraffic(0), cohort: HEADER },
+      { ...pinned(500), cohort: HEADER },
+    );
 
     expect(hostsIn(spec(now))).toEqual(['search', 'preview-checkout', ...SPLIT, 'preview-checkout', ...SPLIT]);
     expect(spec(restore(back(now)))).toEqual(spec(at()));
@@ -185,16 +194,16 @@ describe('a VirtualService', () => {
 
 describe('Traefik', () => {
   const services = [{ name: 'checkout', port: 80 }];
-  const on = (kind: string, spec: Fields) => {
+  const on = (kind: string, spec: UnknownRecord) => {
     const ref = refOf('traefik.io/v1alpha1', kind);
-    return rolloutOn(traefik, ref, { ...routeOf(ref, []), spec } as KubeObject);
+    return rolloutOn(traefikRouter, ref, { ...routeOf(ref, []), spec } as KubeObject);
   };
 
   test("renames the user's own cookie for the rollout, and restores it", () => {
     const weighted = { services, sticky: { cookie: { name: 'version', secure: true } } };
     const { at, spec, restore, back } = on('TraefikService', { weighted });
 
-    expect(fieldsOf(spec(at(pinned(500)))['weighted'])['sticky']).toEqual({
+    expect(asRecord(spec(at(pinned(500)))['weighted'])['sticky']).toEqual({
       cookie: { name: `${COOKIE.name}-80`, secure: true, httpOnly: true, maxAge: COOKIE.maxAge },
     });
     expect(spec(restore(back(at(pinned(500)))))).toEqual({ weighted });

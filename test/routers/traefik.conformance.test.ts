@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { routerConformance } from '../conformance/router.ts';
 import type { RouterFixture } from '../conformance/router-fixture.ts';
 import { wrong } from '../conformance/router-fixture.ts';
@@ -23,11 +23,11 @@ interface Form {
 
 const INGRESS_ROUTE: Omit<Form, 'ref'> = {
   spec: (services) => ({ routes: [{ kind: 'Rule', match: 'Host(`shop.example`)', services }] }),
-  services: (spec) => listOf(fieldsOf(listOf(fieldsOf(spec)['routes'])[0])['services']),
+  services: (spec) => asArray(asRecord(asArray(asRecord(spec)['routes'])[0])['services']),
 };
 const TRAEFIK_SERVICE: Omit<Form, 'ref'> = {
   spec: (services) => ({ weighted: { services } }),
-  services: (spec) => listOf(fieldsOf(fieldsOf(spec)['weighted'])['services']),
+  services: (spec) => asArray(asRecord(asRecord(spec)['weighted'])['services']),
 };
 
 const worldWith = ({ ref, spec }: Form, settings: object): World =>
@@ -39,7 +39,7 @@ const withEach = (form: Form, settings: object): Fares => ({
   source: `${CRD}, buildServersLB`,
   world: worldWith(form, settings),
   read: (world, service) => {
-    const entries = form.services(objectAt(world, form.ref)['spec']).map(fieldsOf);
+    const entries = form.services(objectAt(world, form.ref)['spec']).map(asRecord);
     const entry = entries.find(({ name }) => name === service);
     return entry === undefined ? null : Object.keys(settings).map((key) => entry[key]);
   },
@@ -90,7 +90,7 @@ const TCP = ref('IngressRouteTCP', 'ingressroutetcps', 'database');
 const REFS = [HTTP, ROUTE, TCP];
 
 const itemOf = (entry: unknown): Item => {
-  const { name, weight, ...rest } = fieldsOf(entry);
+  const { name, weight, ...rest } = asRecord(entry);
   const prefix = rest['kind'] === 'TraefikService' ? 'TraefikService ' : '';
   return {
     name: `${prefix}${name}`,
@@ -99,15 +99,15 @@ const itemOf = (entry: unknown): Item => {
     pair: String(rest['port']),
   };
 };
-const weightedOf = (object: KubeObject) => fieldsOf(fieldsOf(object['spec'])['weighted']);
-const servicesOf = (place: unknown): readonly unknown[] => listOf(fieldsOf(place)['services']);
-const routesOf = (object: KubeObject) => listOf(fieldsOf(object['spec'])['routes']);
+const weightedOf = (object: KubeObject) => asRecord(asRecord(object['spec'])['weighted']);
+const servicesOf = (place: unknown): readonly unknown[] => asArray(asRecord(place)['services']);
+const routesOf = (object: KubeObject) => asArray(asRecord(object['spec'])['routes']);
 
 const readingOfRoutes = (kind: string): Reading => ({
   kind,
   lists: (object) => routesOf(object).map((route) => servicesOf(route).map(itemOf)),
   blank: (object) =>
-    withSpec(object, { routes: routesOf(object).map((route) => ({ ...fieldsOf(route), services: null })) }),
+    withSpec(object, { routes: routesOf(object).map((route) => ({ ...asRecord(route), services: null })) }),
 });
 
 const readings: readonly Reading[] = [
@@ -252,13 +252,13 @@ const insertEntry = (object: KubeObject): KubeObject =>
   object.kind === HTTP.kind
     ? withSpec(object, { weighted: { ...weightedOf(object), services: [first, ...servicesOf(weightedOf(object))] } })
     : withSpec(object, {
-        routes: routesOf(object).map((route) => ({ ...fieldsOf(route), services: [first, ...servicesOf(route)] })),
+        routes: routesOf(object).map((route) => ({ ...asRecord(route), services: [first, ...servicesOf(route)] })),
       });
 const insertRoute = (object: KubeObject): KubeObject =>
   withSpec(object, { routes: [{ match: 'HostSNI(`new`)', services: [entry('search', 2)] }, ...routesOf(object)] });
 
 const common = {
-  router: traefik,
+  router: traefikRouter,
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
   // github.com/traefik/traefik/v3 3.7.10, pkg/provider/kubernetes/crd/traefikio/v1alpha1 (ingressroute.go, ingressroutetcp.go).
   faults: (object: KubeObject) =>

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { traefik } from '../../src/routers/traefik/traefik.ts';
-import { fieldsOf, listOf } from '../../src/util/shape.ts';
+import { traefikRouter } from '../../src/routers/traefik/traefik.ts';
+import { asArray, asRecord } from '../../src/util/shape.ts';
 import { driverOf, lineOf } from '../conformance/router-fixture.ts';
 import { objectAt, operationsOf, send, sendAll, type World, worldOf } from '../conformance/world.ts';
 import { objectFor, withSpec } from './lists.ts';
@@ -16,13 +16,13 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = targetOf([ref], { router: 'traefik' });
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
-const driver = driverOf({ router: traefik, target, written: [ref] }, guard);
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
+const driver = driverOf({ router: traefikRouter, target, written: [ref] }, guard);
 
 const worldWith = (services: readonly unknown[], weighted: object = {}): World =>
   worldOf([{ ref, object: objectFor(ref, { weighted: { services, ...weighted } }) }]);
 const servicesIn = (object: KubeObject): readonly unknown[] =>
-  listOf(fieldsOf(fieldsOf(object['spec'])['weighted'])['services']);
+  asArray(asRecord(asRecord(object['spec'])['weighted'])['services']);
 const services = (world: World): readonly unknown[] => servicesIn(objectAt(world, ref));
 const shared = [
   { name: 'search', port: 80, weight: 1 },
@@ -48,7 +48,7 @@ describe('the entry of the canary', () => {
     const { world, original } = driver.start(worldWith(shared));
     const now = driver.set(world, 5000, original);
 
-    const requests = traefik.wayBack(driver.read(now), target, guard, original);
+    const requests = traefikRouter.wayBack(driver.read(now), target, guard, original);
 
     expect(requests).toHaveLength(1);
     expect(operationsOf(requests[0] ?? never()).slice(-2)).toEqual([
@@ -99,7 +99,7 @@ describe('the way back that the watchdog is given before the first weight', () =
     ['beside others', shared],
   ])('returns the traffic from every weight: %s', (_name, entries) => {
     const { world, original } = driver.start(worldWith(entries));
-    const requests = traefik.returns(driver.read(world), target, guard);
+    const requests = traefikRouter.returns(driver.read(world), target, guard);
 
     expect(requests).toHaveLength(1);
     for (const weight of [50, 1000, 5000, 10_000]) {
@@ -113,9 +113,9 @@ describe('the way back that the watchdog is given before the first weight', () =
 
   test('is refused while there is nothing to return, and when the rollout may not go back', () => {
     const { world, original } = driver.start(worldWith(shared));
-    const [request] = traefik.returns(driver.read(world), target, guard);
+    const [request] = traefikRouter.returns(driver.read(world), target, guard);
     const unmarked = worldOf([
-      { ref, object: objectFor(ref, fieldsOf(objectAt(driver.set(world, 1000, original), ref)['spec'])) },
+      { ref, object: objectFor(ref, asRecord(objectAt(driver.set(world, 1000, original), ref)['spec'])) },
     ]);
 
     expect(send(world, request ?? never())).toBeNull();
@@ -124,7 +124,7 @@ describe('the way back that the watchdog is given before the first weight', () =
 
   test('is refused where somebody put an entry before ours', () => {
     const { world, original } = driver.start(worldWith([{ name: 'checkout', port: 80 }]));
-    const [request] = traefik.returns(driver.read(world), target, guard);
+    const [request] = traefikRouter.returns(driver.read(world), target, guard);
     const now = driver.set(world, 1000, original);
     const object = objectAt(now, ref);
     const moved = withSpec(object, { weighted: { services: [{ name: 'new', port: 80 }, ...servicesIn(object)] } });
@@ -134,7 +134,7 @@ describe('the way back that the watchdog is given before the first weight', () =
 });
 
 describe('what it says', () => {
-  const messages = (world: World) => traefik.check(driver.read(world), target).map(lineOf);
+  const messages = (world: World) => traefikRouter.check(driver.read(world), target).map(lineOf);
 
   test('a cookie that holds users is a warning, before the first write only', () => {
     const sticky = worldWith([{ name: 'checkout' }], { sticky: { cookie: {} } });
@@ -154,12 +154,12 @@ describe('what it says', () => {
   });
 
   test('nothing is claimed beyond what was written', () => {
-    expect(traefik.abilities).toMatchObject({ rung: 'V0', zeroWeightEntry: false });
+    expect(traefikRouter.abilities).toMatchObject({ rung: 'V0', zeroWeightEntry: false });
   });
 
   test('the TraefikService that leads to the Service is found, and no other', () => {
     const named = (name: string, spec: unknown): KubeObject => objectFor({ ...ref, name }, spec);
-    const found = traefik.candidates(
+    const found = traefikRouter.candidates(
       [
         named('direct', { weighted: { services: [{ name: 'checkout' }] } }),
         named('outer', { weighted: { services: [{ name: 'direct', kind: 'TraefikService' }] } }),

@@ -1,5 +1,5 @@
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { objectAt, type World, worldOf, write } from '../conformance/world.ts';
 import { type Item, objectFor, type Reading, withSpec } from './lists.ts';
 
@@ -17,12 +17,12 @@ export const ROUTE = ref('VirtualServerRoute', 'virtualserverroutes');
 
 const listName = ({ kind }: Pick<KubeObject, 'kind'>): 'routes' | 'subroutes' =>
   kind === SERVER.kind ? 'routes' : 'subroutes';
-export const routesIn = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])[listName(object)]).map(fieldsOf);
+export const routesIn = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])[listName(object)]).map(asRecord);
 export const withRoutes = (object: KubeObject, routes: readonly unknown[]): KubeObject =>
   withSpec(object, { [listName(object)]: routes });
-export const upstreamsIn = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['upstreams']).map(fieldsOf);
+export const upstreamsIn = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['upstreams']).map(asRecord);
 
 export const upstream = (name: string, service = name, changes: object = {}) => ({
   name,
@@ -49,32 +49,32 @@ export const worldWith = (routes: unknown, upstreams: unknown = UPSTREAMS): Worl
 export const edit = (world: World, change: (object: KubeObject) => KubeObject): World =>
   write(world, SERVER, change(objectAt(world, SERVER)));
 
-const upstreamNameOf = (action: Fields): unknown => action['pass'] ?? fieldsOf(action['proxy'])['upstream'];
+const upstreamNameOf = (action: UnknownRecord): unknown => action['pass'] ?? asRecord(action['proxy'])['upstream'];
 
 /** The controller's own way: an action leads to an upstream, and that to a Service. */
-const itemOf = (object: KubeObject, weight: number, action: Fields): Item => {
+const itemOf = (object: KubeObject, weight: number, action: UnknownRecord): Item => {
   const name = upstreamNameOf(action);
   const found = upstreamsIn(object).find((one) => one['name'] === name);
   const service = found === undefined ? `nothing: ${JSON.stringify(action)}` : String(found['service']);
   const { pass: _pass, proxy, ...rest } = action;
-  const { upstream: _upstream, ...proxied } = fieldsOf(proxy);
+  const { upstream: _upstream, ...proxied } = asRecord(proxy);
   const pair = String(found?.['port']);
   return { name: service.split('/').at(-1) ?? '', weight, rest: [rest, proxied], pair };
 };
 
-const itemsOf = (object: KubeObject, place: Fields): readonly Item[] => {
+const itemsOf = (object: KubeObject, place: UnknownRecord): readonly Item[] => {
   const { splits, action } = place;
   if (splits !== undefined)
-    return listOf(splits)
-      .map(fieldsOf)
-      .map((one) => itemOf(object, Number(one['weight'] ?? 0), fieldsOf(one['action'])));
-  return action === undefined ? [] : [itemOf(object, 100, fieldsOf(action))];
+    return asArray(splits)
+      .map(asRecord)
+      .map((one) => itemOf(object, Number(one['weight'] ?? 0), asRecord(one['action'])));
+  return action === undefined ? [] : [itemOf(object, 100, asRecord(action))];
 };
 
-export const placesIn = (object: KubeObject): readonly Fields[] =>
-  routesIn(object).flatMap((route) => [route, ...listOf(route['matches']).map(fieldsOf)]);
+export const placesIn = (object: KubeObject): readonly UnknownRecord[] =>
+  routesIn(object).flatMap((route) => [route, ...asArray(route['matches']).map(asRecord)]);
 
-const blankPlace = ({ splits: _splits, action: _action, ...rest }: Fields): Fields => rest;
+const blankPlace = ({ splits: _splits, action: _action, ...rest }: UnknownRecord): UnknownRecord => rest;
 
 const readingOf = (kind: string): Reading => ({
   kind,
@@ -85,7 +85,7 @@ const readingOf = (kind: string): Reading => ({
         object,
         routesIn(object).map((route) => ({
           ...blankPlace(route),
-          matches: listOf(route['matches']).map(fieldsOf).map(blankPlace),
+          matches: asArray(route['matches']).map(asRecord).map(blankPlace),
         })),
       ),
       { upstreams: upstreamsIn(object).filter(({ service }) => !String(service).endsWith('checkout-canary')) },
@@ -100,13 +100,13 @@ export const faultsIn = (object: KubeObject): readonly string[] => {
   const places = placesIn(object).flatMap(({ splits, action, route }) => {
     if ([splits, action, route].filter((part) => part !== undefined).length !== 1) return ['not exactly one form'];
     if (splits === undefined) return [];
-    const entries = listOf(splits).map(fieldsOf);
+    const entries = asArray(splits).map(asRecord);
     const sum = entries.reduce((total, { weight }) => total + Number(weight ?? 0), 0);
     return [...(entries.length < 2 ? ['less than two splits'] : []), ...(sum === 100 ? [] : [`the sum is ${sum}`])];
   });
   const actions = placesIn(object).flatMap(({ splits, action }) => [
-    ...(action === undefined ? [] : [fieldsOf(action)]),
-    ...listOf(splits).map((one) => fieldsOf(fieldsOf(one)['action'])),
+    ...(action === undefined ? [] : [asRecord(action)]),
+    ...asArray(splits).map((one) => asRecord(asRecord(one)['action'])),
   ]);
   const missing = actions
     .map(upstreamNameOf)

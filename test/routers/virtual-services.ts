@@ -1,5 +1,5 @@
-import { type KubeObject, type ObjectRef, objectRef } from '../../src/kube/objects/objects.ts';
-import { type Fields, fieldsOf, listOf } from '../../src/util/shape.ts';
+import { createObjectRef, type KubeObject, type ObjectRef } from '../../src/kube/objects/objects.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../src/util/shape.ts';
 import { type World, worldOf } from '../conformance/world.ts';
 import { targetOf as target } from './routes.ts';
 
@@ -8,12 +8,16 @@ import { targetOf as target } from './routes.ts';
 export const SECTIONS = ['http', 'tls', 'tcp'] as const;
 
 export const virtualService = (name = 'checkout'): ObjectRef =>
-  objectRef({ apiVersion: 'networking.istio.io/v1', kind: 'VirtualService', plural: 'virtualservices' }, 'shop', name);
+  createObjectRef(
+    { apiVersion: 'networking.istio.io/v1', kind: 'VirtualService', plural: 'virtualservices' },
+    'shop',
+    name,
+  );
 
 export const targetOf = (refs: readonly ObjectRef[], changes: Parameters<typeof target>[1] = {}) =>
   target(refs, { router: 'istio', ...changes });
 
-export const serviceOf = (ref: ObjectRef, spec: Fields): KubeObject => ({
+export const serviceOf = (ref: ObjectRef, spec: UnknownRecord): KubeObject => ({
   apiVersion: ref.apiVersion,
   kind: ref.kind,
   metadata: {
@@ -27,34 +31,36 @@ export const serviceOf = (ref: ObjectRef, spec: Fields): KubeObject => ({
 });
 
 /** One destination; no weight where it is undefined. */
-export const to = (host: string, weight?: number, rest: Fields = {}): Fields => ({
+export const to = (host: string, weight?: number, rest: UnknownRecord = {}): UnknownRecord => ({
   destination: { host, ...rest },
   ...(weight === undefined ? {} : { weight }),
 });
 
-export const worldWith = (spec: Fields): World =>
+export const worldWith = (spec: UnknownRecord): World =>
   worldOf([{ ref: virtualService(), object: serviceOf(virtualService(), spec) }]);
 
 export const isRoute = ({ kind }: KubeObject): boolean => kind === 'VirtualService';
 export const mapRoutes = (world: World, change: (route: KubeObject) => KubeObject): World =>
   new Map([...world].map(([key, object]) => [key, isRoute(object) ? change(object) : object]));
 
-export const rulesOf = (route: KubeObject): readonly Fields[] =>
-  SECTIONS.flatMap((section) => listOf(fieldsOf(route['spec'])[section]).map(fieldsOf));
-export const entriesOf = (rule: Fields | undefined): readonly Fields[] => listOf(rule?.['route']).map(fieldsOf);
+export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
+  SECTIONS.flatMap((section) => asArray(asRecord(route['spec'])[section]).map(asRecord));
+export const entriesOf = (rule: UnknownRecord | undefined): readonly UnknownRecord[] =>
+  asArray(rule?.['route']).map(asRecord);
 
-const destination = (entry: Fields): Fields => fieldsOf(entry['destination']);
-const hostOf = (entry: Fields): string => String(destination(entry)['host']);
-const isHost = (entry: Fields, name: string): boolean =>
+const destination = (entry: UnknownRecord): UnknownRecord => asRecord(entry['destination']);
+const hostOf = (entry: UnknownRecord): string => String(destination(entry)['host']);
+const isHost = (entry: UnknownRecord, name: string): boolean =>
   [name, `${name}.shop`, `${name}.shop.svc`, `${name}.shop.svc.cluster.local`].includes(hostOf(entry));
 /** Subset `v0` stands for other pods of stable's Service, without weight. */
-export const isStable = (entry: Fields): boolean => isHost(entry, 'checkout') && destination(entry)['subset'] !== 'v0';
-export const isCanary = (entry: Fields): boolean => isHost(entry, 'checkout-canary');
+export const isStable = (entry: UnknownRecord): boolean =>
+  isHost(entry, 'checkout') && destination(entry)['subset'] !== 'v0';
+export const isCanary = (entry: UnknownRecord): boolean => isHost(entry, 'checkout-canary');
 
 /** What a destination gets: one alone gets everything. */
-const counts = (entries: readonly Fields[]): ReadonlyMap<Fields, number> =>
+const counts = (entries: readonly UnknownRecord[]): ReadonlyMap<UnknownRecord, number> =>
   new Map(entries.map((entry) => [entry, entries.length === 1 ? 1 : Number(entry['weight'] ?? 0)]));
-const sum = (entries: readonly Fields[], of: ReadonlyMap<Fields, number>): number =>
+const sum = (entries: readonly UnknownRecord[], of: ReadonlyMap<UnknownRecord, number>): number =>
   entries.reduce((all, entry) => all + (of.get(entry) ?? 0), 0);
 
 export const splitsOf = (world: World) =>
@@ -74,23 +80,27 @@ const fraction = (part: number, whole: number): string => {
   return `${part / common}/${whole / common}`;
 };
 
-const withRoutes = (rule: Fields, edit: (entries: readonly Fields[]) => readonly unknown[]): Fields =>
-  rule['route'] === undefined ? rule : { ...rule, route: edit(entriesOf(rule)) };
+const withRoutes = (
+  rule: UnknownRecord,
+  edit: (entries: readonly UnknownRecord[]) => readonly unknown[],
+): UnknownRecord => (rule['route'] === undefined ? rule : { ...rule, route: edit(entriesOf(rule)) });
 
 /** The same with each rule changed. */
-export const mapRules = (route: KubeObject, edit: (rule: Fields) => Fields): KubeObject => {
-  const spec = fieldsOf(route['spec']);
+export const mapRules = (route: KubeObject, edit: (rule: UnknownRecord) => UnknownRecord): KubeObject => {
+  const spec = asRecord(route['spec']);
   const sections = SECTIONS.filter((section) => spec[section] !== undefined).map((section) => [
     section,
-    listOf(spec[section]).map((rule) => edit(fieldsOf(rule))),
+    asArray(spec[section]).map((rule) => edit(asRecord(rule))),
   ]);
   return { ...route, spec: { ...spec, ...Object.fromEntries(sections) } };
 };
 
-export const mapEntries = (route: KubeObject, edit: (entries: readonly Fields[]) => readonly unknown[]): KubeObject =>
-  mapRules(route, (rule) => withRoutes(rule, edit));
+export const mapEntries = (
+  route: KubeObject,
+  edit: (entries: readonly UnknownRecord[]) => readonly unknown[],
+): KubeObject => mapRules(route, (rule) => withRoutes(rule, edit));
 
-const port = (entry: Fields): unknown => fieldsOf(destination(entry)['port'])['number'];
+const port = (entry: UnknownRecord): unknown => asRecord(destination(entry)['port'])['number'];
 
 /** Without our entries, each destination as its part of the rule. */
 export const foreignOf = (route: KubeObject): unknown => {

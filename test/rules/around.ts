@@ -1,14 +1,14 @@
 import type { Finding } from '../../src/findings/finding.ts';
 import {
-  groupOf,
+  getApiGroup,
   type KubeObject,
   type ListRef,
   type ObjectCache,
   type ObjectRef,
-  refKey,
+  toCacheKey,
 } from '../../src/kube/objects/objects.ts';
-import type { ClusterRule } from '../../src/ports/rule.ts';
-import { pathsIn } from '../../src/preflight/path-kinds.ts';
+import type { ClusterCheck } from '../../src/ports/rule.ts';
+import { selectServedPathKinds } from '../../src/preflight/path-kinds.ts';
 import type { Plan } from '../../src/rollout/model/plan.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import { mergeCaches } from '../../src/rollout/reconciler/observe.ts';
@@ -50,14 +50,14 @@ const listed = (refs: readonly ListRef[], objects: readonly KubeObject[], unread
     refs
       .filter(({ kind }) => !unread.includes(kind))
       .map((ref) => [
-        refKey(ref),
-        objects.filter((object) => object.kind === ref.kind && groupOf(object) === groupOf(ref)),
+        toCacheKey(ref),
+        objects.filter((object) => object.kind === ref.kind && getApiGroup(object) === getApiGroup(ref)),
       ]),
   ),
 });
 
 /** What a check finds in a shop with these things around it: three healthy pods of stable, a Service and a route. */
-export const findAround = (check: ClusterRule, around: Around = {}): readonly Finding[] => {
+export const findAround = (check: ClusterCheck, around: Around = {}): readonly Finding[] => {
   const { stable = deployment(), others = [], unread = [], changes = {}, admit = (sent) => sent } = around;
   const [owner, bare] = podOf(stable);
   if (owner === undefined || bare === undefined) throw new Error('stable has no pod');
@@ -74,8 +74,8 @@ export const findAround = (check: ClusterRule, around: Around = {}): readonly Fi
   const cache = seeFor(target, objects);
   const { ref, body } = deploymentWorkload.samplePod(cache, target);
   const admitted = admit === null ? null : admit(JSON.parse(JSON.stringify(body)) as KubeObject);
-  const known = mergeCaches(cache, { objects: new Map([[refKey(ref), admitted]]), lists: new Map() });
-  const situation = { spec: aSpec(around.spec), target, plan, fields: {}, paths: pathsIn(routers, null) };
+  const known = mergeCaches(cache, { objects: new Map([[toCacheKey(ref), admitted]]), lists: new Map() });
+  const situation = { spec: aSpec(around.spec), target, plan, fields: {}, paths: selectServedPathKinds(routers, null) };
   const refs = [...check.reads(situation, known), ...(check.optional?.(situation, known) ?? [])];
   return check.find(situation, mergeCaches(known, listed(refs, objects, unread)));
 };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { allowing } from '../../src/findings/allow.ts';
-import { HORIZONTAL_POD_AUTOSCALER, objectRef } from '../../src/kube/objects/objects.ts';
-import { gitops } from '../../src/rules/gitops/gitops.ts';
+import { downgradeAllowedErrors } from '../../src/findings/allow.ts';
+import { createObjectRef, HORIZONTAL_POD_AUTOSCALER } from '../../src/kube/objects/objects.ts';
+import { gitopsCheck } from '../../src/rules/gitops/gitops.ts';
 import { CONDUCT } from '../fakes/conduct.ts';
 import { aPlan } from '../rollout/plan.ts';
 import { naming, ofRule } from '../workloads/deployment/world.ts';
@@ -24,9 +24,9 @@ import {
 type Marked = Parameters<typeof aDeployment>[0];
 
 const ofStable = (metadata: Marked, changes: Changes = {}) =>
-  gitops.find(situation(changes), seeing(aDeployment(metadata), aRoute({})));
+  gitopsCheck.find(situation(changes), seeing(aDeployment(metadata), aRoute({})));
 const ofRoute = (metadata: Marked, changes: Changes = {}) =>
-  gitops.find(situation(changes), seeing(aDeployment({}), aRoute(metadata)));
+  gitopsCheck.find(situation(changes), seeing(aDeployment({}), aRoute(metadata)));
 
 describe("stable's Deployment that somebody owns", () => {
   test.each([
@@ -42,8 +42,8 @@ describe("stable's Deployment that somebody owns", () => {
       { severity: 'error', code: 'owned-by-controller', where: 'Deployment shop/checkout', allow: 'drift' },
     ]);
     expect(findings[0]).toMatchObject(ofRule('gitops-owns-stable', 'image', text));
-    expect(allowing(findings, [])[0]?.advice).toEqual(naming('`until: promotion`', '`allow: drift`'));
-    expect(allowing(findings, ['drift'])[0]?.severity).toBe('warning');
+    expect(downgradeAllowedErrors(findings, [])[0]?.advice).toEqual(naming('`until: promotion`', '`allow: drift`'));
+    expect(downgradeAllowedErrors(findings, ['drift'])[0]?.severity).toBe('warning');
   });
 
   test('is no hindrance where the owner itself updates stable', () => {
@@ -99,7 +99,7 @@ describe('an owner reference without `controller: true`', () => {
     expect(findings).toMatchObject([
       { severity: 'error', code: 'owned-by-controller', rule: 'owner-reference', message: naming('App benefits') },
     ]);
-    expect(allowing(findings, ['drift'])).toMatchObject([{ severity: 'warning' }]);
+    expect(downgradeAllowedErrors(findings, ['drift'])).toMatchObject([{ severity: 'warning' }]);
   });
 
   test('is accepted with `until: promotion`, where the owner updates stable', () => {
@@ -151,7 +151,7 @@ describe('an image trigger of OpenShift', () => {
 describe('a canary Deployment of the user that somebody owns', () => {
   const pair = { replicas: 0, images: [], arms: '' };
   const found = (metadata: Marked, target = {}) =>
-    gitops.find(situation({ target }), seeing(aDeployment(metadata, 'checkout-canary')));
+    gitopsCheck.find(situation({ target }), seeing(aDeployment(metadata, 'checkout-canary')));
 
   test('is refused: its image and replicas are written', () => {
     const tracking = { labels: { 'argocd.argoproj.io/instance': 'shop' } };
@@ -285,7 +285,7 @@ describe('a route that somebody owns', () => {
 });
 
 describe('an autoscaler that is held and that somebody owns', () => {
-  const ref = objectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+  const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
   const fields = [{ path: '/spec/minReplicas', was: 2, held: 3 }];
   const hpa = (metadata: Marked) => ({
     apiVersion: ref.apiVersion,
@@ -293,7 +293,7 @@ describe('an autoscaler that is held and that somebody owns', () => {
     metadata: { name: 'checkout', namespace: 'shop', ...metadata },
   });
   const found = (metadata: Marked) =>
-    gitops.find(situation({ target: { autoscaler: { ref, fields } } }), seeing(hpa(metadata)));
+    gitopsCheck.find(situation({ target: { autoscaler: { ref, fields } } }), seeing(hpa(metadata)));
 
   test('is warned of, with its bound to be left alone', () => {
     const [finding] = found({ labels: { 'argocd.argoproj.io/instance': 'shop' } });

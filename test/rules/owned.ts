@@ -1,6 +1,6 @@
 import type { KubeObject, Metadata } from '../../src/kube/objects/objects.ts';
-import { DEPLOYMENT, type ObjectCache, objectRef, refKey } from '../../src/kube/objects/objects.ts';
-import type { Situation } from '../../src/ports/rule.ts';
+import { createObjectRef, DEPLOYMENT, type ObjectCache, toCacheKey } from '../../src/kube/objects/objects.ts';
+import type { RuleContext } from '../../src/ports/rule.ts';
 import type { Plan, Target } from '../../src/rollout/model/plan.ts';
 import type { Spec } from '../../src/rollout/model/spec.ts';
 import type { Json } from '../../src/util/units.ts';
@@ -9,12 +9,12 @@ import { aPlan } from '../rollout/plan.ts';
 
 /** Objects as delivery tools leave them behind: marks and managedFields in the shapes that the API server shows. */
 
-export const ROUTE = objectRef(
+export const ROUTE = createObjectRef(
   { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' },
   'shop',
   'checkout',
 );
-export const STABLE = objectRef(DEPLOYMENT, 'shop', 'checkout');
+export const STABLE = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 
 type ManagedEntry = NonNullable<Metadata['managedFields']>[number];
 
@@ -85,7 +85,7 @@ export const seeing = (...objects: readonly KubeObject[]): ObjectCache => ({
         namespace: 'shop',
         name: one.metadata.name,
       };
-      return [refKey(ref), one];
+      return [toCacheKey(ref), one];
     }),
   ),
   lists: new Map(),
@@ -100,7 +100,7 @@ export interface Changes {
   readonly fields?: readonly string[];
 }
 
-export const situation = ({ spec = {}, plan = {}, target = {}, fields = FIELDS }: Changes = {}): Situation => {
+export const situation = ({ spec = {}, plan = {}, target = {}, fields = FIELDS }: Changes = {}): RuleContext => {
   const made = aPlan(plan);
   const images = [{ container: 'app', image: 'registry.example:5000/checkout:1.4.2' }];
   const whole = { ...made.target, routes: [ROUTE], images, ...target } as Target;
@@ -108,7 +108,7 @@ export const situation = ({ spec = {}, plan = {}, target = {}, fields = FIELDS }
     spec: aSpec(spec),
     target: whole,
     plan: { ...made, target: whole },
-    fields: { [refKey(ROUTE)]: fields },
+    fields: { [toCacheKey(ROUTE)]: fields },
     paths: [],
   };
 };

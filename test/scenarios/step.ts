@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import { RULES } from '../../src/findings/catalog/index.ts';
+import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
 import type { Inputs, Release, Shop } from '../acceptance/shop.ts';
 import type { Step } from './load.ts';
 
@@ -41,7 +41,7 @@ const shownOf = ({ shown, annotations, summary, outputs }: Release): string =>
   [...shown, ...annotations.map(({ message }) => message), summary, outputs['reason'] ?? ''].join('\n');
 
 /** `[rule-id]`, as it is printed after a message, or escaped for Markdown. */
-const PRINTED_ID = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULES).join('|')})(?:\\]|&#93;)`, 'g');
+const PRINTED_ID = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULE_CATALOG).join('|')})(?:\\]|&#93;)`, 'g');
 
 export const expectReported = (step: Step, ends: string, run: Release): void => {
   const shown = shownOf(run);

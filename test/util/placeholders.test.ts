@@ -1,7 +1,7 @@
 import { parser } from '@prometheus-io/lezer-promql';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bindPlaceholders, placeholdersIn, unclosedPlaceholders } from '../../src/rollout/model/placeholders.ts';
+import { bindPlaceholders, findPlaceholders, findUnclosedPlaceholders } from '../../src/rollout/model/placeholders.ts';
 import { anyCharacters } from '../any-characters.ts';
 import { cases } from '../many.ts';
 
@@ -17,7 +17,7 @@ const VALUES = {
 
 describe('placeholders of a query', () => {
   test('are found with their offsets, known or not, with spaces or not', () => {
-    const found = placeholdersIn('up{a="{{pods}}", b="{{ arm }}"}[{{nonsense}}]');
+    const found = findPlaceholders('up{a="{{pods}}", b="{{ arm }}"}[{{nonsense}}]');
 
     expect(found).toEqual([
       { name: 'pods', from: 6, to: 14 },
@@ -27,8 +27,8 @@ describe('placeholders of a query', () => {
   });
 
   test('that are not closed are found where they start', () => {
-    expect(unclosedPlaceholders('up{a="{{pods"} or up{b="{{arm}}"}')).toEqual([6]);
-    expect(unclosedPlaceholders('up{a="{{pods}}"}')).toEqual([]);
+    expect(findUnclosedPlaceholders('up{a="{{pods"} or up{b="{{arm}}"}')).toEqual([6]);
+    expect(findUnclosedPlaceholders('up{a="{{pods}}"}')).toEqual([]);
   });
 
   test('are replaced by the values of the arm, and the rest of the query stays', () => {

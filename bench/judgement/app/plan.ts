@@ -2,19 +2,19 @@
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import { evaluate } from '../../../sandbox/prometheus/promql.ts';
 import type { Samples } from '../../../sandbox/prometheus/samples.ts';
-import { type KubeObject, listRef, type ObjectCache, POD } from '../../../src/kube/objects/objects.ts';
+import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../src/kube/objects/objects.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
-import { checkMetrics } from '../../../src/preflight/validate-metrics.ts';
+import { validateMetrics } from '../../../src/preflight/validate-metrics.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';
 import type { RunQuery } from '../../../src/providers/prometheus/response.ts';
-import { historyOf, sampleQuery } from '../../../src/providers/prometheus/sample.ts';
-import { checkQueries } from '../../../src/providers/prometheus/validate.ts';
-import { DEFAULT_WEIGHTS, makePlan } from '../../../src/rollout/machine/make-plan.ts';
+import { fetchQueryHistory, samplePrometheusQuery } from '../../../src/providers/prometheus/sample.ts';
+import { checkPrometheusQueries } from '../../../src/providers/prometheus/validate.ts';
+import { buildRolloutPlan, DEFAULT_WEIGHTS } from '../../../src/rollout/machine/make-plan.ts';
 import type { Plan, Target } from '../../../src/rollout/model/plan.ts';
-import type { ArmStatus } from '../../../src/rollout/model/rollout.ts';
+import type { VersionStatus } from '../../../src/rollout/model/rollout.ts';
 import type { Spec } from '../../../src/rollout/model/spec.ts';
-import { stickyCookie } from '../../../src/rollout/model/sticky.ts';
+import { buildStickyCookie } from '../../../src/rollout/model/sticky.ts';
 import { ok } from '../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../src/workloads/deployment/index.ts';
 
@@ -52,7 +52,7 @@ const SPEC: Spec = {
   smoke: [],
 };
 
-export const armStatus = (ready: number): ArmStatus => ({
+export const armStatus = (ready: number): VersionStatus => ({
   ...{ uid: '', replicas: ready, ready, endpoints: ready, rolledOut: true, template: '' },
   ...{ images: [], imageIds: [], problem: null, lives: null },
 });
@@ -65,7 +65,7 @@ export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds 
     ...deploymentWorkload,
     observe: () => ({ stable: armStatus(replicas), canary: null }),
     pods: () => [pod],
-    podsOf: () => listRef(POD, 'shop', ''),
+    podsOf: () => createListRef(POD, 'shop', ''),
     podsExpression: () => ({ stable: 'checkout-old-.+', canary: 'checkout-canary-.+' }),
   };
 };
@@ -79,19 +79,20 @@ export const sourceOf = (samples: Samples, now: () => number): MetricsProvider =
     return ok({ type: 'vector', series: found.map(({ labels, value: one }) => ({ labels, points: [[at, one]] })) });
   };
   return {
-    check: (queries, signal) => checkQueries(ask, queries, signal),
-    sample: (queries, from, to, signal) => Promise.all(queries.map((one) => sampleQuery(ask, one, from, to, signal))),
+    check: (queries, signal) => checkPrometheusQueries(ask, queries, signal),
+    sample: (queries, from, to, signal) =>
+      Promise.all(queries.map((one) => samplePrometheusQuery(ask, one, from, to, signal))),
     history: async (queries, from, to, signal) =>
-      (await Promise.all(queries.map((one) => historyOf(ask, one, from, to, signal)))).flat(),
+      (await Promise.all(queries.map((one) => fetchQueryHistory(ask, one, from, to, signal)))).flat(),
   };
 };
 
 export const planOf = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {
   const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
   const isSticky = scenario.inputs?.['sticky'] === 'true';
-  const target = isSticky ? { ...TARGET, sticky: stickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
-  const checked = await checkMetrics(input, target, SEEN);
-  const planned = makePlan(SPEC, {
+  const target = isSticky ? { ...TARGET, sticky: buildStickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
+  const checked = await validateMetrics(input, target, SEEN);
+  const planned = buildRolloutPlan(SPEC, {
     ...{ ...checked, target, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [], uids: {}, original: null },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },
     run: { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null },

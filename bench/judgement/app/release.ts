@@ -4,16 +4,21 @@ import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts'
 import { scrapeMsOf } from '../../../sandbox/app/release.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import type { Samples } from '../../../sandbox/prometheus/samples.ts';
-import { calibrationOf } from '../../../src/analysis/verdict.ts';
-import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
-import { enterNamed } from '../../../src/rollout/machine/stage.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import { badVerdict, bakeWaits, clockStands, isSuspected } from '../../../src/rollout/machine/step-gate.ts';
-import { refreshRecord } from '../../../src/rollout/machine/steps.ts';
+import { getMetricCalibration } from '../../../src/analysis/verdict.ts';
+import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
+import { enterStageByName } from '../../../src/rollout/machine/stage.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import {
+  findMetricFailure,
+  hasSuspectMetric,
+  isStepClockStopped,
+  listReasonsStepMustWait,
+} from '../../../src/rollout/machine/step-gate.ts';
+import { updateStepRecord } from '../../../src/rollout/machine/steps.ts';
 import type { Reason } from '../../../src/rollout/model/reason.ts';
 import type { Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
+import { bindMetricQueries } from '../../../src/rollout/reconciler/sampling.ts';
 import { armStatus, planOf, SEEN, SIGNAL, sourceOf, workloadOf } from './plan.ts';
 
 const START = Date.parse('2026-03-01T10:00:00Z');
@@ -76,7 +81,7 @@ type World = ReturnType<typeof worldOf>;
 const observationOf = ({ plan }: Rollout, world: World): Observation => ({
   ...{
     at: world.state.now,
-    asked: weightOnly(0),
+    asked: toWeightOnlyTraffic(0),
     traffic: null,
     trafficProblem: null,
     changedBy: null,
@@ -88,8 +93,12 @@ const observationOf = ({ plan }: Rollout, world: World): Observation => ({
 
 const atStep = (rollout: Rollout, step: number, now: number): Rollout => {
   const traffic = { ...rollout.traffic, firstAt: rollout.traffic.firstAt ?? now };
-  const passed = refreshRecord(rollout, now, 'passed');
-  return enterNamed(enterNamed({ ...passed, phase: 'progressing', step, traffic }, 'shift', now), 'bake', now);
+  const passed = updateStepRecord(rollout, now, 'passed');
+  return enterStageByName(
+    enterStageByName({ ...passed, phase: 'progressing', step, traffic }, 'shift', now),
+    'bake',
+    now,
+  );
 };
 
 /** One poll, and the step's clock as core/machine/decide.ts keeps it. */
@@ -100,14 +109,16 @@ const polled = async (rollout: Rollout, scenario: Scenario, world: World, interv
   const clocked: Rollout = {
     ...rollout,
     observation: observationOf(rollout, world),
-    suspectedMs: rollout.suspectedMs + (isUp && isSuspected(rollout) ? POLL_MS : 0),
-    stage: isUp ? stage : { ...stage, heldMs: stage.heldMs + (clockStands(rollout) ? 0 : POLL_MS), countedUntil: now },
+    suspectedMs: rollout.suspectedMs + (isUp && hasSuspectMetric(rollout) ? POLL_MS : 0),
+    stage: isUp
+      ? stage
+      : { ...stage, heldMs: stage.heldMs + (isStepClockStopped(rollout) ? 0 : POLL_MS), countedUntil: now },
   };
-  const queries = bindQueries(plan.metrics, workloadOf(scenario), SEEN, plan.target, { windowMs: intervalMs });
+  const queries = bindMetricQueries(plan.metrics, workloadOf(scenario), SEEN, plan.target, { windowMs: intervalMs });
   const from = Math.min(...rollout.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
   const samples = await world.source.sample(queries, from, now, SIGNAL);
   const names = plan.metrics.map(({ name }) => name);
-  return refreshRecord(foldSamples(clocked, names, samples, now), now);
+  return updateStepRecord(recordMetricSamples(clocked, names, samples, now), now);
 };
 
 export const release = async (scenario: Scenario, seed: number): Promise<Ending> => {
@@ -115,25 +126,25 @@ export const release = async (scenario: Scenario, seed: number): Promise<Ending>
   const { state } = world;
   world.pass(HISTORY_MS + (seed % 60) * TICK_MS);
   const plan = await planOf(scenario, world.source, state.now);
-  let rollout = startRollout(plan, state.now);
+  let rollout = createInitialRollout(plan, state.now);
   const end = (reason: Reason | null): Ending => ({
     reason,
     weight: state.weight / 100,
     seconds: (state.now - (rollout.traffic.firstAt ?? 0)) / 1000,
     harmed: world.app.totals().harmed,
-    phi: calibrationOf(plan.judgement, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '').phi,
+    phi: getMetricCalibration(plan.judgement, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '').phi,
   });
   for (const [step, { weight, intervalMs, canaryReplicas }] of plan.steps.entries()) {
     world.scale(canaryReplicas);
     while (world.readyPods() < canaryReplicas) world.pass(TICK_MS);
     state.weight = weight;
     rollout = atStep(rollout, step, state.now);
-    while (rollout.stage.heldMs < intervalMs || bakeWaits(rollout).length > 0) {
+    while (rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0) {
       world.pass(POLL_MS);
       rollout = await polled(rollout, scenario, world, intervalMs);
-      const reason = badVerdict(rollout, state.now);
+      const reason = findMetricFailure(rollout, state.now);
       if (reason !== null) return end(reason);
-      if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !isSuspected(rollout))
+      if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
         world.scale(plan.steps[step + 1]?.canaryReplicas ?? plan.stableReplicas);
     }
   }

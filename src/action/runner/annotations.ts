@@ -1,21 +1,26 @@
-import { adviceLine, adviceOf, nextStep, nextStepAfter } from '../../findings/advice-by-reason.ts';
+import {
+  formatAdviceLine,
+  getFindingAdvice,
+  getNextStepAfterRollback,
+  getNextStepForReason,
+} from '../../findings/advice-by-reason.ts';
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, findingLine, withRuleId } from '../../findings/finding.ts';
+import { type Finding, formatFindingLine, withRuleId } from '../../findings/finding.ts';
 import { hasPosition } from '../../findings/position.ts';
-import { plain } from '../../report/escape.ts';
-import { headline } from '../../report/headline.ts';
-import { toPlain } from '../../report/inline.ts';
-import { reasonOf, statusOf } from '../../report/result.ts';
-import type { Outcome } from '../../rollout/model/outcome.ts';
+import { toSafeSingleLine } from '../../report/escape.ts';
+import { buildReportHeadline } from '../../report/headline.ts';
+import { inlineTextToPlain } from '../../report/inline.ts';
+import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
+import type { RunOutcome } from '../../rollout/model/outcome.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
 import type { Ms } from '../../util/units.ts';
-import { command, type Sink } from './workflow-commands.ts';
+import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';
 
 /** GitHub shows at most ten errors and ten warnings for each step. The job summary lists all findings. */
 const MAX_ANNOTATIONS = 10;
 const MAX_ANNOTATION_LENGTH = 1_000;
 
-export interface Annotated {
+export interface AnnotationOptions {
   readonly now: Ms;
   readonly cluster?: string | undefined;
   /** True if the workflow step fails. */
@@ -26,15 +31,25 @@ export interface Annotated {
  * Prints GitHub annotations with the reason why a run did not release, and the next step. Many users read only a run's
  * annotations.
  */
-export const annotate = (outcome: Outcome, options: Annotated, print: Sink): void => {
+export const printOutcomeAnnotations = (outcome: RunOutcome, options: AnnotationOptions, print: LinePrinter): void => {
   if (outcome.kind === 'rejected') printRejectionAnnotations(outcome, print);
   else if (outcome.kind === 'unchanged')
     for (const finding of outcome.findings)
-      print(command('warning', plain(findingLine(finding, finding.advice ?? ''), MAX_ANNOTATION_LENGTH)));
-  else if (['rolled-back', 'aborted', 'halted'].includes(statusOf(outcome)))
+      print(
+        formatWorkflowCommand(
+          'warning',
+          toSafeSingleLine(formatFindingLine(finding, finding.advice ?? ''), MAX_ANNOTATION_LENGTH),
+        ),
+      );
+  else if (['rolled-back', 'aborted', 'halted'].includes(getOutcomeStatus(outcome)))
     printFailureAnnotation(outcome, options, print);
   for (const finding of listUnreleasedChangeFindings(outcome))
-    print(command('warning', plain(findingLine(finding, USE_APPLY_ADVICE), MAX_ANNOTATION_LENGTH)));
+    print(
+      formatWorkflowCommand(
+        'warning',
+        toSafeSingleLine(formatFindingLine(finding, USE_APPLY_ADVICE), MAX_ANNOTATION_LENGTH),
+      ),
+    );
 };
 
 const UNRELEASED_CHANGE_RULES: readonly string[] = [
@@ -47,8 +62,8 @@ const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `man
  * Lists the warnings about changes in `manifest` that a successful run did not release. Its other warnings appear only
  * in the log and the job summary.
  */
-const listUnreleasedChangeFindings = (outcome: Outcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
-  const isSuccessful = ['promoted', 'paused'].includes(statusOf(outcome));
+const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
+  const isSuccessful = ['promoted', 'paused'].includes(getOutcomeStatus(outcome));
   const rolloutFindings = outcome.kind === 'finished' ? (outcome.rollout.findings ?? []) : [];
   const findings = outcome.kind === 'first-release' ? outcome.findings : rolloutFindings;
   return isSuccessful
@@ -59,44 +74,58 @@ const listUnreleasedChangeFindings = (outcome: Outcome): readonly Pick<Finding, 
 };
 
 const withNextStep = (message: string, nextStepText: string): string =>
-  plain(nextStepText === '' ? message : `${message.replace(/\.$/, '')}. ${nextStepText}`, MAX_ANNOTATION_LENGTH);
+  toSafeSingleLine(
+    nextStepText === '' ? message : `${message.replace(/\.$/, '')}. ${nextStepText}`,
+    MAX_ANNOTATION_LENGTH,
+  );
 
-const getNextStepText = (code: ReasonCode): string => nextStep(code) ?? '';
+const getNextStepText = (code: ReasonCode): string => getNextStepForReason(code) ?? '';
 
 /**
  * Annotates each configuration error at its position in the config file. An error in an input has no file, so the
  * input's name is the title. The job log shows only the message, so the message includes the position too.
  */
-const printRejectionAnnotations = (outcome: Outcome & { readonly kind: 'rejected' }, print: Sink): void => {
+const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejected' }, print: LinePrinter): void => {
   const configFindings = outcome.findings.filter(hasPosition);
   const configFile = configFindings.find(({ at }) => at.line !== null)?.at.file;
   const configAnnotations = configFindings.map(({ at, where, message, rule }) => {
     const position = at.file === configFile ? { file: at.file, line: at.line, col: at.column } : {};
-    const text = plain(`${where}: ${message}`, MAX_ANNOTATION_LENGTH);
-    return command('error', withRuleId(text, rule), { ...position, title: plain(where) });
+    const text = toSafeSingleLine(`${where}: ${message}`, MAX_ANNOTATION_LENGTH);
+    return formatWorkflowCommand('error', withRuleId(text, rule), { ...position, title: toSafeSingleLine(where) });
   });
   const formatFindings = (severity: 'error' | 'warning'): readonly string[] =>
     outcome.findings
       .filter((finding) => finding.severity === severity && !hasPosition(finding))
       .map((finding) =>
-        command(severity, plain(findingLine(finding, adviceLine(adviceOf(finding))), MAX_ANNOTATION_LENGTH), {
-          title: plain(finding.where),
-        }),
+        formatWorkflowCommand(
+          severity,
+          toSafeSingleLine(
+            formatFindingLine(finding, formatAdviceLine(getFindingAdvice(finding))),
+            MAX_ANNOTATION_LENGTH,
+          ),
+          {
+            title: toSafeSingleLine(finding.where),
+          },
+        ),
       );
   for (const line of truncateAnnotations([...configAnnotations, ...formatFindings('error')], 'error')) print(line);
   for (const line of truncateAnnotations(formatFindings('warning'), 'warning')) print(line);
   if (configAnnotations.length === 0 && formatFindings('error').length === 0) {
-    print(command('error', withNextStep(outcome.reason.text, getNextStepText(outcome.reason.code))));
+    print(formatWorkflowCommand('error', withNextStep(outcome.reason.text, getNextStepText(outcome.reason.code))));
   }
 };
 
-const printFailureAnnotation = (outcome: Outcome, { now, cluster, fails }: Annotated, print: Sink): void => {
+const printFailureAnnotation = (
+  outcome: RunOutcome,
+  { now, cluster, fails }: AnnotationOptions,
+  print: LinePrinter,
+): void => {
   const nextStepText =
-    statusOf(outcome) === 'halted'
+    getOutcomeStatus(outcome) === 'halted'
       ? 'See the job summary for recovery steps'
-      : (nextStepAfter(reasonOf(outcome)) ?? '');
-  const line = toPlain(headline(outcome, now, cluster ?? null));
-  print(command(fails ? 'error' : 'warning', withNextStep(line, nextStepText)));
+      : (getNextStepAfterRollback(getOutcomeReason(outcome)) ?? '');
+  const line = inlineTextToPlain(buildReportHeadline(outcome, now, cluster ?? null));
+  print(formatWorkflowCommand(fails ? 'error' : 'warning', withNextStep(line, nextStepText)));
 };
 
 const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] =>
@@ -104,5 +133,5 @@ const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning
     ? lines
     : [
         ...lines.slice(0, MAX_ANNOTATIONS - 1),
-        command(level, `${lines.length - MAX_ANNOTATIONS + 1} more in the job summary`),
+        formatWorkflowCommand(level, `${lines.length - MAX_ANNOTATIONS + 1} more in the job summary`),
       ];

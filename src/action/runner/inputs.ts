@@ -1,7 +1,7 @@
 // Reads and masks inputs in the first bundle, before @actions/core is loaded. The second bundle uses toolkit.ts.
-import type { Inputs } from '../../frontend/invocation.ts';
-import type { Environment } from '../../ports/host.ts';
-import { command, type Sink } from './workflow-commands.ts';
+import type { InvocationInputs } from '../../frontend/invocation.ts';
+import type { EnvironmentVariables } from '../../ports/host.ts';
+import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';
 
 const INPUT_VARIABLE_PREFIX = 'INPUT_';
 
@@ -9,7 +9,10 @@ const INPUT_VARIABLE_PREFIX = 'INPUT_';
  * The runner passes `fail-on-rollback` as `INPUT_FAIL-ON-ROLLBACK`. The name is in upper case, spaces become `_`, and
  * hyphens stay.
  */
-export const scanInputs = (environment: Environment, names: readonly string[]): Inputs => {
+export const readInputsFromEnvironment = (
+  environment: EnvironmentVariables,
+  names: readonly string[],
+): InvocationInputs => {
   const inputEntries = Object.entries(environment).flatMap(([key, value]): readonly (readonly [string, string])[] => {
     if (
       !key.startsWith(INPUT_VARIABLE_PREFIX) ||
@@ -31,9 +34,9 @@ export const scanInputs = (environment: Environment, names: readonly string[]): 
  * Makes the runner mask these secrets in all later output. The runner masks line by line, so each line is registered
  * separately.
  */
-export const maskSecrets = (secrets: readonly string[], print: Sink): void => {
+export const maskSecrets = (secrets: readonly string[], print: LinePrinter): void => {
   const lines = secrets.flatMap((secret) => secret.split(/\r?\n/)).map((line) => line.trim());
   for (const line of new Set(lines)) {
-    if (line !== '') print(command('add-mask', line));
+    if (line !== '') print(formatWorkflowCommand('add-mask', line));
   }
 };

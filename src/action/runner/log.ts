@@ -1,9 +1,9 @@
 import type { Log } from '../../ports/host.ts';
-import { consoleLines } from '../../report/console.ts';
-import { cut, plain, visible } from '../../report/escape.ts';
-import type { Entry } from '../../rollout/model/journal.ts';
-import { errorText } from '../../util/format.ts';
-import { command, neutralised, type Sink } from './workflow-commands.ts';
+import { formatJournalEntryLines } from '../../report/console.ts';
+import { revealInvisibleCharacters, toSafeSingleLine, truncateWithEllipsis } from '../../report/escape.ts';
+import type { JournalEntry } from '../../rollout/model/journal.ts';
+import { getErrorMessage } from '../../util/format.ts';
+import { formatWorkflowCommand, type LinePrinter, toSafeLogLine } from './workflow-commands.ts';
 
 export interface ActionLog extends Log {
   /**
@@ -29,52 +29,53 @@ const MAX_ANNOTATIONS_PER_LEVEL = 10;
  * `redact` removes secrets. The runner masks only whole secrets, and does not mask the raw output that other programs
  * read.
  */
-export const createLog = (print: Sink, redact: (text: string) => string = (text) => text): ActionLog => {
-  const sanitize = (text: string, maxLength?: number): string => plain(redact(text), maxLength);
+export const createActionLog = (print: LinePrinter, redact: (text: string) => string = (text) => text): ActionLog => {
+  const sanitize = (text: string, maxLength?: number): string => toSafeSingleLine(redact(text), maxLength);
   let openGroup: string | null = null;
   const annotationCounts = { warning: 0, error: 0 };
   const endGroup = (): void => {
-    if (openGroup !== null) print(command('endgroup', ''));
+    if (openGroup !== null) print(formatWorkflowCommand('endgroup', ''));
     openGroup = null;
   };
   const printAnnotation = (level: 'warning' | 'error', text: string): void => {
     annotationCounts[level] += 1;
     print(
       annotationCounts[level] > MAX_ANNOTATIONS_PER_LEVEL
-        ? neutralised(`${level}: ${sanitize(text, 2_000)}`)
-        : command(level, sanitize(text, 2_000)),
+        ? toSafeLogLine(`${level}: ${sanitize(text, 2_000)}`)
+        : formatWorkflowCommand(level, sanitize(text, 2_000)),
     );
   };
-  const printDebug = (text: string): void => print(command('debug', sanitize(text, 4_000)));
+  const printDebug = (text: string): void => print(formatWorkflowCommand('debug', sanitize(text, 4_000)));
   return {
-    entry: (entry: Entry) => {
-      if (entry.level === 'debug') return printDebug(consoleLines(entry).join(' '));
+    entry: (entry: JournalEntry) => {
+      if (entry.level === 'debug') return printDebug(formatJournalEntryLines(entry).join(' '));
       if (entry.group !== openGroup) {
         endGroup();
-        print(command('group', sanitize(entry.group)));
+        print(formatWorkflowCommand('group', sanitize(entry.group)));
         openGroup = entry.group;
       }
-      for (const line of consoleLines(entry)) print(neutralised(redact(line)));
+      for (const line of formatJournalEntryLines(entry)) print(toSafeLogLine(redact(line)));
     },
     debug: printDebug,
     warning: (text) => printAnnotation('warning', text),
     error: (text) => printAnnotation('error', text),
     block: (title, text) => {
       endGroup();
-      print(command('group', sanitize(title)));
-      for (const line of visible(redact(text)).split('\n')) print(neutralised(cut(line, 2_000)));
-      print(command('endgroup', ''));
+      print(formatWorkflowCommand('group', sanitize(title)));
+      for (const line of revealInvisibleCharacters(redact(text)).split('\n'))
+        print(toSafeLogLine(truncateWithEllipsis(line, 2_000)));
+      print(formatWorkflowCommand('endgroup', ''));
     },
     headline: (text) => {
       endGroup();
-      print(neutralised(sanitize(text, 2_000)));
+      print(toSafeLogLine(sanitize(text, 2_000)));
     },
     endGroup,
   };
 };
 
 /** Writes a line to standard output, which the runner reads. */
-export const printLine: Sink = (line) => {
+export const printLine: LinePrinter = (line) => {
   process.stdout.write(`${line}\n`);
 };
 
@@ -82,7 +83,7 @@ export const printLine: Sink = (line) => {
  * Ignores write errors such as EPIPE. If the runner dies and closes the output pipe, a rollout in progress must
  * continue.
  */
-export const outliveReaders = (streams: readonly NodeJS.EventEmitter[]): void => {
+export const ignoreStreamErrors = (streams: readonly NodeJS.EventEmitter[]): void => {
   for (const stream of streams) stream.on('error', () => undefined);
 };
 
@@ -90,10 +91,10 @@ export const outliveReaders = (streams: readonly NodeJS.EventEmitter[]): void =>
  * Logs a warning if the write fails. The runner's files may be gone or its disk full, and that does not change the
  * outcome in the cluster.
  */
-export const attempt = (log: Pick<ActionLog, 'warning'>, description: string, write: () => void): void => {
+export const tryWriteRunnerFile = (log: Pick<ActionLog, 'warning'>, description: string, write: () => void): void => {
   try {
     write();
   } catch (error) {
-    log.warning(`Could not write the ${description}: ${errorText(error)}`);
+    log.warning(`Could not write the ${description}: ${getErrorMessage(error)}`);
   }
 };

@@ -1,17 +1,17 @@
-import { defuseCommands } from '../../util/defuse.ts';
+import { escapeWorkflowCommands } from '../../util/defuse.ts';
 
 /**
  * Prints a log line or a workflow command (`::name key=value::data`). Commands are escaped as in @actions/core, but
  * printed through this function, which keeps them in order with the log lines and makes them testable.
  */
-export type Sink = (line: string) => void;
+export type LinePrinter = (line: string) => void;
 
 const escapeCommandData = (text: string): string =>
   text.replace(/%/g, '%25').replace(/\r/g, '%0D').replace(/\n/g, '%0A');
 const escapeCommandProperty = (text: string): string =>
   escapeCommandData(text).replace(/:/g, '%3A').replace(/,/g, '%2C');
 
-export const command = (
+export const formatWorkflowCommand = (
   name: 'add-mask' | 'group' | 'endgroup' | 'debug' | 'notice' | 'warning' | 'error',
   text: string,
   properties: Readonly<Record<string, string | number | null>> = {},
@@ -23,4 +23,4 @@ export const command = (
 };
 
 /** Joins the text into one line that the runner cannot interpret as a workflow command. */
-export const neutralised = (line: string): string => defuseCommands(line.replace(/[\r\n]+/g, ' '));
+export const toSafeLogLine = (line: string): string => escapeWorkflowCommands(line.replace(/[\r\n]+/g, ' '));

@@ -4,13 +4,18 @@ import type { LookupFunction } from 'node:net';
 import { HttpsProxyAgent } from 'hpagent';
 import fetch from 'node-fetch';
 import pRetry from 'p-retry';
-import type { AnyMethodHttp, Http, HttpAnswer, HttpFailure, HttpOptions } from '../../ports/http.ts';
-import { percentDecoded } from '../../util/percent.ts';
-import { redactor } from '../../util/redact.ts';
-import { retryAfterMs } from '../../util/retry-after.ts';
-import { askProxy, type PlainAnswer, type PlainRequest } from './plain-proxy.ts';
-import { proxyFor } from './proxy.ts';
-import { guardedLookup, isRefusedHost, REFUSED, RefusedAddressError } from './refused-address.ts';
+import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '../../ports/http.ts';
+import { decodePercentEncoding } from '../../util/percent.ts';
+import { createSecretRedactor } from '../../util/redact.ts';
+import { parseRetryAfter } from '../../util/retry-after.ts';
+import { fetchThroughProxy, type RawHttpRequest, type RawHttpResponse } from './plain-proxy.ts';
+import { findProxyForUrl } from './proxy.ts';
+import {
+  BLOCKED_ADDRESS_ERROR_CODE,
+  isBlockedHost,
+  RefusedAddressError,
+  withMetadataAddressCheck,
+} from './refused-address.ts';
 
 /** No valid response is this large. A metrics provider that sends more is broken or hostile. */
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
@@ -29,7 +34,7 @@ export interface HttpSettings {
  * returned without a body. Network errors and 5xx responses are retried within `timeoutMs`, which limits the whole
  * call. A user and password in the URL become a Basic auth header.
  */
-export const createHttp = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
+export const createHttpClient = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
   const agents = new Map<string, HttpAgent>();
   const getTransport = (url: URL, ca: string | null): Transport => {
     const proxy = url.protocol === 'http:' ? findSupportedProxy(url, settings) : null;
@@ -51,7 +56,7 @@ export const createHttp = (settings: HttpSettings): Http<string | Buffer> & AnyM
 };
 
 const findSupportedProxy = (url: URL, { environment }: HttpSettings): string | null => {
-  const proxy = proxyFor(url, environment);
+  const proxy = findProxyForUrl(url, environment);
   if (proxy !== null && !/^https?:/.test(proxy))
     throw new Error(`${new URL(proxy).protocol}// proxies are not supported`);
   return proxy;
@@ -61,7 +66,7 @@ const createHttpAgent = (url: URL, ca: string | null, settings: HttpSettings): H
   const tls = ca === null ? {} : { ca };
   const proxy = findSupportedProxy(url, settings);
   if (proxy !== null) return new HttpsProxyAgent({ proxy, keepAlive: true, ...tls });
-  const lookup = guardedLookup(settings.lookup);
+  const lookup = withMetadataAddressCheck(settings.lookup);
   return url.protocol === 'https:'
     ? new HttpsAgent({ keepAlive: true, lookup, ...tls })
     : new HttpAgent({ keepAlive: true, lookup });
@@ -74,24 +79,24 @@ const createHttpAgent = (url: URL, ca: string | null, settings: HttpSettings): H
 type Transport = HttpAgent | string;
 type TransportLookup = (url: URL, ca: string | null) => Transport;
 
-type HttpCall = Pick<PlainRequest, 'method' | 'body'> & { readonly address: string };
+type HttpCall = Pick<RawHttpRequest, 'method' | 'body'> & { readonly address: string };
 
 const sendWithRetries = async (
   { address, ...call }: HttpCall,
   options: HttpOptions,
   getTransport: TransportLookup,
   userAgent: string,
-): Promise<HttpAnswer> => {
+): Promise<HttpResult> => {
   const target = parseUrlWithCredentials(address);
   if (target === null) return { kind: 'unreachable', message: 'the address is not an http or https URL' };
   const { url, authorization, secrets } = target;
-  const redact = redactor([...secrets, ...options.headers.map(([, value]) => value)]);
+  const redact = createSecretRedactor([...secrets, ...options.headers.map(([, value]) => value)]);
   const headers = [['user-agent', userAgent] as const, ...options.headers];
   if (authorization !== null) headers.push(['authorization', authorization]);
   const deadline = AbortSignal.timeout(options.timeoutMs);
   const signal = AbortSignal.any([options.signal, deadline]);
   try {
-    if (isRefusedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
+    if (isBlockedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
     const transport = getTransport(url, options.ca);
     const largestBytes = options.largestBytes ?? MAX_BODY_BYTES;
     return await pRetry(() => sendRequestOnce({ ...call, url, headers, largestBytes, signal }, transport), {
@@ -114,8 +119,8 @@ const parseUrlWithCredentials = (
   if (!URL.canParse(address)) return null;
   const url = new URL(address);
   if (url.protocol !== 'https:' && url.protocol !== 'http:') return null;
-  const user = percentDecoded(url.username);
-  const password = percentDecoded(url.password);
+  const user = decodePercentEncoding(url.username);
+  const password = decodePercentEncoding(url.password);
   const secrets = [url.password, password];
   const authorization =
     user === '' && password === '' ? null : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
@@ -126,22 +131,22 @@ const parseUrlWithCredentials = (
 
 /** Wraps a 5xx response, so that the request is retried. The last response is returned to the caller. */
 class ServerError extends Error {
-  readonly answer: HttpAnswer;
-  constructor(response: HttpAnswer) {
+  readonly answer: HttpResult;
+  constructor(response: HttpResult) {
     super('server error');
     this.answer = response;
   }
 }
 
-const sendRequestOnce = async (request: PlainRequest, transport: Transport): Promise<HttpAnswer> => {
+const sendRequestOnce = async (request: RawHttpRequest, transport: Transport): Promise<HttpResult> => {
   const { status, body, retryAfter } = await (typeof transport === 'string'
-    ? askProxy(transport, request)
+    ? fetchThroughProxy(transport, request)
     : fetchWithAgent(transport, request));
-  const response: HttpAnswer = {
+  const response: HttpResult = {
     kind: 'answer',
     status,
     body: status >= 300 && status < 400 ? '' : body,
-    retryAfterMs: retryAfterMs(retryAfter, Date.now()),
+    retryAfterMs: parseRetryAfter(retryAfter, Date.now()),
   };
   if (status >= 500) throw new ServerError(response);
   return response;
@@ -150,8 +155,8 @@ const sendRequestOnce = async (request: PlainRequest, transport: Transport): Pro
 /** The body of a redirect is read too, so that the connection can be reused. */
 const fetchWithAgent = async (
   agent: HttpAgent,
-  { url, largestBytes: size, ...request }: PlainRequest,
-): Promise<PlainAnswer> => {
+  { url, largestBytes: size, ...request }: RawHttpRequest,
+): Promise<RawHttpResponse> => {
   const headers = request.headers.map(([name, value]): [string, string] => [name, value]);
   const response = await fetch(url.href, { ...request, headers, agent, redirect: 'manual', size });
   return { status: response.status, body: await response.text(), retryAfter: response.headers.get('retry-after') };
@@ -161,7 +166,7 @@ const fetchWithAgent = async (
 const isTransientError = (error: Error): boolean => {
   if (error instanceof ServerError) return error.answer.kind === 'answer' && error.answer.retryAfterMs === null;
   const { code, type } = getErrorCodeAndType(error);
-  return code !== REFUSED && type !== 'max-size' && !isCertificateErrorCode(code);
+  return code !== BLOCKED_ADDRESS_ERROR_CODE && type !== 'max-size' && !isCertificateErrorCode(code);
 };
 
 const getErrorCodeAndType = (error: Error): { code: string; type: string } => ({

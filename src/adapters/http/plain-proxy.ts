@@ -1,8 +1,8 @@
 import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import { percentDecoded } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent.ts';
 
-export interface PlainRequest {
+export interface RawHttpRequest {
   readonly method: string;
   readonly body: string | Buffer | null;
   readonly url: URL;
@@ -11,7 +11,7 @@ export interface PlainRequest {
   readonly signal: AbortSignal;
 }
 
-export interface PlainAnswer {
+export interface RawHttpResponse {
   readonly status: number;
   readonly body: string;
   readonly retryAfter: string | null;
@@ -25,7 +25,7 @@ const TOO_LARGE_ERROR_TYPE = 'max-size';
  * https://www.rfc-editor.org/rfc/rfc9112#name-absolute-form. CONNECT tunnels are meant for TLS, and many proxies refuse
  * a tunnel to any other port.
  */
-export const askProxy = async (proxy: string, request: PlainRequest): Promise<PlainAnswer> => {
+export const fetchThroughProxy = async (proxy: string, request: RawHttpRequest): Promise<RawHttpResponse> => {
   const response = await sendProxyRequest(new URL(proxy), request);
   const chunks: Buffer[] = [];
   let size = 0;
@@ -44,9 +44,9 @@ export const askProxy = async (proxy: string, request: PlainRequest): Promise<Pl
 
 const sendProxyRequest = (
   proxy: URL,
-  { method, body, url, headers, signal }: PlainRequest,
+  { method, body, url, headers, signal }: RawHttpRequest,
 ): Promise<IncomingMessage> => {
-  const credentials = `${percentDecoded(proxy.username)}:${percentDecoded(proxy.password)}`;
+  const credentials = `${decodePercentEncoding(proxy.username)}:${decodePercentEncoding(proxy.password)}`;
   const authorization =
     credentials === ':' ? {} : { 'proxy-authorization': `Basic ${Buffer.from(credentials).toString('base64')}` };
   const options = {

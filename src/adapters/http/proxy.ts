@@ -7,7 +7,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * case. Returns null for a direct connection. Loopback addresses are never proxied, as in Go and in curl's usual
  * settings. The result may contain credentials, so never log it.
  */
-export const proxyFor = (url: URL, environment: Environment): string | null => {
+export const findProxyForUrl = (url: URL, environment: Environment): string | null => {
   const readVariable = (name: string): string => environment[name.toLowerCase()] ?? environment[name] ?? '';
   const proxy = readVariable(url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY') || readVariable('ALL_PROXY');
   if (proxy === '' || isLoopbackUrl(url) || isExcludedByNoProxy(url, readVariable('NO_PROXY'))) return null;

@@ -28,25 +28,25 @@ const METADATA_ADDRESSES = buildMetadataBlockList();
 const METADATA_HOSTNAMES: ReadonlySet<string> = new Set(['metadata.google.internal', 'metadata.goog', 'metadata']);
 
 /** True for a link-local or cloud metadata address. An IPv4-mapped IPv6 address counts as IPv4. */
-export const isRefusedAddress = (address: string): boolean => {
+export const isBlockedIpAddress = (address: string): boolean => {
   const family = isIP(address);
   return family !== 0 && METADATA_ADDRESSES.check(address.replace(/%.*$/, ''), family === 4 ? 'ipv4' : 'ipv6');
 };
 
 /** True if a URL's host is a known metadata hostname or a blocked IP address. Makes no DNS lookup. */
-export const isRefusedHost = (hostname: string): boolean => {
+export const isBlockedHost = (hostname: string): boolean => {
   const host = hostname
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '')
     .toLowerCase();
-  return METADATA_HOSTNAMES.has(host) || isRefusedAddress(host);
+  return METADATA_HOSTNAMES.has(host) || isBlockedIpAddress(host);
 };
 
-export const REFUSED = 'ERR_REFUSED_ADDRESS';
+export const BLOCKED_ADDRESS_ERROR_CODE = 'ERR_REFUSED_ADDRESS';
 
 export class RefusedAddressError extends Error {
   /** node-fetch wraps this error but keeps its code. */
-  readonly code = REFUSED;
+  readonly code = BLOCKED_ADDRESS_ERROR_CODE;
   constructor(host: string) {
     super(`${host} is a link-local or cloud metadata address, which is blocked`);
     this.name = 'RefusedAddressError';
@@ -57,12 +57,12 @@ export class RefusedAddressError extends Error {
  * Wraps a DNS lookup so that it fails if the name resolves to a blocked address. A hostname therefore cannot hide a
  * metadata address.
  */
-export const guardedLookup =
+export const withMetadataAddressCheck =
   (lookup: LookupFunction = resolve): LookupFunction =>
   (hostname, options, callback) => {
     lookup(hostname, options, (error, address, family) => {
       const addresses = typeof address === 'string' ? [address] : (address ?? []).map((entry) => entry.address);
-      if (error === null && addresses.some(isRefusedAddress))
+      if (error === null && addresses.some(isBlockedIpAddress))
         callback(new RefusedAddressError(hostname), address, family);
       else callback(error, address, family);
     });

@@ -1,4 +1,4 @@
-import type { ErrorKind } from '../../rollout/model/pod-diagnostics.ts';
+import type { LogErrorGroup } from '../../rollout/model/pod-diagnostics.ts';
 
 const MAX_LINE_LENGTH = 2_000;
 const MAX_ERROR_GROUPS = 10;
@@ -56,7 +56,10 @@ const listErrorLogLines = (logs: readonly string[]): readonly string[] =>
  * Groups the canary's error log lines by fingerprint. Errors that stable does not log come first, and otherwise the
  * order of first occurrence is kept.
  */
-export const errorKinds = (canary: readonly string[], stable: readonly string[]): readonly ErrorKind[] => {
+export const groupCanaryLogErrors = (
+  canary: readonly string[],
+  stable: readonly string[],
+): readonly LogErrorGroup[] => {
   const stableFingerprints = new Set(listErrorLogLines(stable).map(fingerprintLogLine));
   return [...Map.groupBy(listErrorLogLines(canary), fingerprintLogLine)]
     .map(([fingerprint, lines]) => ({

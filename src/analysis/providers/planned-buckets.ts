@@ -1,5 +1,5 @@
 import type { PlannedProvider } from '../../rollout/model/buckets.ts';
-import { hasMatch } from '../../rollout/model/cohort.ts';
+import { hasMatchCohort } from '../../rollout/model/cohort.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import type { Ms } from '../../util/units.ts';
 
@@ -7,7 +7,7 @@ import type { Ms } from '../../util/units.ts';
  * Returns the metrics provider with delayed time buckets that each step waits for. Returns null if none of its metrics
  * can fail the rollout.
  */
-export const awaitedProvider = ({ metrics, judgement }: Plan): PlannedProvider | null =>
+export const findAwaitedMetricsProvider = ({ metrics, judgement }: Plan): PlannedProvider | null =>
   judgement.mode === 'dry-run'
     ? null
     : (metrics.find(({ store, dryRun }) => store !== undefined && !dryRun)?.store ?? null);
@@ -16,19 +16,19 @@ export const awaitedProvider = ({ metrics, judgement }: Plan): PlannedProvider |
  * Returns the minimum time that a weight is held until a delayed metrics provider has reported on it. `hold` is a step
  * index, or the return of traffic to stable.
  */
-export const toldAfter = (plan: Plan, hold: number | 'return'): Ms => {
-  const provider = awaitedProvider(plan);
+export const computeMinHoldForProviderDelay = (plan: Plan, hold: number | 'return'): Ms => {
+  const provider = findAwaitedMetricsProvider(plan);
   const step = hold === 'return' ? undefined : plan.steps[hold];
-  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !hasMatch(plan.target);
+  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !hasMatchCohort(plan.target);
   return provider === null || hasNoTraffic ? 0 : Math.max(step?.intervalMs ?? 0, provider.bucketMs) + provider.delayMs;
 };
 
 /** A weight can start anywhere within a provider's time bucket, so a step may last up to one bucket longer. */
-export const bucketSlack = (plan: Plan): Ms => awaitedProvider(plan)?.bucketMs ?? 0;
+export const getMaxBucketWaitPerStep = (plan: Plan): Ms => findAwaitedMetricsProvider(plan)?.bucketMs ?? 0;
 
 /** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
-export const slackInAll = (plan: Plan): Ms =>
-  bucketSlack(plan) * (plan.steps.length + (plan.abilities.allTraffic ? 2 : 0));
+export const getMaxBucketWaitPerRollout = (plan: Plan): Ms =>
+  getMaxBucketWaitPerStep(plan) * (plan.steps.length + (plan.abilities.allTraffic ? 2 : 0));
 
 type ProviderSettings = Omit<PlannedProvider, 'requests'>;
 
@@ -38,7 +38,10 @@ export const isSameProvider = (a: ProviderSettings, b: ProviderSettings | undefi
 /**
  * Describes the provider inputs that a job needs in order to continue a saved plan. Returns null if none are missing.
  */
-export const missingProvider = ({ metrics }: Plan, configuredProvider: ProviderSettings | undefined): string | null =>
+export const describeMissingProviderInputs = (
+  { metrics }: Plan,
+  configuredProvider: ProviderSettings | undefined,
+): string | null =>
   metrics.every(({ store }) => store === undefined || isSameProvider(store, configuredProvider))
     ? null
     : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
@@ -47,7 +50,7 @@ export const missingProvider = ({ metrics }: Plan, configuredProvider: ProviderS
  * Returns the delayed metrics provider that counts failed requests, whose last counts are still outstanding at a
  * rollback. Returns null unless all counter metrics use one.
  */
-export const lateCounter = ({ metrics }: Plan): PlannedProvider | null => {
+export const findDelayedErrorCountProvider = ({ metrics }: Plan): PlannedProvider | null => {
   const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');
   return counterMetrics.some(({ store }) => store === undefined) ? null : (counterMetrics[0]?.store ?? null);
 };

@@ -34,7 +34,7 @@ const listTarFileHashes = (tar: Buffer): readonly string[] => {
   return files;
 };
 
-export const digestChart = (archive: Uint8Array): string => {
+export const computeChartDigest = (archive: Uint8Array): string => {
   try {
     const files = listTarFileHashes(gunzipSync(archive, { maxOutputLength: MAX_CHART_BYTES }));
     return computeSha256(files.length === 0 ? archive : files.toSorted().join('\n'));

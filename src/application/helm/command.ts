@@ -1,9 +1,9 @@
 // Parses the `helm` input, and rejects arguments that the action cannot honour.
-import { type Finding, finding } from '../../findings/finding.ts';
-import type { Environment } from '../../ports/host.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import type { EnvironmentVariables } from '../../ports/host.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { type Flag, omitFlags, parseArguments } from './flags.ts';
-import { splitWords } from './words.ts';
+import { type HelmFlag, omitHelmFlags, parseHelmArguments } from './flags.ts';
+import { splitShellWords } from './words.ts';
 
 export interface HelmCommand {
   /** The arguments as the user wrote them. They identify the release, and are never passed to Helm in this form. */
@@ -12,7 +12,7 @@ export interface HelmCommand {
   /** The chart reference. Null if the command names no chart, which is allowed for `command: rollback`. */
   readonly chart: string | null;
   /** The user's flags, except `--namespace` and `--output`, which the action sets itself. */
-  readonly flags: readonly Flag[];
+  readonly flags: readonly HelmFlag[];
   readonly namespace: string | null;
   readonly timeoutMs: Ms;
   /** The kind of object in which Helm stores its revisions, as selected by `HELM_DRIVER`. */
@@ -25,8 +25,8 @@ export interface HelmCommand {
   readonly has: (...names: readonly string[]) => boolean;
 }
 
-export const DEFAULT_TIMEOUT_MS: Ms = 300_000;
-export const ROLLS_BACK_ON_FAILURE: readonly string[] = ['--atomic', '--rollback-on-failure'];
+export const DEFAULT_HELM_TIMEOUT_MS: Ms = 300_000;
+export const ROLLBACK_ON_FAILURE_FLAGS: readonly string[] = ['--atomic', '--rollback-on-failure'];
 
 const USE_INPUTS_ADVICE = 'Helm uses the cluster of the inputs `kubeconfig` and `context`. Set it there';
 const UNSUPPORTED_FLAGS: readonly (readonly [RegExp, advice: string])[] = [
@@ -47,17 +47,17 @@ const parseGoDuration = (text: string): Ms =>
     0,
   );
 
-export const invalidArguments = (message: string, advice: string): Finding =>
-  finding('helm-arguments', 'helm', message, advice);
+export const buildHelmArgumentsFinding = (message: string, advice: string): Finding =>
+  createFinding('helm-arguments', 'helm', message, advice);
 
-const checkHelmFlags = (flags: readonly Flag[]): readonly Finding[] => {
+const checkHelmFlags = (flags: readonly HelmFlag[]): readonly Finding[] => {
   const findings: Finding[] = [];
   for (const { name, value } of flags) {
     const advice = UNSUPPORTED_FLAGS.find(([pattern]) => pattern.test(name))?.[1];
-    if (advice !== undefined) findings.push(invalidArguments(`\`${name}\` is not supported`, advice));
+    if (advice !== undefined) findings.push(buildHelmArgumentsFinding(`\`${name}\` is not supported`, advice));
     if ((name === '--values' || name === '--set-file') && STDIN_PATH.test(value ?? '')) {
       const message = `\`${name}\` reads standard input or a pipe, and Helm gets neither here`;
-      findings.push(invalidArguments(message, 'Write the values to a file first, and name that file'));
+      findings.push(buildHelmArgumentsFinding(message, 'Write the values to a file first, and name that file'));
     }
   }
   return findings;
@@ -67,13 +67,13 @@ const checkHelmFlags = (flags: readonly Flag[]): readonly Finding[] => {
  * Helm treats `HELM_KUBECONTEXT` and the other `HELM_KUBE*` variables like the `--kube-*` flags
  * (pkg/cli/environment.go).
  */
-const checkHelmEnvironment = (environment: Environment, context: string | null): readonly Finding[] =>
+const checkHelmEnvironment = (environment: EnvironmentVariables, context: string | null): readonly Finding[] =>
   Object.entries(environment)
     .filter(([name, value = '']) => name.startsWith('HELM_KUBE') && value !== '')
     .filter(([name, value]) => name !== 'HELM_KUBECONTEXT' || value !== context)
     .filter(([name, value = '']) => name !== 'HELM_KUBEINSECURE_SKIP_TLS_VERIFY' || !FALSE_VALUE.test(value))
     .map(([name]) =>
-      invalidArguments(
+      buildHelmArgumentsFinding(
         `The variable ${name} would give Helm another cluster or user`,
         `${USE_INPUTS_ADVICE}, and unset ${name}`,
       ),
@@ -84,31 +84,34 @@ const checkHelmOperands = (operands: readonly string[], unset: readonly string[]
   const usage = 'Write `upgrade --install RELEASE CHART`';
   if (verb !== 'upgrade' || !RELEASE_NAME.test(release)) {
     const cause = unset.length > 0 ? `, or the variable ${unset[0]} is not set` : '';
-    return [invalidArguments(`This is not a \`helm upgrade\` with a valid release name${cause}`, usage)];
+    return [buildHelmArgumentsFinding(`This is not a \`helm upgrade\` with a valid release name${cause}`, usage)];
   }
-  if (chart.startsWith('-')) return [invalidArguments('The chart starts with `-`', usage)];
+  if (chart.startsWith('-')) return [buildHelmArgumentsFinding('The chart starts with `-`', usage)];
   if (operands.length <= 3) return [];
   const message = `\`helm upgrade\` takes a release and a chart, and this command has ${operands.length - 1} arguments`;
-  return [invalidArguments(message, 'Quote values that have spaces, and write each flag as `--flag=value`')];
+  return [buildHelmArgumentsFinding(message, 'Quote values that have spaces, and write each flag as `--flag=value`')];
 };
 
 /** `context` is the kubeconfig context that the action uses. */
-export const readHelmCommand = (
+export const parseHelmCommand = (
   line: string,
-  environment: Environment,
+  environment: EnvironmentVariables,
   context: string | null = null,
 ): Result<HelmCommand, readonly Finding[]> => {
-  const splitResult = splitWords(line.trim(), environment);
+  const splitResult = splitShellWords(line.trim(), environment);
   if (!splitResult.ok)
     return problem([
-      invalidArguments(splitResult.problem, 'Write one Helm command, and compute its values in an earlier step'),
+      buildHelmArgumentsFinding(
+        splitResult.problem,
+        'Write one Helm command, and compute its values in an earlier step',
+      ),
     ]);
   const { words, unset, variables } = splitResult.value;
   const args = words[0] === 'helm' ? words.slice(1) : words;
-  const parsed = parseArguments(args);
+  const parsed = parseHelmArguments(args);
   if (!parsed.ok)
     return problem([
-      invalidArguments(parsed.problem, 'Check the command. An expression such as `vars.NAME` may be empty'),
+      buildHelmArgumentsFinding(parsed.problem, 'Check the command. An expression such as `vars.NAME` may be empty'),
     ]);
   const { flags, operands } = parsed.value;
   const findings = [
@@ -118,15 +121,16 @@ export const readHelmCommand = (
   ];
   if (findings.length > 0) return problem(findings);
 
-  const findLastFlag = (flagName: string): Flag | undefined => flags.findLast(({ name }) => name === flagName);
-  const isFlagEnabled = (flag: Flag | undefined): boolean => flag !== undefined && !FALSE_VALUE.test(flag.value ?? '');
+  const findLastFlag = (flagName: string): HelmFlag | undefined => flags.findLast(({ name }) => name === flagName);
+  const isFlagEnabled = (flag: HelmFlag | undefined): boolean =>
+    flag !== undefined && !FALSE_VALUE.test(flag.value ?? '');
   return ok({
     args,
     release: operands[1] ?? '',
     chart: operands[2]?.trim() ?? null,
-    flags: omitFlags(flags, ['--namespace', '--output']),
+    flags: omitHelmFlags(flags, ['--namespace', '--output']),
     namespace: findLastFlag('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
-    timeoutMs: parseGoDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_TIMEOUT_MS,
+    timeoutMs: parseGoDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_HELM_TIMEOUT_MS,
     storage: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
     unset,
     variables,

@@ -1,16 +1,16 @@
 // Finds the field conflicts that Helm 4's server-side apply would hit. Helm's own dry run misses them because it
 // returns before applying anything.
-import { type Finding, finding } from '../../findings/finding.ts';
-import { toolNamed } from '../../kube/objects/field-managers.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { describeFieldManager } from '../../kube/objects/field-managers.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { Cluster, FieldConflict } from '../../ports/cluster.ts';
-import { inBatches } from '../../util/batches.ts';
-import { objectText } from '../plan/compare.ts';
-import { deadline } from '../tasks/task.ts';
+import { mapInBatches } from '../../util/batches.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { createApiTimeoutSignal } from '../tasks/task.ts';
 import type { HelmCommand } from './command.ts';
-import { buildServerSideApply, withReleaseMetadata } from './ownership.ts';
+import { buildServerSideApply, withHelmReleaseMetadata } from './ownership.ts';
 
-export interface Candidate {
+export interface ApplyCandidate {
   readonly ref: ObjectRef;
   readonly live: KubeObject;
   readonly desired: KubeObject;
@@ -19,37 +19,37 @@ export interface Candidate {
 const MAX_LISTED_FIELDS = 5;
 
 /** Sends Helm's server-side apply for each object as a dry run, and returns the objects that have conflicts. */
-export const findConflicts = async (
+export const findServerSideApplyConflicts = async (
   cluster: Cluster,
   { release, has }: HelmCommand,
   namespace: string,
-  candidates: readonly Candidate[],
-): Promise<readonly (Candidate & { readonly conflicts: readonly FieldConflict[] })[]> => {
+  candidates: readonly ApplyCandidate[],
+): Promise<readonly (ApplyCandidate & { readonly conflicts: readonly FieldConflict[] })[]> => {
   if (has('--force-conflicts', '--force', '--force-replace')) return [];
-  const results = await inBatches(candidates, async (candidate) => {
+  const results = await mapInBatches(candidates, async (candidate) => {
     const request = buildServerSideApply(
       candidate.ref,
-      withReleaseMetadata(candidate.desired, release, namespace),
+      withHelmReleaseMetadata(candidate.desired, release, namespace),
       false,
     );
-    const result = await cluster.send(request, { dryRun: true, signal: deadline() });
+    const result = await cluster.send(request, { dryRun: true, signal: createApiTimeoutSignal() });
     return { ...candidate, conflicts: result.kind === 'conflict' ? (result.fields ?? []) : [] };
   });
   return results.filter(({ conflicts }) => conflicts.length > 0);
 };
 
-export const describeConflict = (ref: ObjectRef, conflicts: readonly FieldConflict[]): Finding => {
+export const buildFieldConflictFinding = (ref: ObjectRef, conflicts: readonly FieldConflict[]): Finding => {
   const fields = conflicts
     .slice(0, MAX_LISTED_FIELDS)
-    .map(({ field, manager }) => `${field} (set by ${toolNamed(manager)})`);
+    .map(({ field, manager }) => `${field} (set by ${describeFieldManager(manager)})`);
   const isReplicasConflict = conflicts.some(({ field }) => field === '.spec.replicas');
   const keepAdvice = isReplicasConflict
     ? 'If an autoscaler sets `replicas`, remove it from the chart'
     : 'To keep the live value, put it into the chart';
-  return finding(
+  return createFinding(
     'helm-field-conflict',
-    objectText(ref),
-    `Helm would fail on ${objectText(ref)}, because the chart changes a field of another manager: ${fields.join(', ')}`,
+    formatObjectName(ref),
+    `Helm would fail on ${formatObjectName(ref)}, because the chart changes a field of another manager: ${fields.join(', ')}`,
     `To overwrite it, add \`--force-conflicts\` to \`helm\`. ${keepAdvice}`,
   );
 };

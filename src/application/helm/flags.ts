@@ -1,7 +1,7 @@
 // Parses the arguments of `helm upgrade` as Helm's flag library does: https://github.com/spf13/pflag#command-line-flag-syntax
 import { ok, problem, type Result } from '../../util/units.ts';
 
-export interface Flag {
+export interface HelmFlag {
   /** The flag's long name, including its dashes. */
   readonly name: string;
   /** The flag's value, or null for a boolean flag without `=`. */
@@ -9,7 +9,7 @@ export interface Flag {
 }
 
 export interface ParsedArguments {
-  readonly flags: readonly Flag[];
+  readonly flags: readonly HelmFlag[];
   readonly operands: readonly string[];
 }
 
@@ -26,30 +26,30 @@ const LONG_NAMES: Readonly<Record<string, string>> = {
   o: '--output',
 };
 
-export const takesValue = (name: string): boolean => FLAG_WITH_VALUE.test(name);
+export const helmFlagTakesValue = (name: string): boolean => FLAG_WITH_VALUE.test(name);
 
-const parseLongFlag = (word: string): Result<readonly Flag[], string> => {
+const parseLongFlag = (word: string): Result<readonly HelmFlag[], string> => {
   const [, name, value = null] = /^(--[a-z][a-z-]*)(?:=(.*))?$/s.exec(word) ?? [];
   return name === undefined ? problem('A word that starts with `--` is not a flag') : ok([{ name, value }]);
 };
 
 /** One argument can contain several short flags and the value of the last one, as in `-inshop`. */
-const parseShortFlags = (word: string): Result<readonly Flag[], string> => {
-  const flags: Flag[] = [];
+const parseShortFlags = (word: string): Result<readonly HelmFlag[], string> => {
+  const flags: HelmFlag[] = [];
   for (let index = 1; index < word.length; index += 1) {
     const name = LONG_NAMES[word.charAt(index)];
     if (name === undefined) return problem('A word that starts with `-` is not a flag of `helm upgrade`');
     const rest = word.slice(index + 1);
     if (rest.length > 1 && rest.startsWith('=')) return ok([...flags, { name, value: rest.slice(1) }]);
-    if (takesValue(name)) return ok([...flags, { name, value: rest === '' ? null : rest }]);
+    if (helmFlagTakesValue(name)) return ok([...flags, { name, value: rest === '' ? null : rest }]);
     flags.push({ name, value: null });
   }
   return ok(flags);
 };
 
 /** Error messages never quote a flag's value, which may be a secret. */
-export const parseArguments = (words: readonly string[]): Result<ParsedArguments, string> => {
-  const flags: Flag[] = [];
+export const parseHelmArguments = (words: readonly string[]): Result<ParsedArguments, string> => {
+  const flags: HelmFlag[] = [];
   const operands: string[] = [];
   const rest = [...words];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -64,7 +64,7 @@ export const parseArguments = (words: readonly string[]): Result<ParsedArguments
     const parsed = word.startsWith('--') ? parseLongFlag(word) : parseShortFlags(word);
     if (!parsed.ok) return parsed;
     for (const flag of parsed.value) {
-      const value = flag.value === null && takesValue(flag.name) ? rest.shift() : flag.value;
+      const value = flag.value === null && helmFlagTakesValue(flag.name) ? rest.shift() : flag.value;
       if (value === undefined) return problem(`\`${flag.name}\` is the last word, and has no value`);
       flags.push({ name: flag.name, value });
     }
@@ -77,17 +77,17 @@ export const parseArguments = (words: readonly string[]): Result<ParsedArguments
  * Formats each flag as a single `--name=value` argument, so that Helm cannot mistake a flag for a value or a value for
  * a flag.
  */
-export const formatFlags = (flags: readonly Flag[]): readonly string[] =>
+export const formatHelmFlags = (flags: readonly HelmFlag[]): readonly string[] =>
   flags.map(({ name, value }) => (value === null ? name : `${name}=${value}`));
 
-export const selectFlags = (flags: readonly Flag[], names: readonly string[]): readonly Flag[] =>
+export const selectHelmFlags = (flags: readonly HelmFlag[], names: readonly string[]): readonly HelmFlag[] =>
   flags.filter(({ name }) => names.includes(name));
 
-export const omitFlags = (flags: readonly Flag[], names: readonly string[]): readonly Flag[] =>
+export const omitHelmFlags = (flags: readonly HelmFlag[], names: readonly string[]): readonly HelmFlag[] =>
   flags.filter(({ name }) => !names.includes(name));
 
 /** These flags configure Helm itself, so every subcommand accepts them. */
-export const GLOBAL_FLAGS: readonly string[] = [
+export const HELM_GLOBAL_FLAGS: readonly string[] = [
   '--burst-limit',
   '--qps',
   '--registry-config',

@@ -5,10 +5,10 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Tools } from '../../ports/application.ts';
 import type { GeneratedDocument } from '../../rollout/model/application.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
-import { readObjects } from '../objects/convert.ts';
-import { withEncodedData } from '../objects/secret-data.ts';
-import { toYaml } from './inputs.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import { readManifestObjects } from '../objects/convert.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import { toYamlSafeJson } from './inputs.ts';
 import type { HelmRelease } from './release.ts';
 
 /** Matches the `---` line that Helm puts between documents. The capture group keeps it in the result of a split. */
@@ -23,8 +23,8 @@ interface RenderedDocument {
  * Parses one rendered document with the same options as the whole manifest. Returns null if it contains no valid
  * object.
  */
-export const parseDocument = async (tools: Tools, text: string): Promise<KubeObject | null> => {
-  const parsed = await readObjects(tools, '', text, { mayRound: true });
+export const parseRenderedDocument = async (tools: Tools, text: string): Promise<KubeObject | null> => {
+  const parsed = await readManifestObjects(tools, '', text, { mayRound: true });
   return parsed.ok ? (parsed.value[0] ?? null) : null;
 };
 
@@ -36,7 +36,7 @@ const mapReleaseDocuments = (release: HelmRelease, map: (document: RenderedDocum
     .join(''),
   hooks: release.hooks.map((hook) => ({
     ...hook,
-    manifest: map({ text: textOf(hook['manifest']) ?? '', isHook: true }),
+    manifest: map({ text: asString(hook['manifest']) ?? '', isHook: true }),
   })),
 });
 
@@ -61,7 +61,7 @@ const findDifferingDocuments = async (
   const otherTexts = new Set(otherDocuments.map(({ text }) => text));
   const differingDocuments = new Map<string, { text: string; object: KubeObject }>();
   for (const { text, isHook } of listReleaseDocuments(release)) {
-    const object = otherTexts.has(text) ? null : await parseDocument(tools, text);
+    const object = otherTexts.has(text) ? null : await parseRenderedDocument(tools, text);
     if (object === null || !object.metadata.name) continue;
     const { namespace, name } = object.metadata;
     differingDocuments.set([isHook ? 'hook' : 'object', object.kind, namespace ?? '', name].join('/'), {
@@ -81,10 +81,10 @@ const serializeWithoutAnnotations = (object: KubeObject): string =>
 
 /** Returns a Secret's data in base64, as the API server stores it. */
 const readSecretData = (secret: KubeObject): Readonly<Record<string, unknown>> =>
-  secret.kind === 'Secret' ? fieldsOf(withEncodedData(secret)['data']) : {};
+  secret.kind === 'Secret' ? asRecord(withStringDataEncoded(secret)['data']) : {};
 
 /** Finds the documents of `release` that differ in a second rendering of the same chart and values. */
-export const findGenerated = async (
+export const findDocumentsWithGeneratedValues = async (
   tools: Tools,
   release: HelmRelease,
   secondRender: HelmRelease,
@@ -110,7 +110,7 @@ export const findGenerated = async (
  * Substitutes the saved generated documents into a later rendering. Returns the same object if it already has their
  * content.
  */
-export const withGenerated = async (
+export const withGeneratedDocuments = async (
   tools: Tools,
   release: HelmRelease,
   generated: readonly GeneratedDocument[],
@@ -119,14 +119,18 @@ export const withGenerated = async (
   const replacements = new Map<string, string>();
   for (const [id, { text, object }] of await findDifferingDocuments(tools, release, generated)) {
     const keptText = generated.find((document) => document.id === id)?.text;
-    if (keptText === undefined || canonical(await parseDocument(tools, keptText)) === canonical(object)) continue;
+    if (
+      keptText === undefined ||
+      toCanonicalJson(await parseRenderedDocument(tools, keptText)) === toCanonicalJson(object)
+    )
+      continue;
     replacements.set(text, keptText.endsWith('\n') ? keptText : `${keptText}\n`);
   }
   return replacements.size === 0 ? release : mapReleaseDocuments(release, ({ text }) => replacements.get(text) ?? text);
 };
 
 /** Returns the Secret's document with each generated key set to its value in the live Secret. */
-export const withLiveValues = (
+export const withLiveSecretValues = (
   document: GeneratedDocument,
   secret: KubeObject,
   live: KubeObject,
@@ -137,6 +141,6 @@ export const withLiveValues = (
   // The leading comment is required, because a manifest that starts with `{` would be read as a JSON stream.
   return {
     ...document,
-    text: `# With the generated values of the live Secret\n${toYaml({ ...secret, stringData: undefined, data })}\n`,
+    text: `# With the generated values of the live Secret\n${toYamlSafeJson({ ...secret, stringData: undefined, data })}\n`,
   };
 };

@@ -1,7 +1,7 @@
 // Parses `helm history` to find which revisions were live, and which one a rollback should restore.
-import { countOf, type Fields, textOf } from '../../util/shape.ts';
+import { asCount, asString, type UnknownRecord } from '../../util/shape.ts';
 
-export interface Revision {
+export interface HelmRevision {
   readonly number: number;
   readonly status: string;
   /** The revision that this rollback restored. Null for an install or an upgrade. */
@@ -17,22 +17,22 @@ export interface Revision {
 const NEVER_COMPLETED_DESCRIPTION =
   /^(?:(?:Upgrade|Release|Rollback) ".*" failed|Preparing upgrade$|Initial install underway$)/;
 
-export const parseRevision = (entry: Fields): Revision => {
-  const status = textOf(entry['status']) ?? '';
-  const description = textOf(entry['description']) ?? '';
+export const parseHelmRevision = (entry: UnknownRecord): HelmRevision => {
+  const status = asString(entry['status']) ?? '';
+  const description = asString(entry['description']) ?? '';
   return {
-    number: countOf(entry['revision']) ?? 0,
+    number: asCount(entry['revision']) ?? 0,
     status,
     restores: Number(/^Rollback to (\d+)$/.exec(description)?.[1]) || null,
     wasLive: status === 'deployed' || (status === 'superseded' && !NEVER_COMPLETED_DESCRIPTION.test(description)),
   };
 };
 
-export const isPending = (revision: Pick<Revision, 'status'> | undefined): boolean =>
+export const isRevisionPending = (revision: Pick<HelmRevision, 'status'> | undefined): boolean =>
   revision?.status.startsWith('pending') === true;
 
 /** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
-const findOriginalRevision = (history: readonly Revision[], revision: Revision): number => {
+const findOriginalRevision = (history: readonly HelmRevision[], revision: HelmRevision): number => {
   const { restores, number } = revision;
   if (restores === null || restores >= number) return number;
   const restoredRevision = history.find((candidate) => candidate.number === restores);
@@ -40,7 +40,7 @@ const findOriginalRevision = (history: readonly Revision[], revision: Revision):
 };
 
 /** Finds the most recent Helm revision that was live and whose content differs from the latest revision. */
-export const findRollbackTarget = (history: readonly Revision[]): Revision | undefined => {
+export const findHelmRollbackTarget = (history: readonly HelmRevision[]): HelmRevision | undefined => {
   const latest = history.at(-1);
   if (latest === undefined) return undefined;
   const currentOrigin = findOriginalRevision(history, latest);

@@ -1,14 +1,14 @@
 // Fetches the Helm chart and its values once. Every later Helm call uses these copies, so a chart or file that changes
 // during the canary is not promoted untested.
 import { createHash } from 'node:crypto';
-import { finding } from '../../findings/finding.ts';
+import { createFinding } from '../../findings/finding.ts';
 import type { PrivateFolder } from '../../ports/application.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { digestChart } from './archive.ts';
-import { invalidArguments } from './command.ts';
-import { type Flag, formatFlags, GLOBAL_FLAGS, omitFlags, selectFlags } from './flags.ts';
-import { type HelmAnswer, type HelmContext, parseOutput, reportFailure, runHelm } from './program.ts';
+import { computeChartDigest } from './archive.ts';
+import { buildHelmArgumentsFinding } from './command.ts';
+import { formatHelmFlags, HELM_GLOBAL_FLAGS, type HelmFlag, omitHelmFlags, selectHelmFlags } from './flags.ts';
+import { type AsyncHelmResult, type HelmContext, parseHelmJsonOutput, reportHelmFailure, runHelm } from './program.ts';
 
 export interface HelmInputs {
   /** The chart as a `.tgz` archive. */
@@ -36,19 +36,20 @@ const DOWNLOAD_FLAGS = [...CREDENTIAL_FLAGS, '--repo', '--version', '--devel', '
 /**
  * Without `--repo`, an existing local path is taken as the chart, as in `LocateChart` in Helm's pkg/action/install.go.
  */
-const fetchChartArchive = (context: HelmContext, chart: string): HelmAnswer<Uint8Array> =>
+const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult<Uint8Array> =>
   context.tools.withFolder(async (folder) => {
     const { flags, has } = context.command;
-    const forwardFlags = (names: readonly string[]): readonly string[] => formatFlags(selectFlags(flags, names));
+    const forwardFlags = (names: readonly string[]): readonly string[] =>
+      formatHelmFlags(selectHelmFlags(flags, names));
     const hasRepository = Boolean(flags.findLast(({ name }) => name === '--repo')?.value);
     const localEntry = hasRepository ? null : context.tools.readPath(chart);
     if (localEntry === null && !hasRepository && /^[./]/.test(chart)) {
       const advice = 'Check the path, and add a checkout step before this one';
-      return problem(finding('helm-failed', 'helm', 'The path of the chart does not exist', advice));
+      return problem(createFinding('helm-failed', 'helm', 'The path of the chart does not exist', advice));
     }
     if (localEntry !== null && has('--verify')) {
       const verifyResult = await runHelm(context, folder, ['verify', chart, ...forwardFlags(['--keyring'])]);
-      if (verifyResult.kind !== 'succeeded') return reportFailure(context, verifyResult, 'verify the chart');
+      if (verifyResult.kind !== 'succeeded') return reportHelmFailure(context, verifyResult, 'verify the chart');
     }
     if (localEntry?.kind === 'file') return ok(localEntry.content);
 
@@ -63,11 +64,11 @@ const fetchChartArchive = (context: HelmContext, chart: string): HelmAnswer<Uint
     if (result.kind === 'failed' && localEntry !== null && has('--dependency-update'))
       result = await runHelm(context, folder, [...words, '--dependency-update', ...forwardFlags(CREDENTIAL_FLAGS)]);
     const action = localEntry === null ? 'download the chart' : 'load the chart';
-    if (result.kind !== 'succeeded') return reportFailure(context, result, action);
+    if (result.kind !== 'succeeded') return reportHelmFailure(context, result, action);
     // With `--verify`, Helm also saves the provenance file in this folder, so it is skipped.
     const archive = folder.readFile((name) => !name.endsWith('.prov') && !name.startsWith('secret-'));
     return archive === null
-      ? reportFailure(context, { kind: 'failed', error: 'it wrote no archive' }, action)
+      ? reportHelmFailure(context, { kind: 'failed', error: 'it wrote no archive' }, action)
       : ok(archive);
   });
 
@@ -75,28 +76,28 @@ const fetchChartArchive = (context: HelmContext, chart: string): HelmAnswer<Uint
  * Has Helm read the values by rendering a chart without objects, because only Helm knows its downloader plugins and
  * merge rules.
  */
-const renderEmptyChart = (context: HelmContext, flags: readonly Flag[]): HelmAnswer<unknown> =>
+const renderEmptyChart = (context: HelmContext, flags: readonly HelmFlag[]): AsyncHelmResult<unknown> =>
   context.tools.withFolder(async (folder) => {
     folder.writeFile('values/Chart.yaml', 'apiVersion: v2\nname: values\nversion: 1.0.0\n');
     folder.writeFile('values/templates/NOTES.txt', `{{ range .Values.${FILES_KEY} }}{{ b64enc . }},{{ end }}`);
     const words = ['install', 'canary-rollout-values', `${folder.path}/values`, '--dry-run=client', '--output=json'];
-    const result = await runHelm(context, folder, [...words, ...formatFlags(flags)]);
+    const result = await runHelm(context, folder, [...words, ...formatHelmFlags(flags)]);
     return result.kind === 'succeeded'
-      ? ok(parseOutput(result.stdout))
-      : reportFailure(context, result, 'read the values');
+      ? ok(parseHelmJsonOutput(result.stdout))
+      : reportHelmFailure(context, result, 'read the values');
   });
 
 /** JSON allows these characters in a string, but YAML rejects them or reads them as line breaks. */
 const NOT_PRINTABLE_IN_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
-export const toYaml = (content: unknown): string =>
+export const toYamlSafeJson = (content: unknown): string =>
   JSON.stringify(content).replace(
     NOT_PRINTABLE_IN_YAML,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
-const fetchMergedValues = async (context: HelmContext): HelmAnswer<string | null> => {
-  const flags = selectFlags(context.command.flags, ['--values']);
+const fetchMergedValues = async (context: HelmContext): AsyncHelmResult<string | null> => {
+  const flags = selectHelmFlags(context.command.flags, ['--values']);
   if (flags.length === 0) return ok(null);
   // Values files are registered for masking as raw text first, because Helm's error may quote a file that is not valid
   // YAML.
@@ -106,9 +107,9 @@ const fetchMergedValues = async (context: HelmContext): HelmAnswer<string | null
   }
   const release = await renderEmptyChart(context, flags);
   if (!release.ok) return release;
-  const values = fieldsOf(fieldsOf(release.value)['config']);
+  const values = asRecord(asRecord(release.value)['config']);
   context.secrets.addValues(values);
-  return ok(toYaml(values));
+  return ok(toYamlSafeJson(values));
 };
 
 /**
@@ -117,7 +118,7 @@ const fetchMergedValues = async (context: HelmContext): HelmAnswer<string | null
  */
 const SET_FILE_ASSIGNMENT = /((?:\\.|[^=\\])+)=(?:\{([^}]*)\}|((?:\\.|[^,\\])*))/gs;
 
-const mapSetFilePaths = (flags: readonly Flag[], map: (path: string) => string): readonly Flag[] => {
+const mapSetFilePaths = (flags: readonly HelmFlag[], map: (path: string) => string): readonly HelmFlag[] => {
   const mapAssignmentPaths = (
     assignment: string,
     key: string,
@@ -133,8 +134,8 @@ const mapSetFilePaths = (flags: readonly Flag[], map: (path: string) => string):
   }));
 };
 
-const fetchSetFileContents = async (context: HelmContext): HelmAnswer<readonly Uint8Array[]> => {
-  const requests: Flag[] = [];
+const fetchSetFileContents = async (context: HelmContext): AsyncHelmResult<readonly Uint8Array[]> => {
+  const requests: HelmFlag[] = [];
   mapSetFilePaths(context.command.flags, (path) => {
     requests.push({ name: '--set-file', value: `${FILES_KEY}[${requests.length}]=${path}` });
     return path;
@@ -142,16 +143,16 @@ const fetchSetFileContents = async (context: HelmContext): HelmAnswer<readonly U
   if (requests.length === 0) return ok([]);
   const release = await renderEmptyChart(context, requests);
   if (!release.ok) return release;
-  const notes = textOf(fieldsOf(fieldsOf(release.value)['info'])['notes']) ?? '';
+  const notes = asString(asRecord(asRecord(release.value)['info'])['notes']) ?? '';
   const files = notes.split(',', requests.length).map((content) => Buffer.from(content, 'base64'));
   for (const content of files) context.secrets.addValues({ file: content.toString() });
   return ok(files);
 };
 
-export const fetchInputs = async (context: HelmContext): HelmAnswer<HelmInputs> => {
+export const fetchHelmInputs = async (context: HelmContext): AsyncHelmResult<HelmInputs> => {
   const { chart: reference } = context.command;
   if (reference === null)
-    return problem(invalidArguments('The command names no chart', 'Write `upgrade --install RELEASE CHART`'));
+    return problem(buildHelmArgumentsFinding('The command names no chart', 'Write `upgrade --install RELEASE CHART`'));
   const values = await fetchMergedValues(context);
   if (!values.ok) return values;
   const files = await fetchSetFileContents(context);
@@ -159,11 +160,11 @@ export const fetchInputs = async (context: HelmContext): HelmAnswer<HelmInputs> 
   const chart = await fetchChartArchive(context, reference);
   if (!chart.ok) return chart;
   const contents = [
-    digestChart(chart.value),
+    computeChartDigest(chart.value),
     values.value,
     files.value.map((file) => Buffer.from(file).toString('hex')),
   ];
-  const digest = createHash('sha256').update(canonical(contents)).digest('hex');
+  const digest = createHash('sha256').update(toCanonicalJson(contents)).digest('hex');
   return ok({ chart: chart.value, values: values.value, files: files.value, digest });
 };
 
@@ -171,13 +172,13 @@ export const fetchInputs = async (context: HelmContext): HelmAnswer<HelmInputs> 
  * Writes the fetched chart and values into `folder`. Returns the chart's path, and the user's flags rewritten to point
  * at the copies.
  */
-export const writeInputs = (
+export const writeHelmInputs = (
   folder: PrivateFolder,
-  flags: readonly Flag[],
+  flags: readonly HelmFlag[],
   inputs: HelmInputs,
-): { readonly chart: string; readonly flags: readonly Flag[] } => {
+): { readonly chart: string; readonly flags: readonly HelmFlag[] } => {
   const files = [...inputs.files];
-  const keptFlags = omitFlags(flags, [...GLOBAL_FLAGS, ...DOWNLOAD_FLAGS, '--dependency-update', '--values']);
+  const keptFlags = omitHelmFlags(flags, [...HELM_GLOBAL_FLAGS, ...DOWNLOAD_FLAGS, '--dependency-update', '--values']);
   const flagsWithCopies = mapSetFilePaths(keptFlags, () =>
     folder.writeSecret(files.shift() ?? '').replace(/[\\,]/g, '\\$&'),
   );

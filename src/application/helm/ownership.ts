@@ -2,17 +2,23 @@
 // which fails on any field that another manager owns:
 // https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
 
-import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import { OUR_MANAGER } from '../../kube/objects/field-managers.ts';
-import { jsonPatch, testOf } from '../../kube/objects/json-patch.ts';
-import { MANAGED_BY } from '../../kube/objects/managed.ts';
-import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
+import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import { OWN_FIELD_MANAGER } from '../../kube/objects/field-managers.ts';
+import { buildJsonPatchRequest, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import { MANAGED_BY_LABEL } from '../../kube/objects/managed.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { FieldConflict } from '../../ports/cluster.ts';
-import { jsonFields } from '../../util/shape.ts';
+import { parseJsonObject } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { annotated, annotationOf, CREATED_BY, createRequest, patchRequest } from '../objects/apply.ts';
-import { threeWayMerge, withoutValues, writable } from '../objects/merge.ts';
-import { withEncodedData } from '../objects/secret-data.ts';
+import {
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  withAddedAnnotations,
+} from '../objects/apply.ts';
+import { threeWayMerge, toFieldSkeleton, withoutServerSetFields } from '../objects/merge.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
 
 /** Helm uses the name of its binary as its field manager. */
 const HELM_MANAGER = 'helm';
@@ -22,39 +28,46 @@ const HELM_MANAGER = 'helm';
  */
 const UNKNOWN_MANAGER = 'before-first-apply';
 
-export const RELEASE_NAME = 'meta.helm.sh/release-name';
+export const HELM_RELEASE_NAME_ANNOTATION = 'meta.helm.sh/release-name';
 
 /**
  * Helm adopts an existing object that has its release's annotations and label: https://github.com/helm/helm/pull/7649
  */
-export const withReleaseMetadata = (object: KubeObject, release: string, namespace: string): KubeObject => {
-  const annotatedObject = annotated(object, { [RELEASE_NAME]: release, 'meta.helm.sh/release-namespace': namespace });
+export const withHelmReleaseMetadata = (object: KubeObject, release: string, namespace: string): KubeObject => {
+  const annotatedObject = withAddedAnnotations(object, {
+    [HELM_RELEASE_NAME_ANNOTATION]: release,
+    'meta.helm.sh/release-namespace': namespace,
+  });
   return {
     ...annotatedObject,
-    metadata: { ...annotatedObject.metadata, labels: { ...annotatedObject.metadata.labels, [MANAGED_BY]: 'Helm' } },
+    metadata: {
+      ...annotatedObject.metadata,
+      labels: { ...annotatedObject.metadata.labels, [MANAGED_BY_LABEL]: 'Helm' },
+    },
   };
 };
 
 /** Builds the same server-side apply request that Helm 4 sends for an object. */
-export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForced: boolean): Request => ({
+export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForced: boolean): WriteRequest => ({
   verb: 'patch',
   ref,
   contentType: 'application/apply-patch+yaml',
   manager: HELM_MANAGER,
   ...(isForced && { isForced }),
-  body: writable(object) as Json,
+  body: withoutServerSetFields(object) as Json,
 });
 
 /**
  * This annotation lists the fields that the action wrote, without their values. A later attempt removes the fields that
  * its chart no longer has.
  */
-export const WRITTEN_FIELDS = `${MARK_PREFIX}written-fields`;
+export const WRITTEN_FIELDS_ANNOTATION = `${ANNOTATION_PREFIX}written-fields`;
 
-export const describeFields = (object: KubeObject): string => JSON.stringify(withoutValues(withEncodedData(object)));
+export const serializeFieldNames = (object: KubeObject): string =>
+  JSON.stringify(toFieldSkeleton(withStringDataEncoded(object)));
 
 const mergeIntoLiveObject = (desired: KubeObject, live: KubeObject): KubeObject => {
-  const writtenFields = jsonFields(annotationOf(live, WRITTEN_FIELDS) ?? '');
+  const writtenFields = parseJsonObject(getObjectAnnotation(live, WRITTEN_FIELDS_ANNOTATION) ?? '');
   // If the chart no longer has `data`, only the keys that the action wrote are removed, because other clients may have
   // added keys.
   return threeWayMerge(writtenFields, { ...('data' in writtenFields && { data: {} }), ...desired }, live);
@@ -68,27 +81,30 @@ export const buildWriteAsHelm = (
   desired: KubeObject,
   live: KubeObject | null,
   isServerSide: boolean,
-): Request | null => {
+): WriteRequest | null => {
   // `stringData` is converted to `data`, because a server-side apply never removes a key that was set through
   // `stringData`.
-  if (isServerSide) return buildServerSideApply(ref, withEncodedData(desired), live !== null);
+  if (isServerSide) return buildServerSideApply(ref, withStringDataEncoded(desired), live !== null);
   const request =
-    live === null ? createRequest(ref, desired) : patchRequest(ref, live, mergeIntoLiveObject(desired, live));
+    live === null
+      ? buildCreateObjectRequest(ref, desired)
+      : buildMergePatchRequest(ref, live, mergeIntoLiveObject(desired, live));
   return request && { ...request, manager: HELM_MANAGER };
 };
 
 /** Version bbafa646 of the action cleared the `managedFields` of the objects that it created before the canary. */
-const wasCreatedBeforeCanary = (live: KubeObject): boolean => annotationOf(live, CREATED_BY) !== undefined;
+const wasCreatedBeforeCanary = (live: KubeObject): boolean =>
+  getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined;
 
 /** Lists the field managers that represent the action, which `buildFieldHandOverPatch` removes. */
 const listOwnFieldManagers = (live: KubeObject): readonly string[] =>
-  wasCreatedBeforeCanary(live) ? [OUR_MANAGER, UNKNOWN_MANAGER] : [OUR_MANAGER];
+  wasCreatedBeforeCanary(live) ? [OWN_FIELD_MANAGER, UNKNOWN_MANAGER] : [OWN_FIELD_MANAGER];
 
 /**
  * True if an earlier version of the action left the object's `managedFields` in a state in which Helm 4 cannot change
  * it.
  */
-export const needsRepair = (live: KubeObject): boolean => {
+export const needsManagedFieldsRepair = (live: KubeObject): boolean => {
   const { managedFields = [] } = live.metadata;
   return (
     wasCreatedBeforeCanary(live) &&
@@ -100,20 +116,20 @@ export const needsRepair = (live: KubeObject): boolean => {
  * Builds a patch that removes the action from the object's field managers. Returns null if there is nothing to remove
  * or repair.
  */
-export const buildHandOver = (ref: ObjectRef, live: KubeObject): Request | null => {
+export const buildFieldHandOverPatch = (ref: ObjectRef, live: KubeObject): WriteRequest | null => {
   const { managedFields = [], resourceVersion = '' } = live.metadata;
   const otherManagers = managedFields.filter(({ manager = '' }) => !listOwnFieldManagers(live).includes(manager));
-  if (otherManagers.length === managedFields.length && !needsRepair(live)) return null;
+  if (otherManagers.length === managedFields.length && !needsManagedFieldsRepair(live)) return null;
   // `managedFields` must not become empty, so Helm is listed as the owner of a label that it always sets.
   const placeholder = {
     manager: HELM_MANAGER,
     operation: 'Apply',
     apiVersion: ref.apiVersion,
     fieldsType: 'FieldsV1',
-    fieldsV1: { 'f:metadata': { 'f:labels': { [`f:${MANAGED_BY}`]: {} } } },
+    fieldsV1: { 'f:metadata': { 'f:labels': { [`f:${MANAGED_BY_LABEL}`]: {} } } },
   };
-  return jsonPatch(ref, [
-    testOf('/metadata/resourceVersion', resourceVersion),
+  return buildJsonPatchRequest(ref, [
+    buildTestOperation('/metadata/resourceVersion', resourceVersion),
     {
       op: 'add',
       path: '/metadata/managedFields',
@@ -127,7 +143,7 @@ export const buildHandOver = (ref: ObjectRef, live: KubeObject): Request | null 
  * `isMigrating` means that the release is moving from client-side to server-side apply, in which case Helm takes over
  * its own earlier fields.
  */
-export const selectLastingConflicts = (
+export const selectRemainingFieldConflicts = (
   live: KubeObject,
   conflicts: readonly FieldConflict[],
   isMigrating: boolean,

@@ -1,10 +1,10 @@
 // Makes Helm apply manifests that were rendered earlier. A post-renderer is the only way to do that in Helm.
 import type { PrivateFolder, RunOptions } from '../../ports/application.ts';
 import { ok } from '../../util/units.ts';
-import type { Flag } from './flags.ts';
-import { type HelmAnswer, type HelmContext, reportFailure, runHelm } from './program.ts';
+import type { HelmFlag } from './flags.ts';
+import { type AsyncHelmResult, type HelmContext, reportHelmFailure, runHelm } from './program.ts';
 
-export interface Rendering {
+export interface RenderedManifests {
   readonly manifest: string;
   readonly hookManifests: readonly string[];
 }
@@ -18,13 +18,13 @@ const PRINT_FILE_SCRIPT = `process.stdin.resume().on('end', () => process.stdout
  * In Helm 3, a post-renderer is an executable and does not receive hooks. In Helm 4, it is a plugin and receives the
  * hooks too.
  */
-export const writePostRenderer = async (
+export const writeHelmPostRenderer = async (
   context: HelmContext,
   folder: PrivateFolder,
-  { manifest, hookManifests }: Rendering,
-): HelmAnswer<{ readonly flags: readonly Flag[]; readonly options: RunOptions }> => {
+  { manifest, hookManifests }: RenderedManifests,
+): AsyncHelmResult<{ readonly flags: readonly HelmFlag[]; readonly options: RunOptions }> => {
   const version = await runHelm(context, context.tools, ['version', '--short']);
-  if (version.kind !== 'succeeded') return reportFailure(context, version, 'report its version');
+  if (version.kind !== 'succeeded') return reportHelmFailure(context, version, 'report its version');
   const script = folder.writeFile('print.cjs', PRINT_FILE_SCRIPT);
   const { node } = context.tools;
   if (version.stdout.startsWith('v3.')) {

@@ -1,21 +1,21 @@
 // Runs the Helm 3 or 4 that is installed on the runner. Helm's output may contain secrets, so its errors are masked and
 // written only to the log.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { PrivateFolder, RunOptions } from '../../ports/application.ts';
 import { parseJson } from '../../util/shape.ts';
 import { problem, type Result } from '../../util/units.ts';
 import type { SourceReader } from '../source-reader.ts';
 import type { HelmCommand } from './command.ts';
-import { formatFlags, GLOBAL_FLAGS, selectFlags } from './flags.ts';
+import { formatHelmFlags, HELM_GLOBAL_FLAGS, selectHelmFlags } from './flags.ts';
 
 export interface HelmContext extends SourceReader {
   readonly command: HelmCommand;
   readonly namespace: string;
 }
 
-export type HelmAnswer<Value> = Promise<Result<Value, Finding>>;
+export type AsyncHelmResult<Value> = Promise<Result<Value, Finding>>;
 
-export type HelmResult =
+export type HelmProcessResult =
   | { readonly kind: 'succeeded'; readonly stdout: string }
   /** Helm exited with an error. The `error` text may contain secrets. */
   | { readonly kind: 'failed'; readonly error: string }
@@ -38,8 +38,11 @@ export const runHelm = async (
   runner: Pick<PrivateFolder, 'run'>,
   words: readonly string[],
   options?: RunOptions,
-): Promise<HelmResult> => {
-  const globalFlags = [`--namespace=${namespace}`, ...formatFlags(selectFlags(command.flags, GLOBAL_FLAGS))];
+): Promise<HelmProcessResult> => {
+  const globalFlags = [
+    `--namespace=${namespace}`,
+    ...formatHelmFlags(selectHelmFlags(command.flags, HELM_GLOBAL_FLAGS)),
+  ];
   // Global flags go before the user's flags. If an unknown user flag takes a value, it can then consume only another
   // user flag.
   const firstFlag = words.findIndex((word) => word.startsWith('-'));
@@ -51,18 +54,19 @@ export const runHelm = async (
 };
 
 /** Logs Helm's error and returns a finding for it. `action` completes the sentence "Helm could not …". */
-export const reportFailure = (
+export const reportHelmFailure = (
   { logToolError }: HelmContext,
-  result: Exclude<HelmResult, { kind: 'succeeded' }>,
+  result: Exclude<HelmProcessResult, { kind: 'succeeded' }>,
   action: string,
 ): Result<never, Finding> => {
   if (result.kind === 'not-installed') {
     const advice = 'Install Helm 3.13 or later in an earlier step, for example with azure/setup-helm';
-    return problem(finding('program-not-installed', 'helm', '`helm` is not on the PATH', advice));
+    return problem(createFinding('program-not-installed', 'helm', '`helm` is not on the PATH', advice));
   }
   logToolError('Helm', result.error);
-  return problem(finding('helm-failed', 'helm', `Helm could not ${action}. The log has its error`));
+  return problem(createFinding('helm-failed', 'helm', `Helm could not ${action}. The log has its error`));
 };
 
 /** Helm may print lines such as `Release "x" does not exist` before the JSON. */
-export const parseOutput = (stdout: string): unknown => parseJson(stdout.slice(Math.max(0, stdout.search(/^[[{]/m))));
+export const parseHelmJsonOutput = (stdout: string): unknown =>
+  parseJson(stdout.slice(Math.max(0, stdout.search(/^[[{]/m))));

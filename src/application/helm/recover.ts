@@ -2,26 +2,31 @@
 // the objects that exist only in the pending revision. The revision is marked as failed instead, which changes no other
 // object.
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
-import { JOB, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
+import { createObjectRef, JOB, type KubeObject } from '../../kube/objects/objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Application } from '../application.ts';
-import { annotationOf } from '../objects/apply.ts';
-import { parseObjects } from '../objects/documents.ts';
-import { HELM_REVISION } from '../objects/record.ts';
-import { FOLLOWER_KINDS, readinessOf } from '../objects/workloads.ts';
-import { deadline } from '../tasks/task.ts';
-import { isPending, type Revision } from './history.ts';
-import { buildMarkFailedRequest, readStoredRevision, type StoredRevision, storageName } from './storage.ts';
+import { getObjectAnnotation } from '../objects/apply.ts';
+import { parseKubeObjects } from '../objects/documents.ts';
+import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
+import { FOLLOWER_KINDS, getWorkloadReadiness } from '../objects/workloads.ts';
+import { createApiTimeoutSignal } from '../tasks/task.ts';
+import { type HelmRevision, isRevisionPending } from './history.ts';
+import {
+  buildHelmStorageName,
+  buildMarkRevisionFailedRequest,
+  readStoredHelmRevision,
+  type StoredRevision,
+} from './storage.ts';
 
-export interface RevisionPlace {
+export interface RevisionRef {
   readonly namespace: string;
   readonly release: string;
   readonly revision: number;
 }
 
-export type Settlement =
-  | { readonly kind: 'settled'; readonly revision: Revision | null }
+export type RevisionRecovery =
+  | { readonly kind: 'settled'; readonly revision: HelmRevision | null }
   | { readonly kind: 'waiting'; readonly why: string }
   | { readonly kind: 'unreachable'; readonly why: string }
   /** The credentials cannot modify Helm's release storage. `advice` explains how to unblock the release manually. */
@@ -31,28 +36,28 @@ export type Settlement =
 const HELM_EXIT_GRACE_MS: Ms = 30_000;
 
 /** True if a run of this action started the revision, or if Helm started it to roll back that run's failed upgrade. */
-export const isOwnRevision = (stable: KubeObject | null, { number, status }: Revision): boolean => {
-  const startedRevision = Number(annotationOf(stable, HELM_REVISION));
+export const isRevisionStartedByThisAction = (stable: KubeObject | null, { number, status }: HelmRevision): boolean => {
+  const startedRevision = Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION));
   return startedRevision === number || (status === 'pending-rollback' && startedRevision === number - 1);
 };
 
-export const describeUnblocking = ({ namespace, release, revision }: RevisionPlace, kind: string): string =>
-  `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${storageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
+export const formatUnblockReleaseAdvice = ({ namespace, release, revision }: RevisionRef, kind: string): string =>
+  `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${buildHelmStorageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
 
 /** Helm may still be running if a hook Job has not ended or, with `--wait`, if a workload is not ready. */
 const hasUnfinishedWorkloads = async ({ cluster }: Application, storedRevision: StoredRevision): Promise<boolean> => {
   const objects = storedRevision.manifests
-    .map((text) => parseObjects('', text))
+    .map((text) => parseKubeObjects('', text))
     .flatMap((parsed) => (parsed.ok ? parsed.value : []));
   for (const { kind, metadata } of objects) {
     const type = [JOB, ...FOLLOWER_KINDS].find((candidate) => candidate.kind === kind && kind !== 'CronJob');
     if (type === undefined || !metadata.name) continue;
     const live = await cluster.read(
-      objectRef(type, metadata.namespace || storedRevision.ref.namespace, metadata.name),
-      deadline(),
+      createObjectRef(type, metadata.namespace || storedRevision.ref.namespace, metadata.name),
+      createApiTimeoutSignal(),
     );
     if (live.kind !== 'ok') continue;
-    if (type === JOB ? !hasJobEnded(live.value) : readinessOf(live.value).kind !== 'ready') return true;
+    if (type === JOB ? !hasJobEnded(live.value) : getWorkloadReadiness(live.value).kind !== 'ready') return true;
   }
   return false;
 };
@@ -72,10 +77,14 @@ const mayHelmBeRunning = async (
   return now - lastBusyAt < HELM_EXIT_GRACE_MS && now - startedAt < timeoutMs + HELM_EXIT_GRACE_MS;
 };
 
-const toRecoveryFailure = (revisionRef: RevisionPlace, storage: string, { kind, message }: CallProblem): Settlement => {
+const toRecoveryFailure = (
+  revisionRef: RevisionRef,
+  storage: string,
+  { kind, message }: CallProblem,
+): RevisionRecovery => {
   if (kind !== 'forbidden' && kind !== 'invalid') return { kind: 'unreachable', why: message };
   const state = `Revision ${revisionRef.revision} of the Helm release ${revisionRef.release} may be pending, and these credentials cannot change it`;
-  return { kind: 'blocked', advice: `${state}. ${describeUnblocking(revisionRef, storage)}` };
+  return { kind: 'blocked', advice: `${state}. ${formatUnblockReleaseAdvice(revisionRef, storage)}` };
 };
 
 interface RecoveryOptions {
@@ -88,24 +97,27 @@ interface RecoveryOptions {
  * Marks a pending Helm revision as failed once Helm can no longer be running. Call it with the lock held, and repeat
  * while it returns `waiting`. A revision that the action did not start is left alone.
  */
-export const settleRevision = async (
+export const recoverPendingRevision = async (
   application: Application,
-  revisionRef: RevisionPlace,
-  isStartedByAction: (revision: Revision) => boolean,
+  revisionRef: RevisionRef,
+  isStartedByAction: (revision: HelmRevision) => boolean,
   { timeoutMs, log }: RecoveryOptions,
-): Promise<Settlement> => {
+): Promise<RevisionRecovery> => {
   const { cluster } = application;
-  const storedRevision = await readStoredRevision(cluster, revisionRef, deadline());
+  const storedRevision = await readStoredHelmRevision(cluster, revisionRef, createApiTimeoutSignal());
   if (storedRevision.kind === 'missing') return { kind: 'settled', revision: null };
   if (storedRevision.kind !== 'ok') return toRecoveryFailure(revisionRef, 'Secret', storedRevision);
-  if (!isPending(storedRevision.value) || !isStartedByAction(storedRevision.value))
+  if (!isRevisionPending(storedRevision.value) || !isStartedByAction(storedRevision.value))
     return { kind: 'settled', revision: storedRevision.value };
   const name = `revision ${revisionRef.revision} of the Helm release ${revisionRef.release}`;
-  const waitingResult: Settlement = { kind: 'waiting', why: `${name}, which is in ${storedRevision.value.status}` };
+  const waitingResult: RevisionRecovery = {
+    kind: 'waiting',
+    why: `${name}, which is in ${storedRevision.value.status}`,
+  };
   if (await mayHelmBeRunning(application, storedRevision.value, timeoutMs)) return waitingResult;
 
-  const request = buildMarkFailedRequest(storedRevision.value, revisionRef.release);
-  const markResult = await cluster.send(request, { dryRun: false, signal: deadline() });
+  const request = buildMarkRevisionFailedRequest(storedRevision.value, revisionRef.release);
+  const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
   if (markResult.kind === 'conflict') return waitingResult;
   if (markResult.kind !== 'ok') return toRecoveryFailure(revisionRef, storedRevision.value.ref.kind, markResult);
   log(
@@ -118,18 +130,23 @@ export const settleRevision = async (
  * Recovers the Helm revision that stable's annotation names, and the rollback revision that `--atomic` may have started
  * after it.
  */
-export const settleOwnRevision = async (
+export const recoverOwnPendingRevision = async (
   application: Application,
-  revisionRef: Omit<RevisionPlace, 'revision'>,
+  revisionRef: Omit<RevisionRef, 'revision'>,
   stable: KubeObject | null,
   options: RecoveryOptions,
-): Promise<Settlement> => {
-  const revision = Number(annotationOf(stable, HELM_REVISION));
-  const isStartedByAction = (candidate: Revision): boolean => isOwnRevision(stable, candidate);
-  const upgradeRecovery = await settleRevision(application, { ...revisionRef, revision }, isStartedByAction, options);
+): Promise<RevisionRecovery> => {
+  const revision = Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION));
+  const isStartedByAction = (candidate: HelmRevision): boolean => isRevisionStartedByThisAction(stable, candidate);
+  const upgradeRecovery = await recoverPendingRevision(
+    application,
+    { ...revisionRef, revision },
+    isStartedByAction,
+    options,
+  );
   if (upgradeRecovery.kind !== 'settled' || upgradeRecovery.revision === null || upgradeRecovery.revision.wasLive)
     return upgradeRecovery;
-  const rollbackRecovery = await settleRevision(
+  const rollbackRecovery = await recoverPendingRevision(
     application,
     { ...revisionRef, revision: revision + 1 },
     isStartedByAction,

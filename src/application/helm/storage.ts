@@ -3,18 +3,18 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import {
   CONFIG_MAP,
+  createObjectRef,
   type KubeObject,
   type ObjectRef,
-  objectRef,
-  type Request,
   SECRET,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
-import { fieldsOf, jsonFields, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, parseJsonObject } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';
-import { parseRevision, type Revision } from './history.ts';
+import { type HelmRevision, parseHelmRevision } from './history.ts';
 
-export interface StoredRevision extends Revision {
+export interface StoredRevision extends HelmRevision {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   /** The release's JSON exactly as Helm wrote it. */
@@ -27,10 +27,11 @@ export interface StoredRevision extends Revision {
 
 const MAX_RELEASE_BYTES = 256 * 1024 * 1024;
 
-export const storageName = (release: string, revision: number): string => `sh.helm.release.v1.${release}.v${revision}`;
+export const buildHelmStorageName = (release: string, revision: number): string =>
+  `sh.helm.release.v1.${release}.v${revision}`;
 
 const decodeStoredRelease = (object: KubeObject): string => {
-  const storedData = textOf(fieldsOf(object['data'])['release']) ?? '';
+  const storedData = asString(asRecord(object['data'])['release']) ?? '';
   const base64Gzip = object.kind === SECRET.kind ? Buffer.from(storedData, 'base64').toString() : storedData;
   try {
     return gunzipSync(Buffer.from(base64Gzip, 'base64'), { maxOutputLength: MAX_RELEASE_BYTES }).toString();
@@ -41,14 +42,16 @@ const decodeStoredRelease = (object: KubeObject): string => {
 
 const parseStoredRevision = (ref: ObjectRef, object: KubeObject, revision: number): StoredRevision => {
   const json = decodeStoredRelease(object);
-  const { info, manifest, hooks } = jsonFields(json);
+  const { info, manifest, hooks } = parseJsonObject(json);
   return {
-    ...parseRevision({ ...fieldsOf(info), revision }),
+    ...parseHelmRevision({ ...asRecord(info), revision }),
     ref,
     object,
     json,
-    manifests: [manifest, ...listOf(hooks).map((hook) => fieldsOf(hook)['manifest'])].map((text) => textOf(text) ?? ''),
-    startedAt: Date.parse(textOf(fieldsOf(info)['last_deployed']) ?? ''),
+    manifests: [manifest, ...asArray(hooks).map((hook) => asRecord(hook)['manifest'])].map(
+      (text) => asString(text) ?? '',
+    ),
+    startedAt: Date.parse(asString(asRecord(info)['last_deployed']) ?? ''),
   };
 };
 
@@ -56,13 +59,17 @@ const parseStoredRevision = (ref: ObjectRef, object: KubeObject, revision: numbe
  * Helm stores a revision in a Secret, or in a ConfigMap with `HELM_DRIVER=configmap`. Helm's SQL driver is not
  * supported.
  */
-export const readStoredRevision = async (
+export const readStoredHelmRevision = async (
   cluster: Cluster,
   revisionRef: { readonly namespace: string; readonly release: string; readonly revision: number },
   signal: AbortSignal,
 ): Promise<CallResult<StoredRevision>> => {
   const readRevisionFromKind = async (kind: typeof SECRET): Promise<CallResult<StoredRevision>> => {
-    const ref = objectRef(kind, revisionRef.namespace, storageName(revisionRef.release, revisionRef.revision));
+    const ref = createObjectRef(
+      kind,
+      revisionRef.namespace,
+      buildHelmStorageName(revisionRef.release, revisionRef.revision),
+    );
     const result = await cluster.read(ref, signal);
     return result.kind === 'ok'
       ? { kind: 'ok', value: parseStoredRevision(ref, result.value, revisionRef.revision) }
@@ -78,7 +85,10 @@ export const readStoredRevision = async (
  * Edits the release's JSON as text, because parsing it would round large numbers in the values. The first `status` and
  * `description` belong to `info`, which comes first.
  */
-export const buildMarkFailedRequest = ({ ref, object, json }: StoredRevision, release: string): Request => {
+export const buildMarkRevisionFailedRequest = (
+  { ref, object, json }: StoredRevision,
+  release: string,
+): WriteRequest => {
   const description = JSON.stringify(`Upgrade "${release}" failed: the process that ran Helm was killed`);
   const failedJson = json
     .replace(/"status":"pending-[a-z]+"/, '"status":"failed"')

@@ -1,8 +1,8 @@
 // Splits a command line into arguments as a POSIX shell does, without running a shell.
-import type { Environment } from '../../ports/host.ts';
+import type { EnvironmentVariables } from '../../ports/host.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-export interface Words {
+export interface ShellWords {
   readonly words: readonly string[];
   /** The variables that the command line references but that are not set. */
   readonly unset: readonly string[];
@@ -25,7 +25,7 @@ const CONDITIONAL_EXPANSION = /'[^']*'|\\.|\$\{(\w+):\+((?:\$\{\w+\}|[^}])*)\}/g
  * Expands `$NAME`, `${NAME}` and `${NAME:-default}`, and never splits an expanded value into several arguments. Error
  * messages never quote a value.
  */
-export const splitWords = (commandLine: string, environment: Environment): Result<Words, string> => {
+export const splitShellWords = (commandLine: string, environment: EnvironmentVariables): Result<ShellWords, string> => {
   const line = commandLine.replace(CONDITIONAL_EXPANSION, (match: string, name?: string, text = '') =>
     name === undefined ? match : environment[name] ? text : '',
   );

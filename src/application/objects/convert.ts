@@ -1,18 +1,18 @@
 // Has kubectl or Helm convert the documents that the built-in manifest parser rejects. Neither tool contacts a cluster.
 // The text may contain secrets, so it is passed on stdin and the tools' errors are discarded.
-import { boundAliasGrowth } from '../../kube/manifests/alias-bound.ts';
+import { estimateMaxAliasExpansion } from '../../kube/manifests/alias-bound.ts';
 import {
   type Conversions,
   MAX_MANIFEST_BYTES,
+  type ManifestParseError,
   type ReadOptions,
-  type Refusal,
-  readManifest,
+  readManifestDocuments,
 } from '../../kube/manifests/read.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { PrivateFolder, Tools } from '../../ports/application.ts';
-import { fieldsOf, isFields, parseJson } from '../../util/shape.ts';
+import { asRecord, isRecord, parseJson } from '../../util/shape.ts';
 import type { Result } from '../../util/units.ts';
-import { parseObjects } from './documents.ts';
+import { parseKubeObjects } from './documents.ts';
 
 /** Conversions are limited because each one starts a process. */
 const MAX_CONVERSIONS = 100;
@@ -85,7 +85,7 @@ const convertWithHelm: YamlConverter = async (folder, document) => {
   const json = Buffer.from(/^json: "(.*)"/m.exec(result.stdout)?.[1] ?? '', 'base64').toString();
   const value = parseJson(json);
   // `fromYaml` returns an error as a map whose only key is `Error`, and it rounds large integers.
-  const isError = !isFields(value) || Object.keys(fieldsOf(value)).join() === 'Error';
+  const isError = !isRecord(value) || Object.keys(asRecord(value)).join() === 'Error';
   return isError || hasUnsafeInteger(value) ? null : json;
 };
 
@@ -93,20 +93,21 @@ const convertWithHelm: YamlConverter = async (folder, document) => {
  * Neither kubectl nor Helm limits how many bytes YAML aliases add, so a document with many aliases is not passed to
  * them.
  */
-const canToolsConvertDocument = ({ kind, source }: Refusal): boolean =>
+const canToolsConvertDocument = ({ kind, source }: ManifestParseError): boolean =>
   kind === 'invalid' &&
   source.format === 'yaml' &&
   wouldToolsReadWholeDocument(source.text) &&
-  source.text.length * boundAliasGrowth(source.text) <= MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
+  source.text.length * estimateMaxAliasExpansion(source.text) <=
+    MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
 /** Stops at the first document that the tools cannot convert either, because the whole file then fails anyway. */
-export const convertRefusedDocuments = async (
+export const convertRejectedDocuments = async (
   tools: Tools,
   text: string,
   options: ReadOptions = {},
 ): Promise<Conversions> => {
   const conversions = new Map<string, string>();
-  for (const document of readManifest(text, options)) {
+  for (const document of readManifestDocuments(text, options)) {
     if (document.ok || conversions.has(document.problem.source.text)) continue;
     if (!canToolsConvertDocument(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
     const yaml = document.problem.source.text;
@@ -122,14 +123,14 @@ export const convertRefusedDocuments = async (
 /**
  * Parses the objects of a manifest file, a kustomization or a rendered chart. Error messages start with `file:line`.
  */
-export const readObjects = async (
+export const readManifestObjects = async (
   tools: Tools,
   file: string,
   text: string,
   options: ReadOptions = {},
 ): Promise<Result<readonly KubeObject[], string>> => {
-  const parsed = parseObjects(file, text, options);
+  const parsed = parseKubeObjects(file, text, options);
   if (parsed.ok) return parsed;
-  const conversions = await convertRefusedDocuments(tools, text, options);
-  return conversions.size === 0 ? parsed : parseObjects(file, text, { ...options, conversions });
+  const conversions = await convertRejectedDocuments(tools, text, options);
+  return conversions.size === 0 ? parsed : parseKubeObjects(file, text, { ...options, conversions });
 };

@@ -1,20 +1,20 @@
 // Parses the manifests of a release. Errors give a line and never quote the text, which may hold secrets.
-import { listObjects } from '../../kube/manifests/lists.ts';
-import { type ReadOptions, readManifest } from '../../kube/manifests/read.ts';
+import { listDocumentObjects } from '../../kube/manifests/lists.ts';
+import { type ReadOptions, readManifestDocuments } from '../../kube/manifests/read.ts';
 import type { DocumentText } from '../../kube/manifests/split.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
+import { asRecord, asString } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 /** Helm writes this comment above each document: `renderResources` in https://github.com/helm/helm/blob/v3.19.0/pkg/action/action.go */
 const TEMPLATE_COMMENT = /^(?:---\n)?# Source: ([\w./@+-]{1,300})\n/;
 
 const findMissingRequiredField = (content: unknown): string | null => {
-  const { apiVersion, kind, metadata } = fieldsOf(content);
-  const { name, generateName } = fieldsOf(metadata);
-  if (!textOf(apiVersion)) return 'apiVersion';
-  if (!textOf(kind)) return 'kind';
-  return textOf(name) || textOf(generateName) ? null : 'metadata.name';
+  const { apiVersion, kind, metadata } = asRecord(content);
+  const { name, generateName } = asRecord(metadata);
+  if (!asString(apiVersion)) return 'apiVersion';
+  if (!asString(kind)) return 'kind';
+  return asString(name) || asString(generateName) ? null : 'metadata.name';
 };
 
 /**
@@ -32,20 +32,20 @@ const formatManifestLocation = (file: string, line: number, source: DocumentText
  * Error messages start with `file:line`. `readManifestObjects` adds a fallback to kubectl or Helm for documents that
  * this function rejects.
  */
-export const parseObjects = (
+export const parseKubeObjects = (
   file: string,
   text: string,
   options: ReadOptions = {},
 ): Result<readonly KubeObject[], string> => {
   const objects: KubeObject[] = [];
-  for (const document of readManifest(text, options)) {
+  for (const document of readManifestDocuments(text, options)) {
     if (!document.ok) {
       const { kind, line, source, message } = document.problem;
       const state = kind === 'unsupported' ? 'cannot be read' : 'is not valid YAML';
       return problem(`${formatManifestLocation(file, line, source)} ${state}: ${message}`);
     }
     const { value, locate, source } = document.value;
-    for (const { content, path } of listObjects(value)) {
+    for (const { content, path } of listDocumentObjects(value)) {
       const missingField = findMissingRequiredField(content);
       if (missingField !== null)
         return problem(

@@ -1,8 +1,8 @@
 // Implements the three-way merge of client-side `kubectl apply`. End-to-end tests on a real node compare its results
 // with `kubectl diff`.
 // https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-config/#merge-patch-calculation
-import { groupOf, type KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../util/shape.ts';
+import { getApiGroup, type KubeObject } from '../../kube/objects/objects.ts';
+import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 
 /** The `patchMergeKey` of each built-in list that is merged, keyed by field name. All other lists are replaced. */
 const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
@@ -18,7 +18,7 @@ const MERGE_KEYS: ReadonlyMap<string, string> = new Map([
 /** Only built-in kinds merge lists by key. Custom resources get a JSON merge patch, which replaces every list. */
 const isBuiltInKind = (object: KubeObject): boolean =>
   /^(?:|apps|batch|autoscaling|policy|(?:networking|rbac\.authorization|admissionregistration)\.k8s\.io)$/.test(
-    groupOf(object),
+    getApiGroup(object),
   );
 
 interface MergePosition {
@@ -36,8 +36,8 @@ const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined =>
 /** A merge key can repeat, for example if one port is listed for both TCP and UDP, so duplicates get a suffix. */
 const indexListByMergeKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> => {
   const items = new Map<string, unknown>();
-  for (const item of listOf(list)) {
-    let id = canonical(key === null ? item : fieldsOf(item)[key]);
+  for (const item of asArray(list)) {
+    let id = toCanonicalJson(key === null ? item : asRecord(item)[key]);
     while (items.has(id)) id += '+';
     items.set(id, item);
   }
@@ -72,7 +72,12 @@ const mergeListByKey = (
 const hasRetainKeysStrategy = ({ kind, path }: MergePosition): boolean =>
   kind !== null && (path.at(-1) === 'volumes' || (kind === 'Deployment' && path.join('.') === 'spec.strategy'));
 
-const threeWayMergeFields = (lastApplied: Fields, desired: Fields, live: Fields, position: MergePosition): Fields => {
+const threeWayMergeFields = (
+  lastApplied: UnknownRecord,
+  desired: UnknownRecord,
+  live: UnknownRecord,
+  position: MergePosition,
+): UnknownRecord => {
   const shouldKeepKey = (key: string): boolean =>
     Object.hasOwn(desired, key)
       ? desired[key] !== null
@@ -91,10 +96,10 @@ const threeWayMergeValue = (
   live: unknown,
   position: MergePosition,
 ): unknown => {
-  if (isFields(desired)) {
+  if (isRecord(desired)) {
     // For an empty `strategy: {}`, kubectl sends no patch, so the live value stays.
     if (Object.keys(desired).length === 0 && hasRetainKeysStrategy(position)) return live ?? desired;
-    return threeWayMergeFields(fieldsOf(lastApplied), desired, fieldsOf(live), position);
+    return threeWayMergeFields(asRecord(lastApplied), desired, asRecord(live), position);
   }
   if (!Array.isArray(desired)) return desired;
   if (position.kind !== null && position.path.join('.') === 'metadata.finalizers')
@@ -113,10 +118,10 @@ const SERVER_SET_METADATA_FIELDS = [
 ];
 
 /** Removes `status` and the metadata fields that only the API server writes. */
-export const writable = ({ status: _status, metadata, ...rest }: Fields): Fields => ({
+export const withoutServerSetFields = ({ status: _status, metadata, ...rest }: UnknownRecord): UnknownRecord => ({
   ...rest,
   metadata: Object.fromEntries(
-    Object.entries(fieldsOf(metadata)).filter(([key]) => !SERVER_SET_METADATA_FIELDS.includes(key)),
+    Object.entries(asRecord(metadata)).filter(([key]) => !SERVER_SET_METADATA_FIELDS.includes(key)),
   ),
 });
 
@@ -124,8 +129,8 @@ export const writable = ({ status: _status, metadata, ...rest }: Fields): Fields
  * Returns `live` with the fields of `desired` applied, and without the fields that are in `lastApplied` but not in
  * `desired`.
  */
-export const threeWayMerge = (lastApplied: Fields, desired: KubeObject, live: KubeObject): KubeObject =>
-  threeWayMergeFields(writable(lastApplied), writable(desired), live, {
+export const threeWayMerge = (lastApplied: UnknownRecord, desired: KubeObject, live: KubeObject): KubeObject =>
+  threeWayMergeFields(withoutServerSetFields(lastApplied), withoutServerSetFields(desired), live, {
     kind: isBuiltInKind(desired) ? desired.kind : null,
     path: [],
   }) as KubeObject;
@@ -136,21 +141,21 @@ const MERGE_KEY_NAMES: ReadonlySet<string> = new Set([...MERGE_KEYS.values(), 'p
  * Keeps an object's keys and list merge keys, but drops its other values. Used as `lastApplied` in a three-way merge,
  * the result removes the same fields as the full object.
  */
-export const withoutValues = (value: unknown, isListItem = false): unknown => {
-  if (Array.isArray(value)) return value.map((item) => withoutValues(item, true));
-  if (!isFields(value)) return 0;
+export const toFieldSkeleton = (value: unknown, isListItem = false): unknown => {
+  if (Array.isArray(value)) return value.map((item) => toFieldSkeleton(item, true));
+  if (!isRecord(value)) return 0;
   const entries = Object.entries(value);
   return Object.fromEntries(
-    entries.map(([key, child]) => [key, isListItem && MERGE_KEY_NAMES.has(key) ? child : withoutValues(child)]),
+    entries.map(([key, child]) => [key, isListItem && MERGE_KEY_NAMES.has(key) ? child : toFieldSkeleton(child)]),
   );
 };
 
 /** Computes the JSON merge patch (RFC 7386) from one object to another. The patch is empty if they are equal. */
-export const mergePatch = (from: Fields, to: Fields): Fields =>
+export const computeJsonMergePatch = (from: UnknownRecord, to: UnknownRecord): UnknownRecord =>
   Object.fromEntries(
     [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) => {
       const [before, after] = [from[key], to[key]];
-      if (canonical(before) === canonical(after)) return [];
-      return [[key, isFields(before) && isFields(after) ? mergePatch(before, after) : (after ?? null)]];
+      if (toCanonicalJson(before) === toCanonicalJson(after)) return [];
+      return [[key, isRecord(before) && isRecord(after) ? computeJsonMergePatch(before, after) : (after ?? null)]];
     }),
   );

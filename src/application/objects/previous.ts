@@ -3,23 +3,23 @@
 // a Secret.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, jsonFields } from '../../util/shape.ts';
-import { annotated, annotationOf, withoutAnnotations } from './apply.ts';
+import { asRecord, parseJsonObject, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import { getObjectAnnotation, withAddedAnnotations, withoutAnnotationKeys } from './apply.ts';
 
 /**
  * Both annotations have the form `DIGEST:DATA`. The unencrypted one is used for images, and if the credentials cannot
  * create the key's Secret.
  */
-const PLAIN_PREVIOUS_ANNOTATION = `${MARK_PREFIX}previous`;
-const ENCRYPTED_PREVIOUS_ANNOTATION = `${MARK_PREFIX}previous-encrypted`;
+const PLAIN_PREVIOUS_ANNOTATION = `${ANNOTATION_PREFIX}previous`;
+const ENCRYPTED_PREVIOUS_ANNOTATION = `${ANNOTATION_PREFIX}previous-encrypted`;
 /** The API server allows 256 KiB for all annotations of an object. */
 const MAX_ANNOTATION_BYTES = 250 * 1024;
 const MAX_OBJECT_BYTES = 4 * 1024 * 1024;
 
 const CIPHER = 'aes-256-gcm';
-export const KEY_BYTES = 32;
+export const ROLLBACK_KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
@@ -43,30 +43,30 @@ const decryptPreviousVersion = (content: Buffer, key: Uint8Array): Buffer => {
 
 const findPreviousVersionAnnotation = (live: KubeObject, digest: string): string | undefined =>
   [ENCRYPTED_PREVIOUS_ANNOTATION, PLAIN_PREVIOUS_ANNOTATION].find((name) =>
-    annotationOf(live, name)?.startsWith(`${digest}:`),
+    getObjectAnnotation(live, name)?.startsWith(`${digest}:`),
   );
 
-export const isReleasedBy = (live: KubeObject, digest: string): boolean =>
+export const wasChangedByRelease = (live: KubeObject, digest: string): boolean =>
   findPreviousVersionAnnotation(live, digest) !== undefined;
 
 /**
  * Returns null if the release left no readable previous version. The annotation is trusted, because anyone who can edit
  * it can also edit the object.
  */
-export const readPrevious = (live: KubeObject, { digest, key }: RecordKey): KubeObject | null => {
+export const readPreviousVersion = (live: KubeObject, { digest, key }: RecordKey): KubeObject | null => {
   const name = findPreviousVersionAnnotation(live, digest);
   if (name === undefined) return null;
   try {
-    const storedBytes = Buffer.from(annotationOf(live, name)?.slice(digest.length + 1) ?? '', 'base64');
+    const storedBytes = Buffer.from(getObjectAnnotation(live, name)?.slice(digest.length + 1) ?? '', 'base64');
     const gzipped =
       name === ENCRYPTED_PREVIOUS_ANNOTATION && key !== null ? decryptPreviousVersion(storedBytes, key) : storedBytes;
-    const content = jsonFields(gunzipSync(gzipped, { maxOutputLength: MAX_OBJECT_BYTES }).toString());
+    const content = parseJsonObject(gunzipSync(gzipped, { maxOutputLength: MAX_OBJECT_BYTES }).toString());
     const { apiVersion, kind, metadata } = live;
     const nameAndNamespace = {
       name: metadata.name,
       ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
     };
-    return { ...content, apiVersion, kind, metadata: { ...fieldsOf(content['metadata']), ...nameAndNamespace } };
+    return { ...content, apiVersion, kind, metadata: { ...asRecord(content['metadata']), ...nameAndNamespace } };
   } catch {
     return null;
   }
@@ -76,17 +76,17 @@ export const readPrevious = (live: KubeObject, { digest, key }: RecordKey): Kube
  * A Secret's previous version is never saved. If the same release writes an object again, the first saved version is
  * kept.
  */
-export const withPrevious = (
+export const withPreviousVersionAnnotation = (
   next: KubeObject,
   live: KubeObject,
-  previous: Fields | null,
+  previous: UnknownRecord | null,
   { digest, key }: RecordKey,
 ): KubeObject => {
-  if (live.kind === 'Secret' || previous === null || isReleasedBy(live, digest)) return next;
-  const gzipped = gzipSync(canonical(previous));
+  if (live.kind === 'Secret' || previous === null || wasChangedByRelease(live, digest)) return next;
+  const gzipped = gzipSync(toCanonicalJson(previous));
   const storedBytes = key === null ? gzipped : encryptPreviousVersion(gzipped, key);
-  const withoutRecord = withoutAnnotations(next, [PLAIN_PREVIOUS_ANNOTATION, ENCRYPTED_PREVIOUS_ANNOTATION]);
-  const withRecord = annotated(withoutRecord, {
+  const withoutRecord = withoutAnnotationKeys(next, [PLAIN_PREVIOUS_ANNOTATION, ENCRYPTED_PREVIOUS_ANNOTATION]);
+  const withRecord = withAddedAnnotations(withoutRecord, {
     [key === null ? PLAIN_PREVIOUS_ANNOTATION : ENCRYPTED_PREVIOUS_ANNOTATION]:
       `${digest}:${storedBytes.toString('base64')}`,
   });

@@ -1,12 +1,12 @@
 // Pure functions that decide which objects of a release must never be deleted, because they may hold user data.
-import { configNamesOf, isSameConfig } from '../../kube/objects/config-names.ts';
+import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
-import { groupOf, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
-import { fieldsOf, listOf } from '../../util/shape.ts';
-import { annotationOf } from './apply.ts';
-import { isJob, podSpecIn, selectsPodsOf } from './workloads.ts';
+import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
+import { asArray, asRecord } from '../../util/shape.ts';
+import { getObjectAnnotation } from './apply.ts';
+import { getWorkloadPodSpec, isJobKind, serviceSelectsWorkload } from './workloads.ts';
 
-export const RESOURCE_POLICY = 'helm.sh/resource-policy';
+export const HELM_RESOURCE_POLICY_ANNOTATION = 'helm.sh/resource-policy';
 
 type TypeMeta = Pick<ResourceKind, 'apiVersion' | 'kind'>;
 
@@ -36,64 +36,64 @@ const STATELESS_KINDS: Readonly<Record<string, readonly string[] | 'all'>> = {
 };
 
 export const isStatelessKind = (type: TypeMeta): boolean => {
-  const kinds = STATELESS_KINDS[groupOf(type)];
+  const kinds = STATELESS_KINDS[getApiGroup(type)];
   return kinds === 'all' || kinds?.includes(type.kind) === true;
 };
 
-export const isDataKind = ({ kind }: TypeMeta): boolean => DATA_KINDS.includes(kind);
+export const isDataHoldingKind = ({ kind }: TypeMeta): boolean => DATA_KINDS.includes(kind);
 
 /** True if deleting an object of this kind could also delete a PersistentVolumeClaim. */
-export const mayHoldClaims = (type: TypeMeta): boolean =>
+export const mayOwnVolumeClaims = (type: TypeMeta): boolean =>
   !isStatelessKind(type) && !(type.apiVersion === 'v1' && (type.kind === 'Secret' || type.kind === 'Pod'));
 
-export const isMarkedKeep = (object: KubeObject): boolean =>
-  annotationOf(object, RESOURCE_POLICY)?.trim().toLowerCase() === 'keep';
+export const hasKeepResourcePolicy = (object: KubeObject): boolean =>
+  getObjectAnnotation(object, HELM_RESOURCE_POLICY_ANNOTATION)?.trim().toLowerCase() === 'keep';
 
 /**
  * True if Helm must not be allowed to delete this hook under its delete policy. Jobs and Pods are exempt from `keep`,
  * because they must be replaced to run again.
  */
-export const isGuardedHook = (hook: KubeObject): boolean =>
-  mayHoldClaims(hook) || (isMarkedKeep(hook) && !isJob(hook) && hook.kind !== 'Pod');
+export const isHookProtectedFromDeletion = (hook: KubeObject): boolean =>
+  mayOwnVolumeClaims(hook) || (hasKeepResourcePolicy(hook) && !isJobKind(hook) && hook.kind !== 'Pod');
 
 /**
  * True if a rollback must not replace this hook. A rollback protects more kinds than an upgrade does, such as Secrets.
  */
-export const isRetainedHook = (hook: KubeObject): boolean =>
-  isGuardedHook(hook) || (!isStatelessKind(hook) && hook.kind !== 'Pod');
+export const isHookRetainedOnRollback = (hook: KubeObject): boolean =>
+  isHookProtectedFromDeletion(hook) || (!isStatelessKind(hook) && hook.kind !== 'Pod');
 
 /**
  * True for a StatefulSet whose PersistentVolumeClaims are deleted with it:
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
  */
-export const deletesItsClaims = ({ kind, spec }: KubeObject): boolean =>
+export const deletesClaimsWhenDeleted = ({ kind, spec }: KubeObject): boolean =>
   kind === 'StatefulSet' &&
-  fieldsOf(fieldsOf(spec)['persistentVolumeClaimRetentionPolicy'])['whenDeleted'] === 'Delete' &&
-  listOf(fieldsOf(spec)['volumeClaimTemplates']).length > 0;
+  asRecord(asRecord(spec)['persistentVolumeClaimRetentionPolicy'])['whenDeleted'] === 'Delete' &&
+  asArray(asRecord(spec)['volumeClaimTemplates']).length > 0;
 
 export const hasActiveJobs = ({ kind, status }: KubeObject): boolean =>
-  kind === 'CronJob' && listOf(fieldsOf(status)['active']).length > 0;
+  kind === 'CronJob' && asArray(asRecord(status)['active']).length > 0;
 
 const workloadDependsOn = (workload: KubeObject, object: KubeObject): boolean => {
   const { kind, metadata } = object;
-  const podSpec = podSpecIn(workload);
+  const podSpec = getWorkloadPodSpec(workload);
   if (kind === 'Service')
-    return selectsPodsOf(object, workload) || fieldsOf(workload['spec'])['serviceName'] === metadata.name;
+    return serviceSelectsWorkload(object, workload) || asRecord(workload['spec'])['serviceName'] === metadata.name;
   if (kind === 'ServiceAccount') return podSpec['serviceAccountName'] === metadata.name;
-  return configNamesOf(podSpec).some((config) => isSameConfig(config, { kind, name: metadata.name }));
+  return listConfigNames(podSpec).some((config) => isSameConfigMapOrSecret(config, { kind, name: metadata.name }));
 };
 
 /**
  * Takes the live objects that `helm rollback` would delete, and selects those that must be kept, along with the objects
  * that their pods depend on.
  */
-export const selectRetained = (objects: readonly KubeObject[]): readonly KubeObject[] => {
+export const selectObjectsToRetain = (objects: readonly KubeObject[]): readonly KubeObject[] => {
   const retainedObjects = objects.filter(
     (object) =>
       !isStatelessKind(object) ||
-      isMarkedKeep(object) ||
+      hasKeepResourcePolicy(object) ||
       hasActiveJobs(object) ||
-      (isJob(object) && !hasJobEnded(object)),
+      (isJobKind(object) && !hasJobEnded(object)),
   );
   return objects.filter((object) =>
     retainedObjects.some((other) => other === object || workloadDependsOn(other, object)),

@@ -1,16 +1,16 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import { asRecord } from '../../util/shape.ts';
 
 /**
  * Moves a Secret's `stringData` into `data` in base64, as the API server stores it. Other objects are returned
  * unchanged.
  */
-export const withEncodedData = (object: KubeObject): KubeObject => {
+export const withStringDataEncoded = (object: KubeObject): KubeObject => {
   const { stringData, ...secret } = object;
   if (object.kind !== 'Secret' || stringData === undefined) return object;
-  const encodedEntries = Object.entries(fieldsOf(stringData)).map(([key, value]) => [
+  const encodedEntries = Object.entries(asRecord(stringData)).map(([key, value]) => [
     key,
     Buffer.from(String(value ?? '')).toString('base64'),
   ]);
-  return { ...secret, data: { ...fieldsOf(secret['data']), ...Object.fromEntries(encodedEntries) } };
+  return { ...secret, data: { ...asRecord(secret['data']), ...Object.fromEntries(encodedEntries) } };
 };

@@ -1,39 +1,42 @@
 // Passes the application's Deployment to the regular pre-flight checks, and adds the application to the resulting plan.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
-import { repositoryOf } from '../../kube/objects/image-name.ts';
+import { getImageRepository } from '../../kube/objects/image-name.ts';
 import {
+  createObjectRef,
   DEPLOYMENT,
   type KubeObject,
   type ObjectRef,
-  objectRef,
-  type Request,
-  refKey,
+  toCacheKey,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import type { Preflight } from '../../preflight/preflight.ts';
+import type { PreflightResult } from '../../preflight/preflight.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../rollout/model/spec.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import { asRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { writable } from '../objects/merge.ts';
-import { CONFIG_VERSION } from '../objects/record.ts';
-import { imagesOf, matchingImages, withPodAnnotation } from '../objects/workloads.ts';
+import { withoutServerSetFields } from '../objects/merge.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../objects/record.ts';
+import { listWorkloadImages, matchImagesByRepository, withPodTemplateAnnotation } from '../objects/workloads.ts';
 import type { ApplicationPlan } from './plan.ts';
-import type { Planning } from './planning.ts';
+import type { PlanningContext } from './planning.ts';
 
 /**
  * Each of stable's containers that runs a released repository gets the new image. Images that only followers run are
  * left out.
  */
-const selectImagesForStable = ({ spec, stable }: Planning, { items }: ApplicationPlan): readonly ImageChange[] => {
+const selectImagesForStable = (
+  { spec, stable }: PlanningContext,
+  { items }: ApplicationPlan,
+): readonly ImageChange[] => {
   if (stable === null) return spec.images;
   const runningRepositories = [stable, ...items.map(({ next }) => next)]
-    .flatMap(imagesOf)
-    .map(({ image }) => repositoryOf(image));
+    .flatMap(listWorkloadImages)
+    .map(({ image }) => getImageRepository(image));
   const keptImages = spec.images.filter(
-    ({ container, image }) => container !== null || !runningRepositories.includes(repositoryOf(image)),
+    ({ container, image }) => container !== null || !runningRepositories.includes(getImageRepository(image)),
   );
-  const matchedImages = matchingImages(
+  const matchedImages = matchImagesByRepository(
     stable,
     spec.images.map(({ image }) => image),
   );
@@ -47,11 +50,14 @@ const selectImagesForStable = ({ spec, stable }: Planning, { items }: Applicatio
  * The pre-flight checks need the chart to know which version serves users during the promotion, and with which update
  * strategy.
  */
-const buildSpecWithChart = ({ application, namespace, spec }: Planning, { plan, items }: ApplicationPlan): Spec => {
+const buildSpecWithChart = (
+  { application, namespace, spec }: PlanningContext,
+  { plan, items }: ApplicationPlan,
+): Spec => {
   if (plan.helm === undefined) return spec;
   const helm = application.helm(namespace);
-  const stableKey = refKey(objectRef(DEPLOYMENT, namespace, spec.deployment));
-  const deployment = items.find(({ ref }) => refKey(ref) === stableKey)?.next;
+  const stableKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+  const deployment = items.find(({ ref }) => toCacheKey(ref) === stableKey)?.next;
   const chart: PlannedChart = {
     objects: items.map(({ ref }) => ref),
     ...(deployment !== undefined && { deployment }),
@@ -61,7 +67,7 @@ const buildSpecWithChart = ({ application, namespace, spec }: Planning, { plan, 
 };
 
 /** Returns null if stable does not change, because there is then nothing for a canary to test. */
-export const canarySpec = (planning: Planning, applicationPlan: ApplicationPlan): Spec | null => {
+export const buildCanarySpec = (planning: PlanningContext, applicationPlan: ApplicationPlan): Spec | null => {
   const { rolloutId, namespace } = planning;
   const spec = buildSpecWithChart(planning, applicationPlan);
   const { plan, main } = applicationPlan;
@@ -71,7 +77,9 @@ export const canarySpec = (planning: Planning, applicationPlan: ApplicationPlan)
     const images = selectImagesForStable(planning, applicationPlan);
     return images.length === 0 ? null : { ...spec, images };
   }
-  const deployment = writable(plan.restartsStable ? withPodAnnotation(main, CONFIG_VERSION, rolloutId) : main);
+  const deployment = withoutServerSetFields(
+    plan.restartsStable ? withPodTemplateAnnotation(main, CONFIG_VERSION_ANNOTATION, rolloutId) : main,
+  );
   const start = { line: 1, column: 1 };
   const places = { deployment: start, namespace: start, selector: start, template: start };
   return {
@@ -82,9 +90,9 @@ export const canarySpec = (planning: Planning, applicationPlan: ApplicationPlan)
 
 /** Returns the name of the Secret that a controller creates from a Certificate, ExternalSecret or SealedSecret. */
 const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): unknown => {
-  if (kind === 'Certificate') return fieldsOf(spec)['secretName'];
+  if (kind === 'Certificate') return asRecord(spec)['secretName'];
   return kind === 'ExternalSecret' || kind === 'SealedSecret'
-    ? (fieldsOf(fieldsOf(spec)['target'])['name'] ?? metadata.name)
+    ? (asRecord(asRecord(spec)['target'])['name'] ?? metadata.name)
     : null;
 };
 
@@ -92,24 +100,25 @@ const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): unknown 
  * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
  * hooks, ServiceAccounts and PriorityClasses.
  */
-export const withPlannedObjects = (cluster: Cluster, { items, plan }: ApplicationPlan): Cluster => {
+export const overlayPlannedObjects = (cluster: Cluster, { items, plan }: ApplicationPlan): Cluster => {
   const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
     items.find(
       (item) =>
-        refKey(item.ref) === refKey(ref) || (ref.kind === 'Secret' && findGeneratedSecretName(item.next) === ref.name),
+        toCacheKey(item.ref) === toCacheKey(ref) ||
+        (ref.kind === 'Secret' && findGeneratedSecretName(item.next) === ref.name),
     )?.next;
   const hooks = plan.migrations.filter(({ when }) => when === 'before').map(({ ref }) => ref);
   const createdRefs = [...items.filter(({ live }) => live === null).map(({ ref }) => ref), ...hooks];
   const isCreatedByRelease = (kind: string, name: unknown): boolean =>
     createdRefs.some((ref) => ref.kind === kind && ref.name === name);
-  const withoutPendingPodReferences = (request: Request): Request => {
-    const { spec, ...pod } = fieldsOf(request.body);
+  const withoutPendingPodReferences = (request: WriteRequest): WriteRequest => {
+    const { spec, ...pod } = asRecord(request.body);
     const kinds: Readonly<Record<string, string>> = {
       serviceAccountName: 'ServiceAccount',
       serviceAccount: 'ServiceAccount',
       priorityClassName: 'PriorityClass',
     };
-    const keptEntries = Object.entries(fieldsOf(spec)).filter(
+    const keptEntries = Object.entries(asRecord(spec)).filter(
       ([key, name]) => !isCreatedByRelease(kinds[key] ?? '', name),
     );
     return { ...request, body: { ...pod, spec: Object.fromEntries(keptEntries) } as Json };
@@ -119,7 +128,7 @@ export const withPlannedObjects = (cluster: Cluster, { items, plan }: Applicatio
     read: async (ref, signal) => {
       if (ref.kind !== 'ConfigMap' && ref.kind !== 'Secret') return cluster.read(ref, signal);
       // The content of a Helm hook is unknown here, so it is reported as unreadable and its keys are not checked.
-      if (hooks.some((hook) => refKey(hook) === refKey(ref)))
+      if (hooks.some((hook) => toCacheKey(hook) === toCacheKey(ref)))
         return { kind: 'forbidden', message: 'it is a Helm hook' };
       const value = findPlannedObject(ref);
       return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
@@ -147,11 +156,11 @@ export const withPlannedObjects = (cluster: Cluster, { items, plan }: Applicatio
  */
 const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
-export const withApplication = (
-  preflightResult: Preflight,
-  { spec }: Planning,
+export const addApplicationToPreflight = (
+  preflightResult: PreflightResult,
+  { spec }: PlanningContext,
   applicationPlan: ApplicationPlan,
-): Preflight => {
+): PreflightResult => {
   if (preflightResult.kind === 'unchanged') return preflightResult;
   const { plan, warnings, permissions } = applicationPlan;
   const isTemplateOnlyFinding = ({ rule }: Finding): boolean =>

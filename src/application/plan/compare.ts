@@ -1,26 +1,26 @@
 // Compares the desired objects with the cluster. It resolves their kinds, checks RBAC permissions, and sends each
 // change as a dry run.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import {
-  groupOf,
+  formatObjectRef,
+  getApiGroup,
   type KubeObject,
   type ObjectRef,
   type Permission,
-  type Request,
-  refText,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { CallProblem, ServedKind } from '../../ports/cluster.ts';
-import { problemFinding } from '../../rules/cluster/api-errors.ts';
-import { inBatches } from '../../util/batches.ts';
-import { canonical, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
+import { mapInBatches } from '../../util/batches.ts';
+import { asArray, asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { createRequest, patchRequest, withLastApplied } from '../objects/apply.ts';
-import { writable } from '../objects/merge.ts';
-import { isJob } from '../objects/workloads.ts';
-import type { Loaded } from '../source.ts';
-import type { Planning, Wanted } from './planning.ts';
+import { buildCreateObjectRequest, buildMergePatchRequest, withLastAppliedAnnotation } from '../objects/apply.ts';
+import { withoutServerSetFields } from '../objects/merge.ts';
+import { isJobKind } from '../objects/workloads.ts';
+import type { ResultOrFindings } from '../source.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
 
-export interface Item {
+export interface PlannedObject {
   readonly ref: ObjectRef;
   readonly live: KubeObject | null;
   /** The object as it is written in the manifests or the rendered chart. */
@@ -28,20 +28,20 @@ export interface Item {
   /** The object as it will be after the release. After the dry run, this is the API server's response. */
   readonly next: KubeObject;
   /** The request that applies the change, or null if the object is already up to date. */
-  readonly request: Request | null;
+  readonly request: WriteRequest | null;
 }
 
 /** Resolves an object to its API reference. Returns null if the cluster does not serve its kind. */
-export type Locate = (object: KubeObject) => ObjectRef | null;
+export type ObjectLocator = (object: KubeObject) => ObjectRef | null;
 
-export const placed = (object: KubeObject, { name, namespace }: ObjectRef): KubeObject => {
+export const withNameAndNamespace = (object: KubeObject, { name, namespace }: ObjectRef): KubeObject => {
   const { namespace: _own, ...metadata } = object.metadata;
   return { ...object, metadata: { ...metadata, name, ...(namespace !== '' && { namespace }) } };
 };
 
-export const isSameObject = (namespace: string, a: KubeObject, b: KubeObject): boolean =>
+export const isSameKubeObject = (namespace: string, a: KubeObject, b: KubeObject): boolean =>
   a.kind === b.kind &&
-  groupOf(a) === groupOf(b) &&
+  getApiGroup(a) === getApiGroup(b) &&
   a.metadata.name === b.metadata.name &&
   (a.metadata.namespace || namespace) === (b.metadata.namespace || namespace);
 
@@ -50,32 +50,32 @@ const listKindsDefinedByCrds = (objects: readonly KubeObject[]): readonly Served
   objects
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .flatMap(({ spec }) => {
-      const { group, names, scope, versions } = fieldsOf(spec);
-      const [kind, plural] = [textOf(fieldsOf(names)['kind']) ?? '', textOf(fieldsOf(names)['plural']) ?? ''];
-      return listOf(versions).map((version) => ({
-        apiVersion: `${group}/${fieldsOf(version)['name']}`,
+      const { group, names, scope, versions } = asRecord(spec);
+      const [kind, plural] = [asString(asRecord(names)['kind']) ?? '', asString(asRecord(names)['plural']) ?? ''];
+      return asArray(versions).map((version) => ({
+        apiVersion: `${group}/${asRecord(version)['name']}`,
         kind,
         plural,
         isNamespaced: scope !== 'Cluster',
       }));
     });
 
-export const locator = async (
+export const createObjectLocator = async (
   {
     application: { cluster },
     namespace,
     rolloutId,
     signal,
-  }: Pick<Planning, 'application' | 'namespace' | 'rolloutId' | 'signal'>,
+  }: Pick<PlanningContext, 'application' | 'namespace' | 'rolloutId' | 'signal'>,
   objects: readonly KubeObject[],
-): Promise<Loaded<Locate>> => {
+): Promise<ResultOrFindings<ObjectLocator>> => {
   const servedKinds = await cluster.kinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
-  if (servedKinds.kind !== 'ok') return problem([problemFinding(servedKinds, 'API discovery', cluster.server)]);
+  if (servedKinds.kind !== 'ok') return problem([toApiErrorFinding(servedKinds, 'API discovery', cluster.server)]);
   const kinds = [...servedKinds.value, ...listKindsDefinedByCrds(objects)];
   return ok(({ apiVersion, kind, metadata }) => {
     const servedKind = kinds.find((candidate) => candidate.apiVersion === apiVersion && candidate.kind === kind);
     if (servedKind === undefined) return null;
-    const name = metadata.name || `${fieldsOf(metadata)['generateName']}${rolloutId.slice(0, 5).toLowerCase()}`;
+    const name = metadata.name || `${asRecord(metadata)['generateName']}${rolloutId.slice(0, 5).toLowerCase()}`;
     return {
       apiVersion,
       kind,
@@ -86,58 +86,65 @@ export const locator = async (
   });
 };
 
-export const unknownKind = ({ apiVersion, kind, metadata }: KubeObject): Finding =>
-  finding(
+export const buildUnknownKindFinding = ({ apiVersion, kind, metadata }: KubeObject): Finding =>
+  createFinding(
     'application-kind-unknown',
     `${kind} ${metadata.name}`,
     `The cluster does not serve ${kind} in ${apiVersion}`,
     'Install its CRD, or fix `apiVersion`',
   );
 
-export const objectText = (ref: ObjectRef): string => (ref.namespace === '' ? `${ref.kind} ${ref.name}` : refText(ref));
+export const formatObjectName = (ref: ObjectRef): string =>
+  ref.namespace === '' ? `${ref.kind} ${ref.name}` : formatObjectRef(ref);
 
-export const permissionOn = (ref: Omit<ObjectRef, 'name'>, verbs: readonly string[]): Permission => ({
-  group: groupOf(ref),
+export const buildObjectPermission = (ref: Omit<ObjectRef, 'name'>, verbs: readonly string[]): Permission => ({
+  group: getApiGroup(ref),
   resource: ref.plural,
   verbs,
   namespace: ref.namespace,
   why: 'release the objects of the application',
 });
 
-export const refusal = ({ application }: Planning, ref: ObjectRef, error: CallProblem): Finding => {
-  const apiFinding = problemFinding(error, objectText(ref), application.cluster.server);
-  const message = `${objectText(ref)}: ${application.secrets.hideValues(error.kind === 'invalid' ? error.message : apiFinding.message)}`;
+export const buildObjectErrorFinding = (
+  { application }: PlanningContext,
+  ref: ObjectRef,
+  error: CallProblem,
+): Finding => {
+  const apiFinding = toApiErrorFinding(error, formatObjectName(ref), application.cluster.server);
+  const message = `${formatObjectName(ref)}: ${application.secrets.hideValues(error.kind === 'invalid' ? error.message : apiFinding.message)}`;
   if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
-  const isImmutable = isJob(ref) && error.message.includes('immutable');
+  const isImmutable = isJobKind(ref) && error.message.includes('immutable');
   const advice = isImmutable
     ? `A Job cannot be changed. To run it again before the canary, add \`migrations: job/${ref.name}\``
     : null;
-  return finding('application-object-refused', objectText(ref), message, advice);
+  return createFinding('application-object-refused', formatObjectName(ref), message, advice);
 };
 
-export interface Read {
-  readonly items: readonly Item[];
+export interface PlannedObjectsResult {
+  readonly items: readonly PlannedObject[];
   readonly problems: readonly { readonly ref: ObjectRef; readonly answer: CallProblem }[];
 }
 
-export const readItems = async (
-  { application: { cluster }, signal }: Planning,
-  { via, merge }: Pick<Wanted, 'via' | 'merge'>,
+export const readLiveObjectsAndDiff = async (
+  { application: { cluster }, signal }: PlanningContext,
+  { via, merge }: Pick<DesiredRelease, 'via' | 'merge'>,
   locatedObjects: readonly { readonly ref: ObjectRef; readonly object: KubeObject }[],
-): Promise<Read> => {
-  const results = await inBatches(locatedObjects, async (entry) => ({
+): Promise<PlannedObjectsResult> => {
+  const results = await mapInBatches(locatedObjects, async (entry) => ({
     ...entry,
     answer: await cluster.read(entry.ref, signal),
   }));
-  const items = results.flatMap(({ ref, object, answer }): readonly Item[] => {
-    const desired = placed(object, ref);
+  const items = results.flatMap(({ ref, object, answer }): readonly PlannedObject[] => {
+    const desired = withNameAndNamespace(object, ref);
     if (answer.kind === 'missing') {
-      const next = via === 'apply' ? withLastApplied(desired) : desired;
-      return [{ ref, live: null, desired, next, request: createRequest(ref, next) }];
+      const next = via === 'apply' ? withLastAppliedAnnotation(desired) : desired;
+      return [{ ref, live: null, desired, next, request: buildCreateObjectRequest(ref, next) }];
     }
     if (answer.kind !== 'ok') return [];
     const next = merge(desired, answer.value);
-    return [{ ref, live: answer.value, desired, next, request: patchRequest(ref, answer.value, next, false) }];
+    return [
+      { ref, live: answer.value, desired, next, request: buildMergePatchRequest(ref, answer.value, next, false) },
+    ];
   });
   const problems = results.flatMap(({ ref, answer }) =>
     answer.kind === 'ok' || answer.kind === 'missing' ? [] : [{ ref, answer }],
@@ -149,13 +156,13 @@ export const readItems = async (
  * Dry-runs each write, so that defaults and equivalent spellings, such as `0.5` for `500m`, do not count as changes.
  * `mayBeMissing` tolerates a 404, for a release that creates its own namespace or CRD.
  */
-export const dryRunItems = async (
-  planning: Planning,
-  items: readonly Item[],
+export const dryRunPlannedObjects = async (
+  planning: PlanningContext,
+  items: readonly PlannedObject[],
   { isLenient, mayBeMissing }: { readonly isLenient: boolean; readonly mayBeMissing: boolean },
-): Promise<{ readonly items: readonly Item[]; readonly findings: readonly Finding[] }> => {
+): Promise<{ readonly items: readonly PlannedObject[]; readonly findings: readonly Finding[] }> => {
   const { application, signal } = planning;
-  const results = await inBatches(items, async (item): Promise<{ item: Item; refused?: Finding }> => {
+  const results = await mapInBatches(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
     if (item.request === null) return { item };
     const result = await application.cluster.send(
       { ...item.request, ...(isLenient && { isLenient }) },
@@ -164,8 +171,10 @@ export const dryRunItems = async (
     if (result.kind === 'missing' && mayBeMissing) return { item };
     // The dry run of a RoleBinding gets a 404 if the same release creates its Role.
     if (result.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
-    if (result.kind !== 'ok') return { item, refused: refusal(planning, item.ref, result) };
-    const isSame = item.live !== null && canonical(writable(item.live)) === canonical(writable(result.value));
+    if (result.kind !== 'ok') return { item, refused: buildObjectErrorFinding(planning, item.ref, result) };
+    const isSame =
+      item.live !== null &&
+      toCanonicalJson(withoutServerSetFields(item.live)) === toCanonicalJson(withoutServerSetFields(result.value));
     return { item: { ...item, next: result.value, request: isSame ? null : item.request } };
   });
   return { items: results.map(({ item }) => item), findings: results.flatMap(({ refused }) => refused ?? []) };

@@ -1,16 +1,16 @@
 // Keeps a release inside the namespace that the workflow specifies.
-import { type Finding, finding } from '../../findings/finding.ts';
-import { type Locate, objectText } from './compare.ts';
-import type { Planning, Wanted } from './planning.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { formatObjectName, type ObjectLocator } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
 
 /**
  * Like `kubectl apply --namespace`, this rejects a manifest object that names another namespace. Objects in a chart are
  * exempt, because Helm honours their namespaces.
  */
-export const checkNamespaces = (
-  { application, namespace }: Planning,
-  desiredRelease: Wanted,
-  locate: Locate,
+export const checkObjectNamespaces = (
+  { application, namespace }: PlanningContext,
+  desiredRelease: DesiredRelease,
+  locate: ObjectLocator,
 ): readonly Finding[] => {
   const isNamespaceGiven = application.spec?.isNamespaceGiven === true || desiredRelease.via === 'helm';
   if (!isNamespaceGiven || desiredRelease.undoes !== undefined) return [];
@@ -22,10 +22,10 @@ export const checkNamespaces = (
     .flatMap((object) => locate(object) ?? [])
     .filter((ref) => ref.namespace !== '' && ref.namespace !== namespace)
     .map((ref) =>
-      finding(
+      createFinding(
         'application-other-namespace',
-        objectText(ref),
-        `${objectText(ref)} names another namespace than ${namespace}, which this release is for`,
+        formatObjectName(ref),
+        `${formatObjectName(ref)} names another namespace than ${namespace}, which this release is for`,
         isFromChart
           ? 'Remove `metadata.namespace` from the Job'
           : 'Remove `metadata.namespace` from the object. To release several namespaces, remove the input `namespace`, and name one in every object',

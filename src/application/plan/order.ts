@@ -1,15 +1,21 @@
 // Pure functions that decide when each change is applied, and which ConfigMaps and Secrets are copied for the canary.
-import { configNamesOf, isSameConfig } from '../../kube/objects/config-names.ts';
-import { fitName } from '../../kube/objects/fencing-tokens.ts';
-import { groupOf, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { Change, ConfigCopy } from '../../rollout/model/application.ts';
-import { canonical, fieldsOf } from '../../util/shape.ts';
-import { templateDigest } from '../objects/record.ts';
-import { imagesOf, matchingImages, podSpecIn, rollsPods, selectsPodsOf } from '../objects/workloads.ts';
-import type { Item } from './compare.ts';
+import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import { getApiGroup, type KubeObject, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ApplicationChange, ConfigCopy } from '../../rollout/model/application.ts';
+import { asRecord, toCanonicalJson } from '../../util/shape.ts';
+import { computePodTemplateDigest } from '../objects/record.ts';
+import {
+  getWorkloadPodSpec,
+  isRollingWorkloadKind,
+  listWorkloadImages,
+  matchImagesByRepository,
+  serviceSelectsWorkload,
+} from '../objects/workloads.ts';
+import type { PlannedObject } from './compare.ts';
 
-export interface Ordering {
-  readonly items: readonly Item[];
+export interface OrderingInput {
+  readonly items: readonly PlannedObject[];
   /** The Deployment that gets the canary, as it will be after the release. */
   readonly main: KubeObject | null;
   readonly stable: KubeObject | null;
@@ -34,17 +40,17 @@ const PREREQUISITE_KINDS = [
 ];
 const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject', 'VerticalPodAutoscaler'];
 
-const getApplyOrderRank = ({ ref }: Pick<Change, 'ref'>): number =>
+const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number =>
   PREREQUISITE_KINDS.includes(ref.kind)
     ? PREREQUISITE_KINDS.indexOf(ref.kind)
-    : ['apps', 'batch'].includes(groupOf(ref))
+    : ['apps', 'batch'].includes(getApiGroup(ref))
       ? 101
       : 100;
 
-const workloadRunsAppImage = ({ main }: Ordering, workload: KubeObject): boolean =>
-  matchingImages(
+const workloadRunsAppImage = ({ main }: OrderingInput, workload: KubeObject): boolean =>
+  matchImagesByRepository(
     workload,
-    imagesOf(main)
+    listWorkloadImages(main)
       .filter(createAppContainerMatcher(main))
       .map(({ image }) => image),
   ).length > 0;
@@ -56,35 +62,35 @@ const workloadRunsAppImage = ({ main }: Ordering, workload: KubeObject): boolean
 const createAppContainerMatcher =
   (main: KubeObject | null) =>
   ({ container }: { readonly container: string }): boolean =>
-    container === fieldsOf([podSpecIn(main)['containers']].flat()[0])['name'];
+    container === asRecord([getWorkloadPodSpec(main)['containers']].flat()[0])['name'];
 
 /**
  * The canary also needs a new backend such as Redis, which is recognised as a workload behind a Service that does not
  * run the app's image.
  */
-const isNeededBeforeCanary = (ordering: Ordering, { ref, next }: Item): boolean => {
-  if (ref.apiVersion === 'v1' && ref.kind === 'Service') return !selectsPodsOf(next, ordering.main);
-  if (!rollsPods(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
+const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObject): boolean => {
+  if (ref.apiVersion === 'v1' && ref.kind === 'Service') return !serviceSelectsWorkload(next, ordering.main);
+  if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
   return (
     !workloadRunsAppImage(ordering, next) &&
-    ordering.items.some((item) => item.ref.kind === 'Service' && selectsPodsOf(item.next, next))
+    ordering.items.some((item) => item.ref.kind === 'Service' && serviceSelectsWorkload(item.next, next))
   );
 };
 
-const shouldApplyLast = ({ routeKinds }: Ordering, { ref }: Item): boolean =>
+const shouldApplyLast = ({ routeKinds }: OrderingInput, { ref }: PlannedObject): boolean =>
   AUTOSCALER_KINDS.includes(ref.kind) ||
-  routeKinds.some((kind) => kind.kind === ref.kind && groupOf(kind) === groupOf(ref));
+  routeKinds.some((kind) => kind.kind === ref.kind && getApiGroup(kind) === getApiGroup(ref));
 
 const serializeConfigData = (config: KubeObject): string =>
-  canonical([config['data'] ?? {}, config['binaryData'] ?? {}]);
+  toCanonicalJson([config['data'] ?? {}, config['binaryData'] ?? {}]);
 
-const workloadReadsConfig = (workload: KubeObject | null, { ref }: Item): boolean =>
-  configNamesOf(podSpecIn(workload)).some((config) => isSameConfig(config, ref));
+const workloadReadsConfig = (workload: KubeObject | null, { ref }: PlannedObject): boolean =>
+  listConfigNames(getWorkloadPodSpec(workload)).some((config) => isSameConfigMapOrSecret(config, ref));
 
 /** Lists the changes to all objects except the main Deployment, in the order in which they are applied. */
-export const orderChanges = (
-  ordering: Ordering,
-): { readonly changes: readonly Change[]; readonly copies: readonly ConfigCopy[] } => {
+export const orderApplicationChanges = (
+  ordering: OrderingInput,
+): { readonly changes: readonly ApplicationChange[]; readonly copies: readonly ConfigCopy[] } => {
   const { items, main, stable, isLeftOver, namespace, migrations, rolloutId } = ordering;
   // An object left by a rolled-back release is treated as new again, unless stable reads it.
   const earlyItems = items.filter(
@@ -101,7 +107,7 @@ export const orderChanges = (
         live !== null &&
         serializeConfigData(live) !== serializeConfigData(next),
     );
-  const chooseApplyPhase = (item: Item): Change['when'] => {
+  const chooseApplyPhase = (item: PlannedObject): ApplicationChange['when'] => {
     if (earlyItems.includes(item)) return 'before';
     if (changedConfig.includes(item) && workloadReadsConfig(main, item)) return 'canary';
     return shouldApplyLast(ordering, item) ? 'last' : 'after';
@@ -109,7 +115,7 @@ export const orderChanges = (
   const writes = items
     .filter((item) => item.request !== null || earlyItems.includes(item))
     .map(
-      (item): Change => ({
+      (item): ApplicationChange => ({
         ref: item.ref,
         action: item.live === null ? 'create' : 'update',
         when: chooseApplyPhase(item),
@@ -120,21 +126,23 @@ export const orderChanges = (
   const restarts = items
     .filter(
       ({ ref, live, next }) =>
-        rollsPods(ref) && ref.namespace === namespace && templateDigest(live) === templateDigest(next),
+        isRollingWorkloadKind(ref) &&
+        ref.namespace === namespace &&
+        computePodTemplateDigest(live) === computePodTemplateDigest(next),
     )
     .filter(
       ({ next }) =>
         workloadRunsAppImage(ordering, next) &&
         changedConfig.some((configItem) => workloadReadsConfig(next, configItem)),
     )
-    .map(({ ref }): Change => ({ ref, action: 'restart', when: 'after' }));
+    .map(({ ref }): ApplicationChange => ({ ref, action: 'restart', when: 'after' }));
   const copies = changedConfig
     .filter((item) => [main, ...migrations].some((workload) => workloadReadsConfig(workload, item)))
     .map(
       ({ ref: { kind, name } }): ConfigCopy => ({
         kind: kind === 'Secret' ? 'Secret' : 'ConfigMap',
         name,
-        copy: fitName(`${name}-canary-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
+        copy: truncateNameWithHash(`${name}-canary-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
       }),
     );
   return { changes: [...writes.toSorted((a, b) => getApplyOrderRank(a) - getApplyOrderRank(b)), ...restarts], copies };

@@ -1,7 +1,7 @@
 // Computes the RBAC permissions needed to release the objects of an application.
 import {
   CONFIG_MAP,
-  groupOf,
+  getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
   JOB,
   type ObjectRef,
@@ -11,13 +11,13 @@ import {
   type ResourceKind,
   SECRET,
 } from '../../kube/objects/objects.ts';
-import { conditional } from '../../kube/objects/rbac.ts';
-import type { Migration } from '../../rollout/model/application.ts';
-import { mayHoldClaims } from '../objects/retention.ts';
-import { FOLLOWER_KINDS, isJob } from '../objects/workloads.ts';
+import { toConditionalPermission } from '../../kube/objects/rbac.ts';
+import type { PlannedMigration } from '../../rollout/model/application.ts';
+import { mayOwnVolumeClaims } from '../objects/retention.ts';
+import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
-import { type Item, locator, permissionOn } from './compare.ts';
-import type { Planning, Wanted } from './planning.ts';
+import { buildObjectPermission, createObjectLocator, type PlannedObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { PRUNED_KINDS } from './prune.ts';
 
 type NamespacedKind = ResourceKind & { readonly namespace?: string };
@@ -25,7 +25,7 @@ type NamespacedKind = ResourceKind & { readonly namespace?: string };
 const WRITE_VERBS = ['create', 'patch', 'delete'];
 
 const buildKindPermission = (type: NamespacedKind, verbs: readonly string[], why: string): Permission => ({
-  group: groupOf(type),
+  group: getApiGroup(type),
   resource: type.plural,
   verbs,
   why,
@@ -57,11 +57,11 @@ const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
  * Lists the namespaced kinds in the chart or manifests, or returns null if those cannot be loaded. Cluster-scoped kinds
  * are left out because a Role cannot grant them.
  */
-const listNamespacedKinds = async (planning: Planning): Promise<readonly NamespacedKind[] | null> => {
+const listNamespacedKinds = async (planning: PlanningContext): Promise<readonly NamespacedKind[] | null> => {
   const source = await planning.application.source(planning.namespace);
   if (!source.ok) return null;
   const objects = [...source.value.objects, ...source.value.migrations.map(({ object }) => object)];
-  const locate = await locator(planning, objects);
+  const locate = await createObjectLocator(planning, objects);
   return locate.ok
     ? objects.flatMap((object) => locate.value(object) ?? []).filter(({ namespace }) => namespace !== '')
     : null;
@@ -77,7 +77,7 @@ const listFollowerPermissions = (text: string | null): readonly Permission[] => 
     ? namedKinds.map((type) => buildKindPermission(type, ['get', 'patch'], 'update `followers`'))
     : FOLLOWER_KINDS.flatMap((type) => [
         buildKindPermission(type, ['list'], 'find `followers`'),
-        conditional(buildKindPermission(type, ['get', 'patch'], ''), `if a follower is a ${type.kind}`),
+        toConditionalPermission(buildKindPermission(type, ['get', 'patch'], ''), `if a follower is a ${type.kind}`),
       ]);
 };
 
@@ -85,7 +85,7 @@ const listFollowerPermissions = (text: string | null): readonly Permission[] => 
  * Lists, by kind, the permissions that any release of the application may need. Unlike the plan, this works without
  * access to the cluster's objects.
  */
-export const applicationPermissions = async (planning: Planning): Promise<readonly Permission[]> => {
+export const listApplicationPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
   const { application, namespace } = planning;
   if (application.spec === undefined) return [];
   const { followers, prune } = application.spec;
@@ -100,28 +100,28 @@ export const applicationPermissions = async (planning: Planning): Promise<readon
       : [buildKindPermission(SECRET, ['get', 'list', 'create', 'update', 'delete'], "keep Helm's history")]),
     ...(kinds ?? []).flatMap((type) => [
       buildKindPermission(type, ['get'], 'compare the objects of the application'),
-      conditional(buildKindPermission(type, verbs, ''), `if a release changes ${type.plural}`),
+      toConditionalPermission(buildKindPermission(type, verbs, ''), `if a release changes ${type.plural}`),
       ...(type.kind === JOB.kind
         ? [buildKindPermission({ ...type, ...POD }, ['list'], 'report failed migrations')]
         : []),
     ]),
     ...(kinds === null && helm !== null ? COMMON_CHART_KINDS : []).map((type) =>
-      conditional(buildKindPermission(type, ['get', ...verbs], ''), `if the chart has ${type.plural}`),
+      toConditionalPermission(buildKindPermission(type, ['get', ...verbs], ''), `if the chart has ${type.plural}`),
     ),
     ...prunedKinds.flatMap((type) => [
       buildKindPermission(type, ['list'], 'find objects to `prune`'),
-      conditional(buildKindPermission(type, ['get', 'delete'], ''), `if \`prune\` deletes ${type.plural}`),
+      toConditionalPermission(buildKindPermission(type, ['get', 'delete'], ''), `if \`prune\` deletes ${type.plural}`),
     ]),
     ...(application.spec.apply.length > 0 ? [ROLLBACK_KEY_PERMISSION] : []),
-    ...(prune !== null || kinds?.some(mayHoldClaims) ? [LIST_CLAIMS_PERMISSION] : []),
+    ...(prune !== null || kinds?.some(mayOwnVolumeClaims) ? [LIST_CLAIMS_PERMISSION] : []),
     ...listFollowerPermissions(followers),
   ];
 };
 
 /** Helm stores its history in Secrets. Helm 4 also patches every object, and watches them with `--wait`. */
 const listHelmPermissions = (
-  { application, namespace }: Planning,
-  { rendered }: Wanted,
+  { application, namespace }: PlanningContext,
+  { rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Permission[] => {
   const helm = application.helm(namespace);
@@ -129,45 +129,45 @@ const listHelmPermissions = (
   const waitsForWorkloads = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
   const verbs = rendered?.isServerSide ? ['patch', ...(waitsForWorkloads ? ['list', 'watch'] : [])] : [];
   return [
-    ...refs.map((ref) => permissionOn(ref, verbs)),
-    ...(waitsForWorkloads ? [permissionOn({ ...REPLICA_SET, namespace }, ['list'])] : []),
-    { ...permissionOn({ ...SECRET, namespace }, ['list']), optional: ['get', 'create', 'update', 'delete'] },
+    ...refs.map((ref) => buildObjectPermission(ref, verbs)),
+    ...(waitsForWorkloads ? [buildObjectPermission({ ...REPLICA_SET, namespace }, ['list'])] : []),
+    { ...buildObjectPermission({ ...SECRET, namespace }, ['list']), optional: ['get', 'create', 'update', 'delete'] },
   ];
 };
 
-const buildPlannedObjectPermission = ({ ref, live, request }: Item): Permission => {
-  if (request === null) return permissionOn(ref, ['get']);
+const buildPlannedObjectPermission = ({ ref, live, request }: PlannedObject): Permission => {
+  if (request === null) return buildObjectPermission(ref, ['get']);
   // A new object also needs `patch`, to remove the action's annotation from it later.
-  if (live === null) return permissionOn(ref, ['get', 'create', 'patch']);
+  if (live === null) return buildObjectPermission(ref, ['get', 'create', 'patch']);
   // ConfigMaps and Secrets also need `create` and `delete`, for the canary's copy.
   const isConfig = ref.plural === CONFIG_MAP.plural || ref.plural === SECRET.plural;
-  return permissionOn(ref, isConfig ? ['get', 'create', 'patch', 'delete'] : ['get', 'patch']);
+  return buildObjectPermission(ref, isConfig ? ['get', 'create', 'patch', 'delete'] : ['get', 'patch']);
 };
 
 interface PlannedObjects {
-  readonly items: readonly Item[];
+  readonly items: readonly PlannedObject[];
   readonly deleted: readonly ObjectRef[];
-  readonly migrations: readonly Migration[];
+  readonly migrations: readonly PlannedMigration[];
   /** References to all objects and migrations of the release. */
   readonly refs: readonly ObjectRef[];
 }
 
 /** Lists the RBAC permissions needed for the changes of one planned release. */
 export const listPlanPermissions = (
-  planning: Planning,
-  desiredRelease: Wanted,
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
   { items, deleted, migrations, refs }: PlannedObjects,
 ): readonly Permission[] => {
   const permissions = [
     ...items.map(buildPlannedObjectPermission),
-    ...deleted.map((ref) => permissionOn(ref, ['get', 'delete'])),
+    ...deleted.map((ref) => buildObjectPermission(ref, ['get', 'delete'])),
   ];
   for (const { ref } of migrations) {
-    permissions.push(permissionOn(ref, ['get', 'create', 'patch', 'delete']));
-    if (isJob(ref)) permissions.push(permissionOn({ ...POD, namespace: ref.namespace }, ['list']));
+    permissions.push(buildObjectPermission(ref, ['get', 'create', 'patch', 'delete']));
+    if (isJobKind(ref)) permissions.push(buildObjectPermission({ ...POD, namespace: ref.namespace }, ['list']));
   }
   if (desiredRelease.via === 'apply') permissions.push(ROLLBACK_KEY_PERMISSION);
-  if ((desiredRelease.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayHoldClaims(ref)))
+  if ((desiredRelease.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayOwnVolumeClaims(ref)))
     permissions.push(LIST_CLAIMS_PERMISSION);
   return [...permissions, ...listHelmPermissions(planning, desiredRelease, refs)];
 };

@@ -5,9 +5,9 @@ import type { PlannedApplication } from '../../rollout/model/application.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import type { Application } from '../application.ts';
 import type { HelmRelease } from '../helm/release.ts';
-import type { Source } from '../source.ts';
+import type { ReleaseSource } from '../source.ts';
 
-export interface Planning {
+export interface PlanningContext {
   readonly application: Application;
   readonly spec: Spec;
   readonly namespace: string;
@@ -17,7 +17,7 @@ export interface Planning {
   readonly signal: AbortSignal;
 }
 
-export interface Wanted extends Source, Pick<PlannedApplication, 'via' | 'undoes' | 'helm' | 'isFirst'> {
+export interface DesiredRelease extends ReleaseSource, Pick<PlannedApplication, 'via' | 'undoes' | 'helm' | 'isFirst'> {
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */

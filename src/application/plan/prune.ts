@@ -1,27 +1,27 @@
 // Finds previously applied objects that are no longer in the manifests.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import {
   CONFIG_MAP,
+  createListRef,
+  createObjectRef,
   JOB,
   type KubeObject,
-  listRef,
   type ObjectRef,
-  objectRef,
   POD,
   REPLICA_SET,
   type ResourceKind,
   SECRET,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import { problemFinding } from '../../rules/cluster/api-errors.ts';
-import { inBatches } from '../../util/batches.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
+import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
-import { lastAppliedOf } from '../objects/apply.ts';
+import { readLastAppliedConfig } from '../objects/apply.ts';
 import { FOLLOWER_KINDS } from '../objects/workloads.ts';
-import type { Loaded } from '../source.ts';
-import { findReasonToKeep } from '../tasks/delete.ts';
-import { formatDeleteCommands, formatNames } from '../tasks/early-objects.ts';
-import type { Planning } from './planning.ts';
+import type { ResultOrFindings } from '../source.ts';
+import { findReasonToKeepObject } from '../tasks/delete.ts';
+import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
+import type { PlanningContext } from './planning.ts';
 
 export interface Deletions {
   readonly deleted: readonly ObjectRef[];
@@ -50,16 +50,16 @@ const KUBECTL_PRUNABLE_KINDS: readonly Pick<ResourceKind, 'apiVersion' | 'kind'>
   { apiVersion: 'v1', kind: 'ReplicationController' },
 ];
 
-export const isPrunable = (live: KubeObject): boolean =>
-  lastAppliedOf(live) !== null &&
+export const isObjectPrunable = (live: KubeObject): boolean =>
+  readLastAppliedConfig(live) !== null &&
   (live.metadata.ownerReferences ?? []).length === 0 &&
   KUBECTL_PRUNABLE_KINDS.some(({ apiVersion, kind }) => apiVersion === live.apiVersion && kind === live.kind);
 
 const buildPruneKeepsFinding = (reason: string, refs: readonly ObjectRef[]): Finding =>
-  finding(
+  createFinding(
     'prune-keeps-object',
     'prune',
-    `\`prune\` does not delete ${formatNames(refs)}, because ${reason}`,
+    `\`prune\` does not delete ${formatObjectNames(refs)}, because ${reason}`,
     `If that is no longer needed, run:\n${formatDeleteCommands(refs)}`,
   );
 
@@ -68,9 +68,9 @@ const buildPruneKeepsFinding = (reason: string, refs: readonly ObjectRef[]): Fin
  * listed, so that leftovers get a warning.
  */
 export const planPruning = async (
-  { application, namespace, signal }: Planning,
+  { application, namespace, signal }: PlanningContext,
   releasedRefs: readonly ObjectRef[],
-): Promise<Loaded<Deletions>> => {
+): Promise<ResultOrFindings<Deletions>> => {
   const { cluster, spec } = application;
   const selector = spec?.prune ?? null;
   if (selector === null) return ok({ deleted: [], warnings: [] });
@@ -83,9 +83,9 @@ export const planPruning = async (
       { apiVersion, kind, plural },
     ]),
   );
-  const lists = await inBatches([...types.values()], async (type) => ({
+  const lists = await mapInBatches([...types.values()], async (type) => ({
     type,
-    answer: await cluster.list(listRef(type, namespace, selector), signal),
+    answer: await cluster.list(createListRef(type, namespace, selector), signal),
   }));
 
   const errors: Finding[] = [];
@@ -93,15 +93,16 @@ export const planPruning = async (
   const keptByReason = new Map<string, ObjectRef[]>();
   for (const { type, answer } of lists) {
     if (answer.kind !== 'ok' && answer.kind !== 'missing')
-      errors.push(problemFinding(answer, `prune: ${type.plural}`, cluster.server));
+      errors.push(toApiErrorFinding(answer, `prune: ${type.plural}`, cluster.server));
     for (const live of answer.kind === 'ok' ? answer.value : []) {
       const { name, ownerReferences = [] } = live.metadata;
       const isReleased = namespacedRefs.some((ref) => ref.kind === type.kind && ref.name === name);
-      if (isReleased || lastAppliedOf(live) === null || ownerReferences.length > 0) continue;
-      const ref = objectRef(type, namespace, name);
+      if (isReleased || readLastAppliedConfig(live) === null || ownerReferences.length > 0) continue;
+      const ref = createObjectRef(type, namespace, name);
       let reason: string | null = 'kubectl does not prune its kind';
       // A running Job is still planned for pruning, because it may have ended by the time it is deleted.
-      if (isPrunable(live)) reason = type.kind === JOB.kind ? null : await findReasonToKeep(application, live);
+      if (isObjectPrunable(live))
+        reason = type.kind === JOB.kind ? null : await findReasonToKeepObject(application, live);
       if (reason === null) deleted.push(ref);
       else keptByReason.set(reason, [...(keptByReason.get(reason) ?? []), ref]);
     }

@@ -1,28 +1,38 @@
 // Determines the desired objects of a release, from a chart, from manifests, from `followers`, or from the previous
 // release.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
   type KubeObject,
-  listRef,
   type ObjectRef,
-  objectRef,
   type ResourceKind,
-  refText,
 } from '../../kube/objects/objects.ts';
 import type { ReleaseRecord } from '../../rollout/model/application.ts';
-import { problemFinding } from '../../rules/cluster/api-errors.ts';
-import { inBatches } from '../../util/batches.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
+import { mapInBatches } from '../../util/batches.ts';
 import { ok, problem } from '../../util/units.ts';
-import { annotationOf, applied, CREATED_BY, lastAppliedOf } from '../objects/apply.ts';
-import { readPrevious } from '../objects/previous.ts';
-import { recordOf } from '../objects/record.ts';
-import { FOLLOWER_KINDS, imagesOf, matchingImages, withImages } from '../objects/workloads.ts';
-import { digestOf, type Loaded, type Source } from '../source.ts';
+import {
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  readLastAppliedConfig,
+  simulateKubectlApply,
+} from '../objects/apply.ts';
+import { readPreviousVersion } from '../objects/previous.ts';
+import { readReleaseRecord } from '../objects/record.ts';
+import {
+  FOLLOWER_KINDS,
+  listWorkloadImages,
+  matchImagesByRepository,
+  withWorkloadImages,
+} from '../objects/workloads.ts';
+import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings } from '../source.ts';
 import { readRollbackKey } from '../tasks/rollback-key.ts';
-import { readWantedChart } from './chart.ts';
-import { isSameObject } from './compare.ts';
-import type { Planning, Wanted } from './planning.ts';
+import { readDesiredHelmRelease } from './chart.ts';
+import { isSameKubeObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
 
 // The functions below resolve the `followers` input.
 
@@ -32,19 +42,19 @@ const findFollowerKind = (word: string): ResourceKind | undefined =>
   );
 
 const findFollowerWorkloads = async (
-  { application, spec, namespace, signal }: Planning,
+  { application, spec, namespace, signal }: PlanningContext,
   text: string,
-): Promise<Loaded<readonly KubeObject[]>> => {
+): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const { cluster } = application;
   const entries = text.split(/[\s,]+/).filter((entry) => entry !== '');
   const isSelector =
     /[=(!]/.test(text) ||
     entries.every((entry) => !entry.includes('/') || /^[^/]+\.(?!apps\/|batch\/)[^/]+\//.test(entry));
-  const createFollowerError = (message: string, advice: string): Loaded<never> =>
-    problem([finding('follower-invalid', 'followers', message, advice)]);
+  const createFollowerError = (message: string, advice: string): ResultOrFindings<never> =>
+    problem([createFinding('follower-invalid', 'followers', message, advice)]);
   const images = spec.images.map(({ image }) => image);
-  const runsReleasedImage = (workload: KubeObject): boolean => matchingImages(workload, images).length > 0;
-  const readNamedFollower = async (entry: string): Promise<Loaded<readonly KubeObject[]>> => {
+  const runsReleasedImage = (workload: KubeObject): boolean => matchImagesByRepository(workload, images).length > 0;
+  const readNamedFollower = async (entry: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const [word = '', name = ''] = entry.split('/');
     const kind = findFollowerKind(word);
     if (kind === undefined || name === '')
@@ -52,26 +62,26 @@ const findFollowerWorkloads = async (
         `"${entry}" is not a Deployment, StatefulSet, DaemonSet or CronJob`,
         'Write `deployment/NAME`, or a label selector such as `app=shop`',
       );
-    const ref = objectRef(kind, namespace, name);
+    const ref = createObjectRef(kind, namespace, name);
     const result = await cluster.read(ref, signal);
     if (result.kind === 'missing')
-      return createFollowerError(`${refText(ref)} does not exist`, 'Check its name and `namespace`');
-    if (result.kind !== 'ok') return problem([problemFinding(result, refText(ref), cluster.server)]);
-    const runningImages = imagesOf(result.value)
+      return createFollowerError(`${formatObjectRef(ref)} does not exist`, 'Check its name and `namespace`');
+    if (result.kind !== 'ok') return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
+    const runningImages = listWorkloadImages(result.value)
       .map(({ image }) => image)
       .join(', ');
     return runsReleasedImage(result.value)
       ? ok([result.value])
       : createFollowerError(
-          `${refText(ref)} runs ${runningImages}, and \`image\` has no image of that repository`,
+          `${formatObjectRef(ref)} runs ${runningImages}, and \`image\` has no image of that repository`,
           'Add its new image to `image`, or remove it from `followers`',
         );
   };
-  const listFollowersBySelector = async (kind: ResourceKind): Promise<Loaded<readonly KubeObject[]>> => {
-    const result = await cluster.list(listRef(kind, namespace, text), signal);
+  const listFollowersBySelector = async (kind: ResourceKind): Promise<ResultOrFindings<readonly KubeObject[]>> => {
+    const result = await cluster.list(createListRef(kind, namespace, text), signal);
     return result.kind === 'ok'
       ? ok(result.value.filter(runsReleasedImage))
-      : problem([problemFinding(result, kind.plural, cluster.server)]);
+      : problem([toApiErrorFinding(result, kind.plural, cluster.server)]);
   };
   const results = await Promise.all(
     isSelector ? FOLLOWER_KINDS.map(listFollowersBySelector) : [...new Set(entries)].map(readNamedFollower),
@@ -87,35 +97,43 @@ const findFollowerWorkloads = async (
       );
 };
 
-const mergeImagesOnly: Wanted['merge'] = (desired, live) => withImages(live, imagesOf(desired));
+const mergeImagesOnly: DesiredRelease['merge'] = (desired, live) =>
+  withWorkloadImages(live, listWorkloadImages(desired));
 
-const buildFollowersRelease = async (planning: Planning, source: Source): Promise<Loaded<Wanted>> => {
+const buildFollowersRelease = async (
+  planning: PlanningContext,
+  source: ReleaseSource,
+): Promise<ResultOrFindings<DesiredRelease>> => {
   const text = planning.application.spec?.followers ?? null;
   const followers = text === null ? ok([]) : await findFollowerWorkloads(planning, text);
   if (!followers.ok) return followers;
   const images = planning.spec.images.map(({ image }) => image);
-  const objects = followers.value.map((workload) => withImages(workload, matchingImages(workload, images)));
+  const objects = followers.value.map((workload) =>
+    withWorkloadImages(workload, matchImagesByRepository(workload, images)),
+  );
   return ok({ ...source, via: 'followers', objects, merge: mergeImagesOnly });
 };
 
 // The functions below plan the rollback of a release made with `apply` or `followers`.
 
-export const notUndone = (skippedAction: string, advice: string): Finding =>
-  finding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
+export const buildRollbackIncompleteFinding = (skippedAction: string, advice: string): Finding =>
+  createFinding('rollback-incomplete', 'command', `The rollback does not ${skippedAction}`, advice);
 
 const buildRollbackFromRecord = async (
-  { application: { cluster }, spec, namespace, rolloutId, signal }: Planning,
+  { application: { cluster }, spec, namespace, rolloutId, signal }: PlanningContext,
   record: ReleaseRecord,
-): Promise<Loaded<Wanted>> => {
-  const key = await readRollbackKey(cluster, objectRef(DEPLOYMENT, namespace, spec.deployment));
-  if (key.kind !== 'ok') return problem([problemFinding(key, 'the rollback key', cluster.server)]);
+): Promise<ResultOrFindings<DesiredRelease>> => {
+  const key = await readRollbackKey(cluster, createObjectRef(DEPLOYMENT, namespace, spec.deployment));
+  if (key.kind !== 'ok') return problem([toApiErrorFinding(key, 'the rollback key', cluster.server)]);
   const updatedChanges = record.changes.filter(({ action }) => action === 'update' || action === 'restart');
-  const reads = await inBatches(updatedChanges, async (change) => ({
+  const reads = await mapInBatches(updatedChanges, async (change) => ({
     ...change,
     answer: await cluster.read(change.ref, signal),
   }));
   const readErrors = reads.flatMap(({ ref, answer }) =>
-    answer.kind === 'ok' || answer.kind === 'missing' ? [] : [problemFinding(answer, refText(ref), cluster.server)],
+    answer.kind === 'ok' || answer.kind === 'missing'
+      ? []
+      : [toApiErrorFinding(answer, formatObjectRef(ref), cluster.server)],
   );
   if (readErrors.length > 0) return problem(readErrors);
   const previousVersions = reads.map(({ ref, action, answer }) => ({
@@ -124,8 +142,8 @@ const buildRollbackFromRecord = async (
     object:
       answer.kind !== 'ok'
         ? null
-        : (readPrevious(answer.value, { digest: record.digest, key: key.value }) ??
-          (action === 'restart' ? lastAppliedOf(answer.value) : null)),
+        : (readPreviousVersion(answer.value, { digest: record.digest, key: key.value }) ??
+          (action === 'restart' ? readLastAppliedConfig(answer.value) : null)),
   }));
   const warnAboutSkippedObjects = (
     refs: readonly { readonly ref: ObjectRef }[],
@@ -134,7 +152,12 @@ const buildRollbackFromRecord = async (
   ): readonly Finding[] =>
     refs.length === 0
       ? []
-      : [notUndone(`${verb} ${refs.map(({ ref }) => `${ref.kind} ${ref.name}`).join(', ')}`, advice)];
+      : [
+          buildRollbackIncompleteFinding(
+            `${verb} ${refs.map(({ ref }) => `${ref.kind} ${ref.name}`).join(', ')}`,
+            advice,
+          ),
+        ];
   const unrestorable = previousVersions.filter(
     ({ ref, action, object }) =>
       object === null && action === 'update' && !(ref.kind === 'Deployment' && record.via === 'followers'),
@@ -142,11 +165,13 @@ const buildRollbackFromRecord = async (
   const objects = previousVersions.flatMap(({ object }) => object ?? []);
   return ok({
     via: record.via,
-    digest: digestOf(rolloutId),
+    digest: computeReleaseDigest(rolloutId),
     undoes: record.digest,
-    objects: objects.filter((object, index) => objects.findIndex((other) => isSameObject('', object, other)) === index),
+    objects: objects.filter(
+      (object, index) => objects.findIndex((other) => isSameKubeObject('', object, other)) === index,
+    ),
     migrations: [],
-    merge: record.via === 'followers' ? mergeImagesOnly : applied,
+    merge: record.via === 'followers' ? mergeImagesOnly : simulateKubectlApply,
     warnings: [
       ...warnAboutSkippedObjects(
         [...unrestorable, ...record.changes.filter(({ action }) => action === 'delete')],
@@ -163,28 +188,35 @@ const buildRollbackFromRecord = async (
 };
 
 const isFromUnpromotedRelease = (live: KubeObject): boolean =>
-  annotationOf(lastAppliedOf(live), CREATED_BY) !== undefined;
+  getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
 
 /**
  * Loads the objects that the release should leave in the cluster. Returns null for an ordinary rollback that affects
  * only stable.
  */
-export const wantedOf = async (planning: Planning): Promise<Loaded<Wanted | null>> => {
+export const loadDesiredRelease = async (
+  planning: PlanningContext,
+): Promise<ResultOrFindings<DesiredRelease | null>> => {
   const { application, spec, namespace, stable } = planning;
   const helm = application.helm(namespace);
-  if (helm !== null) return helm.ok ? readWantedChart(planning, helm.value) : helm;
+  if (helm !== null) return helm.ok ? readDesiredHelmRelease(planning, helm.value) : helm;
   if (spec.command === 'rollback') {
-    const record = recordOf(stable);
+    const record = readReleaseRecord(stable);
     if (record?.via !== 'helm') return record === null ? ok(null) : buildRollbackFromRecord(planning, record);
-    const release = annotationOf(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
+    const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([
-      finding('rollback-needs-helm', 'helm', 'Helm made the last release, and this step has no `helm` input', advice),
+      createFinding(
+        'rollback-needs-helm',
+        'helm',
+        'Helm made the last release, and this step has no `helm` input',
+        advice,
+      ),
     ]);
   }
   const source = await application.source(namespace);
   if (!source.ok) return source;
   return spec.application?.apply.length
-    ? ok({ ...source.value, via: 'apply', merge: applied, isLeftOver: isFromUnpromotedRelease })
+    ? ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease })
     : buildFollowersRelease(planning, source.value);
 };

@@ -1,20 +1,26 @@
 // This is the only place where an application release deletes an object. Objects that may hold data are never deleted,
 // regardless of the caller.
-import { deleteRequest } from '../../kube/objects/managed.ts';
+import { buildDeleteRequest } from '../../kube/objects/managed.ts';
 import {
+  createListRef,
+  createObjectRef,
   type KubeObject,
-  listRef,
   type ObjectRef,
-  objectRef,
-  type Request,
   type ResourceKind,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Application } from '../application.ts';
-import { deletesItsClaims, hasActiveJobs, isDataKind, isMarkedKeep, mayHoldClaims } from '../objects/retention.ts';
-import { objectText } from '../plan/compare.ts';
-import { readRunState, runsPods } from './job-state.ts';
-import { deadline, type TaskResult, update, type Work } from './task.ts';
+import {
+  deletesClaimsWhenDeleted,
+  hasActiveJobs,
+  hasKeepResourcePolicy,
+  isDataHoldingKind,
+  mayOwnVolumeClaims,
+} from '../objects/retention.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { isJobOrPod, readMigrationRunState } from './job-state.ts';
+import { createApiTimeoutSignal, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
 
 export const VOLUME_CLAIM: ResourceKind = {
   apiVersion: 'v1',
@@ -41,11 +47,14 @@ const isTransitivelyOwnedBy = async (
   if (owners.some((owner) => owner.uid === uid)) return true;
   if (owners.length > 0 && depth === MAX_OWNER_DEPTH) return null;
   for (const { apiVersion, kind, name } of owners) {
-    const servedKinds = await cluster.kinds([apiVersion], deadline());
+    const servedKinds = await cluster.kinds([apiVersion], createApiTimeoutSignal());
     const type = servedKinds.kind === 'ok' ? servedKinds.value.find((candidate) => candidate.kind === kind) : undefined;
     if (type === undefined) return null;
     const namespace = type.isNamespaced ? (object.metadata.namespace ?? '') : '';
-    const owner = await cluster.read(objectRef({ apiVersion, kind, plural: type.plural }, namespace, name), deadline());
+    const owner = await cluster.read(
+      createObjectRef({ apiVersion, kind, plural: type.plural }, namespace, name),
+      createApiTimeoutSignal(),
+    );
     if (owner.kind === 'missing') continue;
     const isOwned = owner.kind === 'ok' ? await isTransitivelyOwnedBy(cluster, owner.value, uid, depth + 1) : null;
     if (isOwned !== false) return isOwned;
@@ -55,7 +64,7 @@ const isTransitivelyOwnedBy = async (
 
 /** Returns null if the PersistentVolumeClaims or their owners cannot be read. */
 const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Promise<boolean | null> => {
-  const claims = await cluster.list(listRef(VOLUME_CLAIM, metadata.namespace ?? ''), deadline());
+  const claims = await cluster.list(createListRef(VOLUME_CLAIM, metadata.namespace ?? ''), createApiTimeoutSignal());
   if (claims.kind !== 'ok') return null;
   const results = await Promise.all(
     claims.value.map((claim) => isTransitivelyOwnedBy(cluster, claim, metadata.uid ?? '', 1)),
@@ -65,22 +74,23 @@ const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Prom
 };
 
 /** Returns a clause that completes "It was not deleted, because …", or null if the object may be deleted. */
-export const findReasonToKeep = async (application: Application, live: KubeObject): Promise<string | null> => {
-  if (runsPods(live)) return (await readRunState(application, live)).isRunning ? 'it is still running' : null;
-  if (isDataKind(live)) return 'it may hold data';
-  if (isMarkedKeep(live)) return 'it is marked `helm.sh/resource-policy: keep`';
-  const isOwner = deletesItsClaims(live) || (await ownsVolumeClaim(application.cluster, live));
+export const findReasonToKeepObject = async (application: Application, live: KubeObject): Promise<string | null> => {
+  if (isJobOrPod(live))
+    return (await readMigrationRunState(application, live)).isRunning ? 'it is still running' : null;
+  if (isDataHoldingKind(live)) return 'it may hold data';
+  if (hasKeepResourcePolicy(live)) return 'it is marked `helm.sh/resource-policy: keep`';
+  const isOwner = deletesClaimsWhenDeleted(live) || (await ownsVolumeClaim(application.cluster, live));
   if (isOwner === true) return 'its volume claims would be deleted with it';
-  if (isOwner === null && mayHoldClaims(live) && live.kind !== 'StatefulSet')
+  if (isOwner === null && mayOwnVolumeClaims(live) && live.kind !== 'StatefulSet')
     return 'it may own volume claims, which these credentials cannot list';
   return null;
 };
 
-const buildJobSafeDeleteRequest = (ref: ObjectRef, live: KubeObject): Request =>
+const buildJobSafeDeleteRequest = (ref: ObjectRef, live: KubeObject): WriteRequest =>
   // A CronJob with running Jobs is deleted with the `Orphan` policy, so that those Jobs can finish.
-  deleteRequest(ref, live, hasActiveJobs(live) ? 'Orphan' : 'Background');
+  buildDeleteRequest(ref, live, hasActiveJobs(live) ? 'Orphan' : 'Background');
 
-export interface Deletion {
+export interface DeleteOptions {
   readonly ref: ObjectRef;
   /**
    * Decides from the live object whether to delete it. If the object then changes, the delete conflicts and this is
@@ -97,15 +107,18 @@ export interface Deletion {
 }
 
 /** If the object must be kept, the task succeeds with a note instead of failing. */
-export const deleteObject = (context: Work, { ref, isWanted, verb, isOwnCopy }: Deletion): Promise<TaskResult> =>
-  update(
+export const deleteObjectIfSafe = (
+  context: TaskContext,
+  { ref, isWanted, verb, isOwnCopy }: DeleteOptions,
+): Promise<TaskResult> =>
+  writeWithConflictRetry(
     context,
     ref,
     async (live) => {
       if (live === null || live.metadata.deletionTimestamp !== undefined || !(await isWanted(live))) return null;
-      const reason = isOwnCopy ? null : await findReasonToKeep(context.application, live);
-      if (reason !== null) return { kind: 'done', note: `${objectText(ref)} was not deleted, because ${reason}` };
+      const reason = isOwnCopy ? null : await findReasonToKeepObject(context.application, live);
+      if (reason !== null) return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
       return buildJobSafeDeleteRequest(ref, live);
     },
-    `${verb} ${objectText(ref)}`,
+    `${verb} ${formatObjectName(ref)}`,
   );

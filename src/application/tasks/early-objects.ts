@@ -1,31 +1,41 @@
 // Creates the new objects that the canary needs before it starts. They are kept after a rollback, because a migration
 // or the canary's users may have written data to them. The next release adopts them.
-import { groupOf, type KubeObject, type ObjectRef, type Request } from '../../kube/objects/objects.ts';
-import type { Change } from '../../rollout/model/application.ts';
-import { inBatches } from '../../util/batches.ts';
-import { restartlessHash } from '../../workloads/deployment/read/template.ts';
+import { getApiGroup, type KubeObject, type ObjectRef, type WriteRequest } from '../../kube/objects/objects.ts';
+import type { ApplicationChange } from '../../rollout/model/application.ts';
+import { mapInBatches } from '../../util/batches.ts';
+import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
 import {
   buildWriteAsHelm,
-  describeFields,
-  RELEASE_NAME,
-  WRITTEN_FIELDS,
-  withReleaseMetadata,
+  HELM_RELEASE_NAME_ANNOTATION,
+  serializeFieldNames,
+  WRITTEN_FIELDS_ANNOTATION,
+  withHelmReleaseMetadata,
 } from '../helm/ownership.ts';
 import {
-  annotated,
-  annotationOf,
-  applied,
-  CREATED_BY,
-  createRequest,
-  lastAppliedOf,
-  patchRequest,
-  withLastApplied,
-  withoutAnnotations,
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  readLastAppliedConfig,
+  simulateKubectlApply,
+  withAddedAnnotations,
+  withLastAppliedAnnotation,
+  withoutAnnotationKeys,
 } from '../objects/apply.ts';
-import { podTemplateOf } from '../objects/workloads.ts';
-import { objectText, placed } from '../plan/compare.ts';
-import { describeMissingFiles, findObject, withReleaseObjects } from './release-files.ts';
-import { DONE, deadline, failed, keyOf, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
+import { getWorkloadPodTemplate } from '../objects/workloads.ts';
+import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import { describeMissingFiles, findObjectByRef, runWithReleaseObjects } from './release-files.ts';
+import {
+  buildTaskKey,
+  createApiTimeoutSignal,
+  createTaskFailure,
+  runWithLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskResult,
+  writeWithConflictRetry,
+} from './task.ts';
 
 const MAX_LISTED_NAMES = 5;
 /**
@@ -37,27 +47,29 @@ const MAX_FIELDS_LENGTH = 64 * 1024;
 const MAX_OBJECTS_IN_COMMAND = 50;
 
 /** Adds the metadata that makes Helm or kubectl treat the object as its own. */
-export const withReleaseOwnership = ({ plan: { helm, via }, stable }: Work, object: KubeObject): KubeObject => {
-  if (helm !== undefined) return withReleaseMetadata(object, helm.release, stable.namespace);
-  return via === 'apply' ? withLastApplied(object) : object;
+export const withReleaseOwnership = ({ plan: { helm, via }, stable }: TaskContext, object: KubeObject): KubeObject => {
+  if (helm !== undefined) return withHelmReleaseMetadata(object, helm.release, stable.namespace);
+  return via === 'apply' ? withLastAppliedAnnotation(object) : object;
 };
 
 /**
  * The `created-by` annotation is part of the applied configuration, so that the team's own `kubectl apply` removes it.
  */
 const writeObjectLikeKubectl = (
-  context: Work,
-  { ref, action }: Change,
+  context: TaskContext,
+  { ref, action }: ApplicationChange,
   desired: KubeObject,
   logLine: string,
 ): Promise<TaskResult> => {
-  const annotatedObject = annotated(desired, { [CREATED_BY]: context.rolloutId });
-  const buildWriteRequest = (live: KubeObject | null): Request | null => {
-    if (live === null) return createRequest(ref, withLastApplied(annotatedObject));
-    const isUnreleased = annotationOf(lastAppliedOf(live), CREATED_BY) !== undefined;
-    return action === 'update' && isUnreleased ? patchRequest(ref, live, applied(annotatedObject, live)) : null;
+  const annotatedObject = withAddedAnnotations(desired, { [CREATED_BY_ANNOTATION]: context.rolloutId });
+  const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
+    if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(annotatedObject));
+    const isUnreleased = getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
+    return action === 'update' && isUnreleased
+      ? buildMergePatchRequest(ref, live, simulateKubectlApply(annotatedObject, live))
+      : null;
   };
-  return update(context, ref, buildWriteRequest, logLine);
+  return writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
 };
 
 /**
@@ -65,56 +77,63 @@ const writeObjectLikeKubectl = (
  * not remove it.
  */
 const writeObjectLikeHelm = async (
-  context: Work,
-  { ref, action }: Change,
+  context: TaskContext,
+  { ref, action }: ApplicationChange,
   desired: KubeObject,
   logLine: string,
 ): Promise<TaskResult> => {
   const { helm } = context.plan;
-  const buildWriteRequest = (live: KubeObject | null): Request | null =>
+  const buildWriteRequest = (live: KubeObject | null): WriteRequest | null =>
     live === null || action === 'update'
       ? buildWriteAsHelm(ref, withReleaseOwnership(context, desired), live, helm?.isServerSide === true)
       : null;
-  const writeResult = await update(context, ref, buildWriteRequest, logLine);
+  const writeResult = await writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
   if (writeResult.kind !== 'done') return writeResult;
-  const fields = describeFields(desired);
+  const fields = serializeFieldNames(desired);
   const annotations = {
-    [CREATED_BY]: context.rolloutId,
-    ...(fields.length <= MAX_FIELDS_LENGTH && { [WRITTEN_FIELDS]: fields }),
+    [CREATED_BY_ANNOTATION]: context.rolloutId,
+    ...(fields.length <= MAX_FIELDS_LENGTH && { [WRITTEN_FIELDS_ANNOTATION]: fields }),
   };
-  return update(context, ref, (live) =>
-    live !== null && annotationOf(live, RELEASE_NAME) === helm?.release
-      ? patchRequest(ref, live, annotated(live, annotations))
+  return writeWithConflictRetry(context, ref, (live) =>
+    live !== null && getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) === helm?.release
+      ? buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations))
       : null,
   );
 };
 
 /** If a rolled-back release left the object behind, the change is an update that adopts it. */
-export const createEarly = (context: Work, change: Change): Task => {
+export const buildCreateBeforeCanaryTask = (context: TaskContext, change: ApplicationChange): Task => {
   const { ref, action } = change;
-  const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${objectText(ref)}`;
+  const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${formatObjectName(ref)}`;
   const write = context.plan.helm === undefined ? writeObjectLikeKubectl : writeObjectLikeHelm;
   const writeEarlyObject = (): Promise<TaskResult> =>
-    withReleaseObjects(context, (objects) => {
-      const desired = findObject(objects, ref, context.stable.namespace);
-      if (desired === undefined) return failed('release-incomplete', describeMissingFiles(context));
-      return write(context, change, placed(desired, ref), logLine);
+    runWithReleaseObjects(context, (objects) => {
+      const desired = findObjectByRef(objects, ref, context.stable.namespace);
+      if (desired === undefined) return createTaskFailure('release-incomplete', describeMissingFiles(context));
+      return write(context, change, withNameAndNamespace(desired, ref), logLine);
     });
-  return { key: keyOf('create', ref), run: writeEarlyObject };
+  return { key: buildTaskKey('create', ref), run: writeEarlyObject };
 };
 
 /**
  * Removes the action's annotations once the release is promoted, which makes the object a regular part of the
  * application.
  */
-export const markReleased = (context: Work, { ref }: Change): Task => ({
-  key: keyOf('release', ref),
+export const buildMarkReleasedTask = (context: TaskContext, { ref }: ApplicationChange): Task => ({
+  key: buildTaskKey('release', ref),
   run: () =>
-    update(context, ref, (live) => {
-      if (live === null || annotationOf(live, CREATED_BY) === undefined) return null;
-      const lastApplied = context.plan.helm === undefined ? lastAppliedOf(live) : null;
-      const next = lastApplied === null ? live : applied(withoutAnnotations(lastApplied, [CREATED_BY]), live);
-      return patchRequest(ref, live, withoutAnnotations(next, [CREATED_BY, WRITTEN_FIELDS]));
+    writeWithConflictRetry(context, ref, (live) => {
+      if (live === null || getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) return null;
+      const lastApplied = context.plan.helm === undefined ? readLastAppliedConfig(live) : null;
+      const next =
+        lastApplied === null
+          ? live
+          : simulateKubectlApply(withoutAnnotationKeys(lastApplied, [CREATED_BY_ANNOTATION]), live);
+      return buildMergePatchRequest(
+        ref,
+        live,
+        withoutAnnotationKeys(next, [CREATED_BY_ANNOTATION, WRITTEN_FIELDS_ANNOTATION]),
+      );
     }),
 });
 
@@ -125,7 +144,7 @@ const quoteForShell = (word: string): string =>
 /** Formats one `kubectl delete` command for each namespace. */
 export const formatDeleteCommands = (refs: readonly ObjectRef[]): string => {
   const formatKubectlResource = (ref: ObjectRef): string =>
-    quoteForShell(`${[ref.kind.toLowerCase(), groupOf(ref)].filter(Boolean).join('.')}/${ref.name}`);
+    quoteForShell(`${[ref.kind.toLowerCase(), getApiGroup(ref)].filter(Boolean).join('.')}/${ref.name}`);
   return [...Map.groupBy(refs.slice(0, MAX_OBJECTS_IN_COMMAND), ({ namespace }) => namespace)]
     .map(
       ([namespace, group]) =>
@@ -134,7 +153,7 @@ export const formatDeleteCommands = (refs: readonly ObjectRef[]): string => {
     .join('\n');
 };
 
-export const formatNames = (refs: readonly ObjectRef[]): string => {
+export const formatObjectNames = (refs: readonly ObjectRef[]): string => {
   const names = refs.slice(0, MAX_LISTED_NAMES).map(({ kind, name }) => `${kind} ${name}`);
   return refs.length > MAX_LISTED_NAMES
     ? `${names.join(', ')} and ${refs.length - MAX_LISTED_NAMES} more`
@@ -145,21 +164,27 @@ export const formatNames = (refs: readonly ObjectRef[]): string => {
  * Reports the new objects that remain after a rollback. No deletion is suggested if stable was deployed manually in the
  * meantime, because it may use them.
  */
-export const reportEarlyObjects = (context: Work, changes: readonly Change[]): Task => ({
+export const buildReportLeftoversTask = (context: TaskContext, changes: readonly ApplicationChange[]): Task => ({
   key: 'report-early-objects',
   run: () =>
-    withObject(context, context.stable, async (stable) => {
-      if (context.rollout !== null && restartlessHash(podTemplateOf(stable)) !== context.rollout.stableTemplate)
-        return DONE;
-      const results = await inBatches(changes, async ({ ref }) => ({
+    runWithLiveObject(context, context.stable, async (stable) => {
+      if (
+        context.rollout !== null &&
+        hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout.stableTemplate
+      )
+        return TASK_DONE;
+      const results = await mapInBatches(changes, async ({ ref }) => ({
         ref,
-        answer: await context.application.cluster.read(ref, deadline()),
+        answer: await context.application.cluster.read(ref, createApiTimeoutSignal()),
       }));
       const remainingRefs = results
-        .filter(({ answer }) => answer.kind === 'ok' && annotationOf(answer.value, CREATED_BY) === context.rolloutId)
+        .filter(
+          ({ answer }) =>
+            answer.kind === 'ok' && getObjectAnnotation(answer.value, CREATED_BY_ANNOTATION) === context.rolloutId,
+        )
         .map(({ ref }) => ref);
-      if (remainingRefs.length === 0) return DONE;
-      const text = `The new objects of this release stay, and the next release adopts them: ${formatNames(remainingRefs)}. If nothing else uses them, this removes them with their data:`;
+      if (remainingRefs.length === 0) return TASK_DONE;
+      const text = `The new objects of this release stay, and the next release adopts them: ${formatObjectNames(remainingRefs)}. If nothing else uses them, this removes them with their data:`;
       return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
     }),
 });

@@ -1,57 +1,65 @@
 // Runs the single real `helm upgrade` or `helm rollback` of a release, and handles its result.
-import { withEnvDigests } from '../../kube/objects/env-digests.ts';
+import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
-import { refKey } from '../../kube/objects/objects.ts';
+import { toCacheKey } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../rollout/model/application.ts';
-import { canonical, textOf } from '../../util/shape.ts';
+import { asString, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok } from '../../util/units.ts';
-import { restartlessHash } from '../../workloads/deployment/read/template.ts';
+import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
 import type { InstalledRevision } from '../application.ts';
-import type { Helm } from '../helm/client.ts';
-import { DEFAULT_TIMEOUT_MS, ROLLS_BACK_ON_FAILURE } from '../helm/command.ts';
-import { withGenerated } from '../helm/generated.ts';
-import type { Revision } from '../helm/history.ts';
-import type { Rendering } from '../helm/post-renderer.ts';
-import type { HelmAnswer } from '../helm/program.ts';
-import { isOwnRevision, settleOwnRevision } from '../helm/recover.ts';
-import { annotated, annotationOf, patchRequest } from '../objects/apply.ts';
-import { CONFIG_VERSION, HELM_REVISION } from '../objects/record.ts';
-import { isRetainedHook, selectRetained } from '../objects/retention.ts';
-import { imagesOf, podTemplateOf, withPodAnnotation } from '../objects/workloads.ts';
-import { objectText } from '../plan/compare.ts';
-import { listManifestObjects, type Source } from '../source.ts';
-import { findReasonToKeep } from './delete.ts';
-import { clearConflicts } from './hand-over.ts';
-import { type LiveObject, whileKept, withLiveObjectsNotIn } from './keep.ts';
-import { findHelm, withSource } from './release-files.ts';
-import { DONE, failed, type Task, type TaskResult, update, type Work, withObject } from './task.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { DEFAULT_HELM_TIMEOUT_MS, ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
+import { withGeneratedDocuments } from '../helm/generated.ts';
+import type { HelmRevision } from '../helm/history.ts';
+import type { RenderedManifests } from '../helm/post-renderer.ts';
+import type { AsyncHelmResult } from '../helm/program.ts';
+import { isRevisionStartedByThisAction, recoverOwnPendingRevision } from '../helm/recover.ts';
+import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
+import { CONFIG_VERSION_ANNOTATION, HELM_REVISION_ANNOTATION } from '../objects/record.ts';
+import { isHookRetainedOnRollback, selectObjectsToRetain } from '../objects/retention.ts';
+import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../objects/workloads.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { listManifestObjects, type ReleaseSource } from '../source.ts';
+import { findReasonToKeepObject } from './delete.ts';
+import { resolveFieldConflicts } from './hand-over.ts';
+import { type LiveObject, runWithLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
+import { findMatchingHelmClient, runWithReleaseSource } from './release-files.ts';
+import {
+  createTaskFailure,
+  runWithLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskResult,
+  writeWithConflictRetry,
+} from './task.ts';
 
 type HelmPlan = NonNullable<PlannedApplication['helm']>;
 
-const stableRunsAnalysedImages = ({ rollout }: Work, stable: KubeObject): boolean => {
-  const analysedImages = imagesOf({ ...stable, spec: { template: rollout?.target.template } });
+const stableRunsAnalysedImages = ({ rollout }: TaskContext, stable: KubeObject): boolean => {
+  const analysedImages = listWorkloadImages({ ...stable, spec: { template: rollout?.target.template } });
   return analysedImages.every((expected) =>
-    imagesOf(stable).some(
+    listWorkloadImages(stable).some(
       ({ container, image }) => container === expected.container && isSameImage(image, expected.image),
     ),
   );
 };
 
-const isStableUpdated = (context: Work, stable: KubeObject | null): boolean =>
+const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boolean =>
   stable !== null &&
-  restartlessHash(podTemplateOf(stable)) !== context.rollout?.stableTemplate &&
+  hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplate &&
   stableRunsAnalysedImages(context, stable);
 
 /**
  * Helm's exit code does not show which version stable runs, so stable is read. `--atomic` may have restored it, or
  * `--wait` may have failed on a worker.
  */
-const classifyHelmFailure = (context: Work, text: string): Promise<TaskResult> =>
-  withObject(context, context.stable, (stable) =>
+const classifyHelmFailure = (context: TaskContext, text: string): Promise<TaskResult> =>
+  runWithLiveObject(context, context.stable, (stable) =>
     context.rollout !== null && isStableUpdated(context, stable)
-      ? { kind: 'done', failure: failed('release-incomplete', text).reason }
-      : { ...failed('promote-failed', text), undoes: true },
+      ? { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason }
+      : { ...createTaskFailure('promote-failed', text), undoes: true },
   );
 
 /**
@@ -59,32 +67,37 @@ const classifyHelmFailure = (context: Work, text: string): Promise<TaskResult> =
  * null.
  */
 const runWithOwnRevision = (
-  context: Work,
+  context: TaskContext,
   helmPlan: HelmPlan,
-  use: (ownRevision: Revision | null, stable: KubeObject | null) => Promise<TaskResult>,
+  use: (ownRevision: HelmRevision | null, stable: KubeObject | null) => Promise<TaskResult>,
 ): Promise<TaskResult> =>
-  withObject(context, context.stable, async (stable) => {
-    if (!(Number(annotationOf(stable, HELM_REVISION)) > helmPlan.revision)) return use(null, stable);
+  runWithLiveObject(context, context.stable, async (stable) => {
+    if (!(Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION)) > helmPlan.revision)) return use(null, stable);
     const releaseRef = { namespace: context.stable.namespace, release: helmPlan.release };
-    const timeoutMs = helmPlan.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const recovery = await settleOwnRevision(context.application, releaseRef, stable, { timeoutMs, log: context.log });
-    if (recovery.kind === 'blocked') return failed('release-incomplete', recovery.advice);
+    const timeoutMs = helmPlan.timeoutMs ?? DEFAULT_HELM_TIMEOUT_MS;
+    const recovery = await recoverOwnPendingRevision(context.application, releaseRef, stable, {
+      timeoutMs,
+      log: context.log,
+    });
+    if (recovery.kind === 'blocked') return createTaskFailure('release-incomplete', recovery.advice);
     return recovery.kind === 'settled' ? use(recovery.revision, stable) : recovery;
   });
 
 const runWithHelmHistory = async (
-  helm: Helm,
-  use: (history: readonly Revision[]) => Promise<TaskResult>,
+  helm: HelmClient,
+  use: (history: readonly HelmRevision[]) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
   const history = await helm.history();
   if (history.ok) return use(history.value);
   const { rule, message } = history.problem;
-  return rule === 'program-not-installed' ? failed('promote-failed', message) : { kind: 'unreachable', why: message };
+  return rule === 'program-not-installed'
+    ? createTaskFailure('promote-failed', message)
+    : { kind: 'unreachable', why: message };
 };
 
 const runWithHelmRevision = async (
-  context: Work,
-  helm: Helm,
+  context: TaskContext,
+  helm: HelmClient,
   number: number | undefined,
   use: (revision: Pick<InstalledRevision, 'objects' | 'rollbackHooks'>) => Promise<TaskResult>,
 ): Promise<TaskResult> => {
@@ -98,32 +111,34 @@ const runWithHelmRevision = async (
  * as this action's.
  */
 const annotateStableAndRunHelm = async (
-  context: Work,
+  context: TaskContext,
   revision: number,
   logLine: string,
-  run: () => HelmAnswer<null>,
+  run: () => AsyncHelmResult<null>,
 ): Promise<TaskResult> => {
-  const annotation = { [HELM_REVISION]: String(revision) };
-  const annotateResult = await update(
+  const annotation = { [HELM_REVISION_ANNOTATION]: String(revision) };
+  const annotateResult = await writeWithConflictRetry(
     context,
     context.stable,
-    (live) => live && patchRequest(context.stable, live, annotated(live, annotation)),
+    (live) => live && buildMergePatchRequest(context.stable, live, withAddedAnnotations(live, annotation)),
   );
   if (annotateResult.kind !== 'done') return annotateResult;
   context.log(logLine);
   const result = await run();
-  return result.ok ? DONE : failed('promote-failed', result.problem.message);
+  return result.ok ? TASK_DONE : createTaskFailure('promote-failed', result.problem.message);
 };
 
 /**
  * Helm deletes an existing hook before recreating it, even if it is marked `keep`. Returns the reason to skip the
  * rollback hooks, or null if they can run.
  */
-const explainSkippedHooks = async (context: Work, hooks: readonly LiveObject[]): Promise<string | null> => {
+const explainSkippedHooks = async (context: TaskContext, hooks: readonly LiveObject[]): Promise<string | null> => {
   for (const { ref, live } of hooks) {
-    const reason = isRetainedHook(live) ? 'it may hold data' : await findReasonToKeep(context.application, live);
+    const reason = isHookRetainedOnRollback(live)
+      ? 'it may hold data'
+      : await findReasonToKeepObject(context.application, live);
     if (reason !== null)
-      return `The rollback hooks did not run. Helm would have deleted ${objectText(ref)}, and ${reason}`;
+      return `The rollback hooks did not run. Helm would have deleted ${formatObjectName(ref)}, and ${reason}`;
   }
   return null;
 };
@@ -140,14 +155,14 @@ interface HelmRollbackOptions {
  * has the object, so a second attempt can succeed.
  */
 const runHelmRollbackWithRetry = async (
-  context: Work,
-  helm: Helm,
+  context: TaskContext,
+  helm: HelmClient,
   { latest, target }: HelmRollbackOptions,
   { hooks, restored }: { readonly hooks: readonly LiveObject[]; readonly restored: readonly LiveObject[] },
 ): Promise<TaskResult> => {
   const note = await explainSkippedHooks(context, hooks);
   const logLine = `Running helm rollback ${helm.command.release} ${target}`;
-  const invokeHelmRollback = (): HelmAnswer<null> => helm.rollback(target, note === null);
+  const invokeHelmRollback = (): AsyncHelmResult<null> => helm.rollback(target, note === null);
   let result = await annotateStableAndRunHelm(context, latest + 1, logLine, invokeHelmRollback);
   if (result.kind === 'failed' && restored.length > 0)
     result = await annotateStableAndRunHelm(context, latest + 2, `${logLine} again`, invokeHelmRollback);
@@ -158,18 +173,23 @@ const runHelmRollbackWithRetry = async (
  * Every `helm rollback` that the action runs goes through this function, which protects objects that may hold data from
  * deletion.
  */
-const rollBackHelmRelease = (context: Work, helm: Helm, rollback: HelmRollbackOptions): Promise<TaskResult> =>
+const rollBackHelmRelease = (
+  context: TaskContext,
+  helm: HelmClient,
+  rollback: HelmRollbackOptions,
+): Promise<TaskResult> =>
   runWithHelmRevision(context, helm, rollback.latest, (current) =>
     runWithHelmRevision(context, helm, rollback.target, (target) =>
-      withLiveObjectsNotIn(context, current.objects, target.objects, (droppedObjects) => {
-        const retainedObjects = selectRetained(droppedObjects.map(({ live }) => live));
+      runWithLiveObjectsExcept(context, current.objects, target.objects, (droppedObjects) => {
+        const retainedObjects = selectObjectsToRetain(droppedObjects.map(({ live }) => live));
         const keptRefs = droppedObjects
           .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
           .map(({ ref }) => ref);
-        for (const ref of keptRefs) context.log(`Keeping ${objectText(ref)}, which \`helm rollback\` would delete`);
-        return whileKept(context, keptRefs, () =>
-          withLiveObjectsNotIn(context, target.rollbackHooks, [], (hooks) =>
-            withLiveObjectsNotIn(context, target.objects, current.objects, (restored) =>
+        for (const ref of keptRefs)
+          context.log(`Keeping ${formatObjectName(ref)}, which \`helm rollback\` would delete`);
+        return runWithTemporaryKeepPolicy(context, keptRefs, () =>
+          runWithLiveObjectsExcept(context, target.rollbackHooks, [], (hooks) =>
+            runWithLiveObjectsExcept(context, target.objects, current.objects, (restored) =>
               runHelmRollbackWithRetry(context, helm, rollback, { hooks, restored }),
             ),
           ),
@@ -180,24 +200,32 @@ const rollBackHelmRelease = (context: Work, helm: Helm, rollback: HelmRollbackOp
 
 /** Returns null if Helm's own rendering already has the values that the chart generated during planning. */
 const renderWithGeneratedValues = async (
-  context: Work,
-  helm: Helm,
-  { chart }: Source,
-): HelmAnswer<Rendering | null> => {
+  context: TaskContext,
+  helm: HelmClient,
+  { chart }: ReleaseSource,
+): AsyncHelmResult<RenderedManifests | null> => {
   if (chart === undefined || context.plan.helm?.hasGenerated !== true) return ok(null);
   const renderResult = await helm.render(chart.isInstall);
   if (!renderResult.ok) return renderResult;
   const release =
-    renderResult.value && (await withGenerated(context.application.tools, renderResult.value, chart.generated));
+    renderResult.value &&
+    (await withGeneratedDocuments(context.application.tools, renderResult.value, chart.generated));
   if (release === null || release === renderResult.value) return ok(null);
-  return ok({ manifest: release.manifest, hookManifests: release.hooks.map(({ manifest }) => textOf(manifest) ?? '') });
+  return ok({
+    manifest: release.manifest,
+    hookManifests: release.hooks.map(({ manifest }) => asString(manifest) ?? ''),
+  });
 };
 
-const upgradeHelmRelease = (context: Work, helm: Helm, history: readonly Revision[]): Promise<TaskResult> =>
-  withSource(context, async (source) => {
+const upgradeHelmRelease = (
+  context: TaskContext,
+  helm: HelmClient,
+  history: readonly HelmRevision[],
+): Promise<TaskResult> =>
+  runWithReleaseSource(context, async (source) => {
     const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
     const objects = listManifestObjects(source);
-    const conflictResult = await clearConflicts(context, helm, objects);
+    const conflictResult = await resolveFieldConflicts(context, helm, objects);
     if (conflictResult.kind !== 'done') return conflictResult;
 
     const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
@@ -206,13 +234,13 @@ const upgradeHelmRelease = (context: Work, helm: Helm, history: readonly Revisio
         const rendering = await renderWithGeneratedValues(context, helm, source);
         return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
       });
-    if (!helm.command.has(...ROLLS_BACK_ON_FAILURE)) return invokeHelmUpgrade();
+    if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
     // Helm's automatic rollback would delete the objects that this upgrade adopts, along with any data that the canary
     // wrote to them.
     const lastLive = history.findLast(({ wasLive }) => wasLive);
     return runWithHelmRevision(context, helm, lastLive?.number, (installed) =>
-      withLiveObjectsNotIn(context, objects, installed.objects, (adoptedObjects) =>
-        whileKept(
+      runWithLiveObjectsExcept(context, objects, installed.objects, (adoptedObjects) =>
+        runWithTemporaryKeepPolicy(
           context,
           adoptedObjects.map(({ ref }) => ref),
           invokeHelmUpgrade,
@@ -221,16 +249,16 @@ const upgradeHelmRelease = (context: Work, helm: Helm, history: readonly Revisio
     );
   });
 
-const promoteWithHelm = async (context: Work, helmPlan: HelmPlan): Promise<TaskResult> => {
+const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
   const { rollbackTo, release } = helmPlan;
-  const isTargetRevisionDeployed = (revision: Revision | null | undefined): boolean =>
+  const isTargetRevisionDeployed = (revision: HelmRevision | null | undefined): boolean =>
     revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
   const result = await runWithOwnRevision(context, helmPlan, async (ownRevision, stable) => {
-    if (isTargetRevisionDeployed(ownRevision)) return DONE;
-    const helm = findHelm(context);
+    if (isTargetRevisionDeployed(ownRevision)) return TASK_DONE;
+    const helm = findMatchingHelmClient(context);
     if (helm === null) {
       const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
-      return failed('promote-failed', text);
+      return createTaskFailure('promote-failed', text);
     }
     return runWithHelmHistory(helm, async (history) => {
       const latest = history.at(-1);
@@ -238,10 +266,10 @@ const promoteWithHelm = async (context: Work, helmPlan: HelmPlan): Promise<TaskR
       if (
         latest !== undefined &&
         latest.number > helmPlan.revision &&
-        isOwnRevision(stable, latest) &&
+        isRevisionStartedByThisAction(stable, latest) &&
         isTargetRevisionDeployed(latest)
       )
-        return DONE;
+        return TASK_DONE;
       if (rollbackTo === undefined) return upgradeHelmRelease(context, helm, history);
       return rollBackHelmRelease(context, helm, {
         latest: latest?.number ?? 0,
@@ -257,50 +285,62 @@ const promoteWithHelm = async (context: Work, helmPlan: HelmPlan): Promise<TaskR
  * Random values and timestamps differ between renderings, so the rollout continues with the pod template that Helm
  * actually wrote.
  */
-const adoptHelmPodTemplate = (context: Work): Promise<TaskResult> =>
-  withObject(context, context.stable, (stable) => {
+const adoptHelmPodTemplate = (context: TaskContext): Promise<TaskResult> =>
+  runWithLiveObject(context, context.stable, (stable) => {
     if (stable === null || !stableRunsAnalysedImages(context, stable))
-      return failed('stable-not-updated', 'After the Helm upgrade, stable does not run the images that were analysed');
-    const template = podTemplateOf(
-      context.plan.restartsStable ? withPodAnnotation(stable, CONFIG_VERSION, context.rolloutId) : stable,
+      return createTaskFailure(
+        'stable-not-updated',
+        'After the Helm upgrade, stable does not run the images that were analysed',
+      );
+    const template = getWorkloadPodTemplate(
+      context.plan.restartsStable
+        ? withPodTemplateAnnotation(stable, CONFIG_VERSION_ANNOTATION, context.rolloutId)
+        : stable,
     );
-    const analysedTemplate = podTemplateOf({ ...stable, spec: { template: context.rollout?.target.template } });
+    const analysedTemplate = getWorkloadPodTemplate({
+      ...stable,
+      spec: { template: context.rollout?.target.template },
+    });
     const note = "Helm rendered stable's pod spec differently from the canary's, probably from `lookup` or the time";
     return {
       kind: 'done',
       template: template as Json,
-      ...(canonical(withEnvDigests(template)['spec']) !== canonical(withEnvDigests(analysedTemplate)['spec']) && {
+      ...(toCanonicalJson(withEnvValuesHashed(template)['spec']) !==
+        toCanonicalJson(withEnvValuesHashed(analysedTemplate)['spec']) && {
         note,
       }),
     };
   });
 
-export const upgradeTasks = (context: Work, helmPlan: HelmPlan): readonly Task[] => [
+export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => [
   { key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) },
   ...(context.rollout === null ? [] : [{ key: 'adopt', run: () => adoptHelmPodTemplate(context) }]),
 ];
 
-const revertHelmUpgrade = (context: Work, helmPlan: HelmPlan): Promise<TaskResult> =>
+const revertHelmUpgrade = (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> =>
   runWithOwnRevision(context, helmPlan, async (_own, stable) => {
-    if (!(Number(annotationOf(stable, HELM_REVISION)) > helmPlan.revision)) return DONE;
-    const helm = findHelm(context);
+    if (!(Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION)) > helmPlan.revision)) return TASK_DONE;
+    const helm = findMatchingHelmClient(context);
     if (helm === null)
-      return failed(
+      return createTaskFailure(
         'promote-failed',
         'Helm may have applied a part of the release, and this job has no `helm` input to roll it back',
       );
     return runWithHelmHistory(helm, async (history) => {
       const latest = history.at(-1);
       const target = history.findLast(({ number, wasLive }) => number <= helmPlan.revision && wasLive);
-      if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return DONE;
-      if (!isOwnRevision(stable, latest) || (latest.status === 'deployed' && latest.restores === target.number))
-        return DONE;
+      if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return TASK_DONE;
+      if (
+        !isRevisionStartedByThisAction(stable, latest) ||
+        (latest.status === 'deployed' && latest.restores === target.number)
+      )
+        return TASK_DONE;
       // Only objects that the upgrade itself created may be deleted, such as a new worker of the failed version.
       const createdChanges = context.plan.changes.filter(
         ({ action, when }) => action === 'create' && when !== 'before',
       );
       const shouldKeepObject = (ref: ObjectRef): boolean =>
-        !createdChanges.some((change) => refKey(change.ref) === refKey(ref));
+        !createdChanges.some((change) => toCacheKey(change.ref) === toCacheKey(ref));
       return rollBackHelmRelease(context, helm, {
         latest: latest.number,
         target: target.number,
@@ -313,7 +353,7 @@ const revertHelmUpgrade = (context: Work, helmPlan: HelmPlan): Promise<TaskResul
  * Rolls back this rollout's Helm upgrade, unless Helm has already done so. A failure becomes a note, so that stable is
  * still restored.
  */
-export const revertTask = (context: Work, helmPlan: HelmPlan): Task => ({
+export const buildHelmRevertTask = (context: TaskContext, helmPlan: HelmPlan): Task => ({
   key: 'helm-revert',
   run: async () => {
     const result = await revertHelmUpgrade(context, helmPlan);

@@ -1,15 +1,15 @@
 // Each step of an application release is a list of tasks. A task reads before it writes, so any run can safely repeat
 // it.
-import type { KubeObject, ObjectRef, Request } from '../../kube/objects/objects.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import type { ApplicationProgress, PlannedApplication } from '../../rollout/model/application.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import type { Reason, ReasonCode } from '../../rollout/model/reason.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import type { Application } from '../application.ts';
-import { objectText } from '../plan/compare.ts';
+import { formatObjectName } from '../plan/compare.ts';
 
-export interface Work {
+export interface TaskContext {
   readonly application: Application;
   readonly plan: PlannedApplication;
   readonly stable: ObjectRef;
@@ -43,65 +43,68 @@ export interface Task {
   readonly run: (elapsedMs: Ms) => Promise<TaskResult>;
 }
 
-export const DONE: TaskResult = { kind: 'done' };
+export const TASK_DONE: TaskResult = { kind: 'done' };
 
-export const failed = (code: ReasonCode, text: string): Extract<TaskResult, { kind: 'failed' }> => ({
+export const createTaskFailure = (code: ReasonCode, text: string): Extract<TaskResult, { kind: 'failed' }> => ({
   kind: 'failed',
   reason: { code, text, metric: null },
 });
 
-export const deadline = (): AbortSignal => AbortSignal.timeout(15_000);
+export const createApiTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
 
-export const keyOf = (verb: string, { kind, namespace, name }: ObjectRef): string =>
+export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
 
-export const problemResult = ({ application }: Work, ref: ObjectRef, error: CallProblem): TaskResult => {
-  const text = `${objectText(ref)}: ${application.secrets.hideValues(error.message)}`;
-  if (error.kind === 'forbidden') return failed('forbidden', text);
-  return error.kind === 'invalid' ? failed('refused-by-cluster', text) : { kind: 'unreachable', why: text };
+export const toTaskErrorResult = ({ application }: TaskContext, ref: ObjectRef, error: CallProblem): TaskResult => {
+  const text = `${formatObjectName(ref)}: ${application.secrets.hideValues(error.message)}`;
+  if (error.kind === 'forbidden') return createTaskFailure('forbidden', text);
+  return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
 };
 
-export const withObject = async (
-  context: Work,
+export const runWithLiveObject = async (
+  context: TaskContext,
   ref: ObjectRef,
   use: (live: KubeObject | null) => TaskResult | Promise<TaskResult>,
 ): Promise<TaskResult> => {
-  const result = await context.application.cluster.read(ref, deadline());
+  const result = await context.application.cluster.read(ref, createApiTimeoutSignal());
   return result.kind === 'ok' || result.kind === 'missing'
     ? use(result.kind === 'ok' ? result.value : null)
-    : problemResult(context, ref, result);
+    : toTaskErrorResult(context, ref, result);
 };
 
 const MAX_CONFLICT_RETRIES = 5;
 
-type WriteDecision = Request | TaskResult | null;
+type WriteDecision = WriteRequest | TaskResult | null;
 
 /**
  * Reads the object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
  * with a fresh read. `buildRequest` returns null if no write is needed.
  */
-export const update = (
-  context: Work,
+export const writeWithConflictRetry = (
+  context: TaskContext,
   ref: ObjectRef,
   buildRequest: (live: KubeObject | null) => WriteDecision | Promise<WriteDecision>,
   logLine: string | null = null,
   conflictCount = 0,
 ): Promise<TaskResult> =>
-  withObject(context, ref, async (live) => {
+  runWithLiveObject(context, ref, async (live) => {
     const request = await buildRequest(live);
-    if (request === null || 'kind' in request) return request ?? DONE;
+    if (request === null || 'kind' in request) return request ?? TASK_DONE;
     // Unknown fields are tolerated for Helm releases, because the plan has already validated them as strictly as Helm
     // does.
     const finalRequest = context.plan.via === 'helm' ? { ...request, isLenient: true as const } : request;
-    const result = await context.application.cluster.send(finalRequest, { dryRun: false, signal: deadline() });
+    const result = await context.application.cluster.send(finalRequest, {
+      dryRun: false,
+      signal: createApiTimeoutSignal(),
+    });
     if (result.kind === 'ok' && logLine !== null) context.log(logLine);
-    if (result.kind === 'ok' || (result.kind === 'missing' && request.verb === 'delete')) return DONE;
+    if (result.kind === 'ok' || (result.kind === 'missing' && request.verb === 'delete')) return TASK_DONE;
     if (result.kind === 'conflict' && conflictCount < MAX_CONFLICT_RETRIES)
-      return update(context, ref, buildRequest, logLine, conflictCount + 1);
-    return problemResult(context, ref, result);
+      return writeWithConflictRetry(context, ref, buildRequest, logLine, conflictCount + 1);
+    return toTaskErrorResult(context, ref, result);
   });
 
-export interface Advanced {
+export interface TaskRunResult {
   readonly progress: ApplicationProgress;
   /**
    * The result of the last task that ran. If it is `done` and tasks remain, the progress must be saved before they run.
@@ -111,12 +114,12 @@ export interface Advanced {
 }
 
 /** Runs tasks in order until one has to wait or fails, or until the progress has to be saved. */
-export const runTasks = async (
-  { application: { clock } }: Work,
+export const runTasksUntilBlocked = async (
+  { application: { clock } }: TaskContext,
   tasks: readonly Task[],
   initialProgress: ApplicationProgress,
   shouldContinue: () => boolean,
-): Promise<Advanced> => {
+): Promise<TaskRunResult> => {
   let progress = initialProgress;
   const remainingTasks = tasks.filter(({ key }) => !initialProgress.done.includes(key));
   const withTaskStarted = (key: string): ApplicationProgress => ({
@@ -126,7 +129,7 @@ export const runTasks = async (
   for (let task = remainingTasks[0]; task !== undefined && shouldContinue(); task = remainingTasks[0]) {
     const startedAt = progress.started[task.key];
     if (task.isSavedFirst && startedAt === undefined)
-      return { progress: withTaskStarted(task.key), result: DONE, left: remainingTasks };
+      return { progress: withTaskStarted(task.key), result: TASK_DONE, left: remainingTasks };
     const result = await task.run(clock.now() - (startedAt ?? clock.now()));
     if (result.kind !== 'done')
       return {
@@ -136,7 +139,7 @@ export const runTasks = async (
       };
     progress = { ...progress, done: [...progress.done, task.key], ...(result.failure && { failure: result.failure }) };
     remainingTasks.shift();
-    if (result !== DONE) return { progress, result, left: remainingTasks };
+    if (result !== TASK_DONE) return { progress, result, left: remainingTasks };
   }
-  return { progress, result: DONE, left: remainingTasks };
+  return { progress, result: TASK_DONE, left: remainingTasks };
 };

@@ -1,14 +1,19 @@
 // Builds the RBAC file, which has a ServiceAccount, its token Secret, Roles and RoleBindings.
 
-import { allPermissions, type PermissionsInput } from '../../commands/permissions.ts';
-import { fitName } from '../../kube/objects/fencing-tokens.ts';
-import { byNamespace, grantYaml, serviceAccountYaml } from '../../kube/objects/rbac.ts';
+import { listAllReleasePermissions, type PermissionsInput } from '../../commands/permissions.ts';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import {
+  formatRoleAndBindingYaml,
+  formatServiceAccountYaml,
+  groupPermissionsByNamespace,
+} from '../../kube/objects/rbac.ts';
 
-export const ACCOUNT = 'canary-rollout';
+export const CI_SERVICE_ACCOUNT = 'canary-rollout';
 
 const MAX_NAME_LENGTH = 253;
 
-export const userOf = (namespace: string): string => `system:serviceaccount:${namespace}:${ACCOUNT}`;
+export const formatServiceAccountUser = (namespace: string): string =>
+  `system:serviceaccount:${namespace}:${CI_SERVICE_ACCOUNT}`;
 
 const formatTokenSecretYaml = (
   namespace: string,
@@ -17,25 +22,33 @@ apiVersion: v1
 kind: Secret
 type: kubernetes.io/service-account-token
 metadata:
-  name: ${ACCOUNT}
+  name: ${CI_SERVICE_ACCOUNT}
   namespace: ${JSON.stringify(namespace)}
-  annotations: { kubernetes.io/service-account.name: ${ACCOUNT} }
+  annotations: { kubernetes.io/service-account.name: ${CI_SERVICE_ACCOUNT} }
 `;
 
 /**
  * All Deployments of a namespace share one ServiceAccount. Each Deployment has its own Roles, so that applying one RBAC
  * file does not overwrite another.
  */
-export const accountYaml = async (input: PermissionsInput): Promise<string> => {
+export const buildRbacFileYaml = async (input: PermissionsInput): Promise<string> => {
   const { namespace, spec } = input;
-  const { permissions, watchdog } = await allPermissions(input);
+  const { permissions, watchdog } = await listAllReleasePermissions(input);
   const buildRoleName = (roleNamespace: string): string =>
-    fitName([ACCOUNT, ...(roleNamespace === namespace ? [] : [namespace]), spec.deployment].join('-'), MAX_NAME_LENGTH);
+    truncateNameWithHash(
+      [CI_SERVICE_ACCOUNT, ...(roleNamespace === namespace ? [] : [namespace]), spec.deployment].join('-'),
+      MAX_NAME_LENGTH,
+    );
   return [
-    `# RBAC for canary releases of ${namespace}/${spec.deployment}.\n${serviceAccountYaml(ACCOUNT, namespace)}`,
+    `# RBAC for canary releases of ${namespace}/${spec.deployment}.\n${formatServiceAccountYaml(CI_SERVICE_ACCOUNT, namespace)}`,
     formatTokenSecretYaml(namespace),
-    ...byNamespace(permissions, namespace).map(([roleNamespace, rolePermissions]) =>
-      grantYaml(rolePermissions, roleNamespace, userOf(namespace), buildRoleName(roleNamespace)),
+    ...groupPermissionsByNamespace(permissions, namespace).map(([roleNamespace, rolePermissions]) =>
+      formatRoleAndBindingYaml(
+        rolePermissions,
+        roleNamespace,
+        formatServiceAccountUser(namespace),
+        buildRoleName(roleNamespace),
+      ),
     ),
     ...(watchdog === null ? [] : [watchdog]),
   ].join('---\n');

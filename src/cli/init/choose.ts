@@ -1,10 +1,10 @@
 import { isCancel, select } from '@clack/prompts';
-import { visible } from '../../report/escape.ts';
+import { revealInvisibleCharacters } from '../../report/escape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { Cli } from '../subcommand.ts';
-import { INTERRUPTED, type Stop } from './release.ts';
+import type { CliContext } from '../subcommand.ts';
+import { INTERRUPTED, type StopReason } from './release.ts';
 
-export interface Choice<Value> {
+export interface PromptChoice<Value> {
   readonly value: Value;
   readonly label: string;
   /** The CLI flags that select this choice when there is no terminal for a prompt. */
@@ -17,11 +17,11 @@ const MAX_LISTED_CHOICES = 20;
  * Returns the only choice, or prompts the user to select one. Without a terminal, several choices are an error that
  * lists the flags for each.
  */
-export const choose = async <Value>(
-  { terminal, run }: Cli,
+export const promptForChoice = async <Value>(
+  { terminal, run }: CliContext,
   noun: string,
-  choices: readonly [Choice<Value>, ...Choice<Value>[]],
-): Promise<Result<Value, Stop>> => {
+  choices: readonly [PromptChoice<Value>, ...PromptChoice<Value>[]],
+): Promise<Result<Value, StopReason>> => {
   const [first] = choices;
   if (choices.length === 1) return ok(first.value);
   if (!terminal.isInteractive) {
@@ -33,7 +33,7 @@ export const choose = async <Value>(
   }
   const selection = await select({
     message: `Which ${noun}?`,
-    options: choices.map(({ label }, index) => ({ value: index, label: visible(label) })),
+    options: choices.map(({ label }, index) => ({ value: index, label: revealInvisibleCharacters(label) })),
     maxItems: 12,
     output: process.stderr,
     signal: run.cancelled,

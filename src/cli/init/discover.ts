@@ -1,69 +1,77 @@
 // Fills in the inputs that the flags of `init` leave out, by reading the cluster. Nothing is written to the cluster.
 
 import type { PermissionsInput } from '../../commands/permissions.ts';
-import { type ConfigRead, readSpec } from '../../config/read.ts';
-import { CATALOGUE } from '../../frontend/configure.ts';
+import { type ConfigResult, parseConfigToSpec } from '../../config/read.ts';
+import { ADAPTER_CATALOG } from '../../frontend/configure.ts';
 import { readWorkspaceFile } from '../../frontend/files/workspace-file.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { type InputWithPaths, withAdaptersOfWorkload } from '../../preflight/preflight.ts';
-import { podShare, tooCoarse } from '../../rollout/model/pod-share.ts';
-import { misconfigured } from '../../rollout/model/rejection.ts';
+import { buildPreflightContext, type InputWithPaths } from '../../preflight/preflight.ts';
+import { computePodShare, findCoarseFirstWeightProblem } from '../../rollout/model/pod-share.ts';
+import { buildInvalidConfigRejection } from '../../rollout/model/rejection.ts';
 import { ALL_TRAFFIC, ok, problem, type Result } from '../../util/units.ts';
-import type { Cli } from '../subcommand.ts';
-import { choose } from './choose.ts';
-import type { Values } from './files.ts';
-import { findPrometheus, tryMetrics } from './find-metrics.ts';
-import { findRoute } from './find-route.ts';
-import { findDeployment, findRepository, withoutTag } from './find-workload.ts';
-import { preflightInput, type Stop } from './release.ts';
-import { replaceSecrets } from './secret-references.ts';
+import type { CliContext } from '../subcommand.ts';
+import { promptForChoice } from './choose.ts';
+import type { InitInputValues } from './files.ts';
+import { discoverPrometheusAddresses, probeStableMetrics } from './find-metrics.ts';
+import { discoverServiceAndRoute } from './find-route.ts';
+import { selectDeploymentToRelease, selectImageRepository, stripImageTagAndDigest } from './find-workload.ts';
+import { buildCliPreflightInput, type StopReason } from './release.ts';
+import { replaceSecretsInText } from './secret-references.ts';
 
 /** This tag replaces the commit's image tag while the configuration is validated. */
-export const NEXT_TAG = 'next';
+export const PLACEHOLDER_IMAGE_TAG = 'next';
 
 const MAX_MANIFEST_KIB = 1_024;
 
 /** Reads only the flags. An existing config file is ignored, because `init` is about to replace it. */
-export const readValues = ({ workspace }: Cli, { config: _output, ...values }: Values): ConfigRead =>
-  readSpec(
+export const parseConfigFromFlags = (
+  { workspace }: CliContext,
+  { config: _output, ...values }: InitInputValues,
+): ConfigResult =>
+  parseConfigToSpec(
     {
       inputs: { ...values, command: 'plan' },
       unknownInputs: [],
       file: null,
       workspaceFile: (path) => readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB),
     },
-    CATALOGUE,
+    ADAPTER_CATALOG,
   );
 
-export const inputOf = async (
-  cli: Cli,
-  values: Values,
+export const buildDiscoveryInput = async (
+  cli: CliContext,
+  values: InitInputValues,
   cluster: ConnectedCluster,
-): Promise<Result<InputWithPaths & PermissionsInput, Stop>> => {
-  const config = readValues(cli, values);
-  if (!('spec' in config)) return problem(misconfigured('issues' in config ? config.issues : []));
-  const input = await preflightInput(cli, config, cluster);
-  return ok({ ...input, ...(await withAdaptersOfWorkload(input)) });
+): Promise<Result<InputWithPaths & PermissionsInput, StopReason>> => {
+  const config = parseConfigFromFlags(cli, values);
+  if (!('spec' in config)) return problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
+  const input = await buildCliPreflightInput(cli, config, cluster);
+  return ok({ ...input, ...(await buildPreflightContext(input)) });
 };
 
-const printDiscoveredValue = ({ terminal }: Cli, label: string, value: string): void =>
-  terminal.err(`${`${label}:`.padEnd(12)}${replaceSecrets(value, 'labels', () => '***')}`);
+const printDiscoveredValue = ({ terminal }: CliContext, label: string, value: string): void =>
+  terminal.err(`${`${label}:`.padEnd(12)}${replaceSecretsInText(value, 'labels', () => '***')}`);
 
 const METRICS_PROVIDER_INPUTS = ['prometheus', 'scrape', 'scrape-router', 'store'];
 
-const toPresetInput = (name: string): Values => ({ metrics: `- preset: ${name}` });
+const toPresetInput = (name: string): InitInputValues => ({ metrics: `- preset: ${name}` });
 
 /**
  * The default steps start at 5%. With `route: replicas` and few pods, that weight is unreachable, so higher weights are
  * suggested.
  */
-const suggestReplicaWeights = (values: Values, pods: number): Values => {
+const suggestReplicaWeights = (values: InitInputValues, pods: number): InitInputValues => {
   const hasExplicitSteps = ['weights', 'steps', 'strategy'].some((name) => name in values);
-  if (values['route'] !== 'replicas' || hasExplicitSteps || pods === 0 || tooCoarse(ALL_TRAFFIC / 20, pods) === null)
+  if (
+    values['route'] !== 'replicas' ||
+    hasExplicitSteps ||
+    pods === 0 ||
+    findCoarseFirstWeightProblem(ALL_TRAFFIC / 20, pods) === null
+  )
     return {};
-  const minPercent = Math.floor(podShare(1, pods) / 100);
+  const minPercent = Math.floor(computePodShare(1, pods) / 100);
   return { weights: minPercent < 50 ? `${minPercent}, 50` : '50' };
 };
 
@@ -75,28 +83,28 @@ const NO_METRICS_WARNING =
  * `prometheus.io/scrape` annotation.
  */
 const discoverMetricsProviders = async (
-  cli: Cli,
-  values: Values,
+  cli: CliContext,
+  values: InitInputValues,
   cluster: ConnectedCluster,
   deployment: KubeObject,
-): Promise<readonly Values[]> => {
+): Promise<readonly InitInputValues[]> => {
   if (METRICS_PROVIDER_INPUTS.some((name) => name in values)) return [{}];
-  const addresses = await findPrometheus(cluster, values['namespace'] ?? '', cli.run.cancelled);
-  const annotations = asKind('Deployment', deployment).spec?.template.metadata?.annotations;
+  const addresses = await discoverPrometheusAddresses(cluster, values['namespace'] ?? '', cli.run.cancelled);
+  const annotations = asBuiltInKind('Deployment', deployment).spec?.template.metadata?.annotations;
   if (addresses.length === 0 && annotations?.['prometheus.io/scrape'] === 'true') return [{ scrape: 'auto' }];
   return addresses.map((prometheus) => ({ prometheus }));
 };
 
 /** Selects the metrics provider and the preset. If some providers have stable's metrics, only those are offered. */
 const withDiscoveredMetrics = async (
-  cli: Cli,
-  values: Values,
+  cli: CliContext,
+  values: InitInputValues,
   cluster: ConnectedCluster,
   deployment: KubeObject,
-): Promise<Result<Values, Stop>> => {
-  const probeProvider = async (extraValues: Values) => {
-    const input = await inputOf(cli, { ...values, ...extraValues }, cluster);
-    return input.ok ? tryMetrics(input.value) : ({ hasData: false, why: 'The metrics are invalid.' } as const);
+): Promise<Result<InitInputValues, StopReason>> => {
+  const probeProvider = async (extraValues: InitInputValues) => {
+    const input = await buildDiscoveryInput(cli, { ...values, ...extraValues }, cluster);
+    return input.ok ? probeStableMetrics(input.value) : ({ hasData: false, why: 'The metrics are invalid.' } as const);
   };
   const metrics = 'metrics' in values ? {} : toPresetInput('auto');
   const providers = await discoverMetricsProviders(cli, values, cluster, deployment);
@@ -112,10 +120,10 @@ const withDiscoveredMetrics = async (
     if (!('metrics' in values)) cli.run.log.warning(NO_METRICS_WARNING);
     return ok(values);
   }
-  const choice = await choose(cli, 'Prometheus', [first, ...others]);
+  const choice = await promptForChoice(cli, 'Prometheus', [first, ...others]);
   if (!choice.ok) return choice;
   const { provider } = choice.value;
-  const valuesWithProvider: Values = { ...values, ...provider };
+  const valuesWithProvider: InitInputValues = { ...values, ...provider };
   const name = METRICS_PROVIDER_INPUTS.find((inputName) => inputName in valuesWithProvider) ?? '';
   printDiscoveredValue(
     cli,
@@ -138,33 +146,39 @@ const withDiscoveredMetrics = async (
   return ok({ ...valuesWithProvider, ...toPresetInput(preset) });
 };
 
-const discoverImageInput = async (cli: Cli, deployment: KubeObject): Promise<Result<Values, Stop>> => {
+const discoverImageInput = async (
+  cli: CliContext,
+  deployment: KubeObject,
+): Promise<Result<InitInputValues, StopReason>> => {
   const { values } = cli.run.inputs;
   const { image } = values;
   if (image === undefined && ['manifest', 'helm', 'apply'].some((name) => name in values)) return ok({});
-  const repositories = image === undefined ? await findRepository(cli, deployment) : ok(image);
+  const repositories = image === undefined ? await selectImageRepository(cli, deployment) : ok(image);
   if (!repositories.ok) return repositories;
   const images = repositories.value
-    .replaceAll(/\$\{\{.*?\}\}/g, NEXT_TAG)
+    .replaceAll(/\$\{\{.*?\}\}/g, PLACEHOLDER_IMAGE_TAG)
     .split(/[\s,]+/)
-    .map(withoutTag);
+    .map(stripImageTagAndDigest);
   printDiscoveredValue(cli, 'Image', images.join(', '));
-  return ok({ image: images.map((repository) => `${repository}:${NEXT_TAG}`).join(',') });
+  return ok({ image: images.map((repository) => `${repository}:${PLACEHOLDER_IMAGE_TAG}`).join(',') });
 };
 
 /** Returns all inputs of the release, from the flags and from the cluster. */
-export const discover = async (cli: Cli, cluster: ConnectedCluster): Promise<Result<Values, Stop>> => {
-  const deployment = await findDeployment(cli, cluster);
+export const discoverReleaseInputs = async (
+  cli: CliContext,
+  cluster: ConnectedCluster,
+): Promise<Result<InitInputValues, StopReason>> => {
+  const deployment = await selectDeploymentToRelease(cli, cluster);
   if (!deployment.ok) return deployment;
   const { name, namespace = cluster.defaultNamespace } = deployment.value.metadata;
   printDiscoveredValue(cli, 'Deployment', `${namespace}/${name}`);
   const image = await discoverImageInput(cli, deployment.value);
   if (!image.ok) return image;
-  const targetValues: Values = { ...cli.run.inputs.values, deployment: name, namespace, ...image.value };
+  const targetValues: InitInputValues = { ...cli.run.inputs.values, deployment: name, namespace, ...image.value };
   // `metrics` is left out of route discovery, because it fails validation until a metrics provider is found.
   const { metrics: _metrics, ...withoutMetrics } = targetValues;
-  const input = await inputOf(cli, withoutMetrics, cluster);
-  const route = input.ok ? await findRoute(cli, input.value) : input;
+  const input = await buildDiscoveryInput(cli, withoutMetrics, cluster);
+  const route = input.ok ? await discoverServiceAndRoute(cli, input.value) : input;
   if (!route.ok) return route;
   const { service, isServiceNeeded, routes } = route.value;
   printDiscoveredValue(cli, 'Service', service ?? 'none');
@@ -176,7 +190,7 @@ export const discover = async (cli: Cli, cluster: ConnectedCluster): Promise<Res
   };
   const values = {
     ...valuesWithRoute,
-    ...suggestReplicaWeights(valuesWithRoute, asKind('Deployment', deployment.value).spec?.replicas ?? 1),
+    ...suggestReplicaWeights(valuesWithRoute, asBuiltInKind('Deployment', deployment.value).spec?.replicas ?? 1),
   };
   return cli.options['withoutMetrics'] === true
     ? ok(values)

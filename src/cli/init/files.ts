@@ -3,19 +3,19 @@
 import { parse } from 'yaml';
 import type { ConfigFile } from '../../config/file.ts';
 import { INPUTS } from '../../config/inputs/inputs.ts';
-import { holdsCredentials } from '../../config/providers/prometheus-address.ts';
-import { CONFIG_PATH, yamlOf } from '../../migrate/print/check.ts';
-import { CHECKOUT } from '../../migrate/print/files.ts';
-import { expression } from '../../migrate/row.ts';
+import { hasUrlCredentials } from '../../config/providers/prometheus-address.ts';
+import { formatConfigAsYaml, GENERATED_CONFIG_PATH } from '../../migrate/print/check.ts';
+import { CHECKOUT_ACTION_REF } from '../../migrate/print/files.ts';
+import { toActionsExpression } from '../../migrate/row.ts';
 
-export type Values = Readonly<Record<string, string>>;
+export type InitInputValues = Readonly<Record<string, string>>;
 
-export const DEFAULT_ACTION = 'OWNER/canary-rollout@v1';
+export const DEFAULT_ACTION_REF = 'OWNER/canary-rollout@v1';
 
 /** These inputs describe the CLI invocation instead of the release, so `init` does not write them to files. */
 const INVOCATION_ONLY_INPUTS = ['command', 'kubeconfig', 'context', 'config', 'github-token'];
 
-export const isWritten = (name: string): boolean => !INVOCATION_ONLY_INPUTS.includes(name);
+export const isInputWrittenToFiles = (name: string): boolean => !INVOCATION_ONLY_INPUTS.includes(name);
 
 /** A GitHub repository secret that replaces a credential in a flag's value. */
 export interface SecretReference {
@@ -27,10 +27,10 @@ export interface SecretReference {
 
 const LEADING_INPUTS = ['deployment', 'service', 'route', 'weights', 'interval', 'prometheus', 'metrics'];
 
-const listInputsToWrite = (values: Values): typeof INPUTS => {
+const listInputsToWrite = (values: InitInputValues): typeof INPUTS => {
   const getSortRank = (name: string): number =>
     LEADING_INPUTS.includes(name) ? LEADING_INPUTS.indexOf(name) : LEADING_INPUTS.length;
-  return INPUTS.filter(({ name }) => name in values && isWritten(name)).sort(
+  return INPUTS.filter(({ name }) => name in values && isInputWrittenToFiles(name)).sort(
     (a, b) => getSortRank(a.name) - getSortRank(b.name),
   );
 };
@@ -39,38 +39,38 @@ const listInputsToWrite = (values: Values): typeof INPUTS => {
  * The image and secrets go into the workflow instead of the config file. The image changes with each commit, and only a
  * workflow can read secrets.
  */
-const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], values: Values): boolean => {
+const belongsInConfigFile = ({ name, inConfigFile }: (typeof INPUTS)[number], values: InitInputValues): boolean => {
   const text = values[name] ?? '';
-  const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && holdsCredentials(text));
+  const hasSecret = /\$\{\{\s*secrets\./.test(text) || (name === 'prometheus' && hasUrlCredentials(text));
   return inConfigFile && name !== 'image' && !hasSecret;
 };
 
 /** Parsing YAML values cannot fail here, because the flags have already been validated. */
-export const configFile = (values: Values): ConfigFile => {
+export const buildInitConfigFile = (values: InitInputValues): ConfigFile => {
   const entries = listInputsToWrite(values)
     .filter((input) => belongsInConfigFile(input, values))
     .map(({ name, type }) => {
       const text = values[name] ?? '';
       return [name, type === 'yaml' || type === 'boolean' || /^[1-9]\d*$/.test(text) ? parse(text) : text];
     });
-  return { path: values['config'] ?? CONFIG_PATH, text: yamlOf(Object.fromEntries(entries)) };
+  return { path: values['config'] ?? GENERATED_CONFIG_PATH, text: formatConfigAsYaml(Object.fromEntries(entries)) };
 };
 
 const toRepositorySecretName = (name: string): string => name.toUpperCase().replaceAll('-', '_');
 
 /** Lists the repository secrets for the secret inputs that the workflow sets, apart from KUBECONFIG. */
-export const secretsOf = (values: Values): readonly string[] =>
+export const listRepositorySecretNames = (values: InitInputValues): readonly string[] =>
   listInputsToWrite(values)
     .filter(({ secret }) => secret)
     .map(({ name }) => toRepositorySecretName(name));
 
 /** Lists the inputs that go into the workflow instead of the config file. A CLI command needs them as flags. */
-export const workflowInputs = (values: Values): readonly string[] =>
+export const listWorkflowOnlyInputs = (values: InitInputValues): readonly string[] =>
   listInputsToWrite(values)
     .filter((input) => !belongsInConfigFile(input, values) && !input.secret && input.name !== 'namespace')
     .map(({ name }) => name);
 
-export interface WorkflowOptions {
+export interface InitWorkflowOptions {
   readonly action: string;
   readonly branch: string;
   readonly references: readonly SecretReference[];
@@ -85,11 +85,13 @@ const indentStepMapping = (text: string): string => text.replace(/^(?=.)/gm, ' '
 const renderHelmSecretsEnv = (references: readonly SecretReference[]): string => {
   const variables = references
     .filter(({ input }) => input === 'helm')
-    .map(({ name }) => [name, expression(`secrets.${name}`)]);
-  return variables.length === 0 ? '' : `        env:\n${indentStepMapping(yamlOf(Object.fromEntries(variables)))}`;
+    .map(({ name }) => [name, toActionsExpression(`secrets.${name}`)]);
+  return variables.length === 0
+    ? ''
+    : `        env:\n${indentStepMapping(formatConfigAsYaml(Object.fromEntries(variables)))}`;
 };
 
-const listExtraPermissions = (values: Values): readonly string[] => [
+const listExtraPermissions = (values: InitInputValues): readonly string[] => [
   ...(Object.keys(values).some((name) => name.endsWith('-login'))
     ? ['  id-token: write # cloud authentication\n']
     : []),
@@ -97,15 +99,21 @@ const listExtraPermissions = (values: Values): readonly string[] => [
   ...(values['deployment-record'] === 'true' ? ['  deployments: write # deployment records\n'] : []),
 ];
 
-export const workflowFile = (values: Values, { action, branch, references }: WorkflowOptions): ConfigFile => {
+export const buildInitWorkflowFile = (
+  values: InitInputValues,
+  { action, branch, references }: InitWorkflowOptions,
+): ConfigFile => {
   const { deployment, config } = values;
   const inputs = listInputsToWrite(values)
     .filter((input) => !belongsInConfigFile(input, values))
-    .map(({ name, secret }) => [name, secret ? expression(`secrets.${toRepositorySecretName(name)}`) : values[name]]);
+    .map(({ name, secret }) => [
+      name,
+      secret ? toActionsExpression(`secrets.${toRepositorySecretName(name)}`) : values[name],
+    ]);
   const stepInputs = {
     ...Object.fromEntries(inputs),
-    ...(config !== undefined && config !== CONFIG_PATH && { config }),
-    kubeconfig: expression('secrets.KUBECONFIG'),
+    ...(config !== undefined && config !== GENERATED_CONFIG_PATH && { config }),
+    kubeconfig: toActionsExpression('secrets.KUBECONFIG'),
   };
   const text = `name: release ${deployment}
 on:
@@ -128,15 +136,15 @@ jobs:
     # needs: build # your job that pushes the image
     runs-on: ubuntu-latest
     steps:
-      - uses: ${CHECKOUT}
+      - uses: ${CHECKOUT_ACTION_REF}
         with:
           persist-credentials: false
       - uses: ${action}
 ${renderHelmSecretsEnv(references)}        with:
-${indentStepMapping(yamlOf(stepInputs))}`;
+${indentStepMapping(formatConfigAsYaml(stepInputs))}`;
   return { path: `.github/workflows/release-${deployment}.yml`, text };
 };
 
 /** The RBAC file goes next to the config file, by default at `.github/canary-rbac.yml`. */
-export const rbacPath = (values: Values): string =>
-  (values['config'] ?? CONFIG_PATH).replace(/(\.ya?ml)?$/, '-rbac.yml');
+export const getRbacFilePath = (values: InitInputValues): string =>
+  (values['config'] ?? GENERATED_CONFIG_PATH).replace(/(\.ya?ml)?$/, '-rbac.yml');

@@ -1,14 +1,14 @@
 // Finds a Prometheus that has stable's request metrics, and the preset that matches them.
 import { hasErrors } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { type KubeObject, listRef, SERVICE } from '../../kube/objects/objects.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { createListRef, type KubeObject, SERVICE } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { discoverTarget } from '../../preflight/needed-permissions.ts';
 import type { InputWithPaths } from '../../preflight/preflight.ts';
-import { checkMetrics } from '../../preflight/validate-metrics.ts';
-import { requestOf } from '../../preflight/workload-request.ts';
+import { validateMetrics } from '../../preflight/validate-metrics.ts';
+import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { PRESET_NAMES } from '../../providers/presets/index.ts';
-import { mergeCaches, readAll } from '../../rollout/reconciler/observe.ts';
+import { mergeCaches, readObjectsIntoCache } from '../../rollout/reconciler/observe.ts';
 
 /** These namespaces are searched for Prometheus if Services cannot be listed cluster-wide. */
 const COMMON_PROMETHEUS_NAMESPACES = ['monitoring', 'prometheus', 'observability', 'istio-system'];
@@ -20,7 +20,7 @@ const AUXILIARY_SERVICE_PATTERN =
 
 const toPrometheusAddress = (service: KubeObject): string | null => {
   const { name, namespace } = service.metadata;
-  const ports = asKind('Service', service).spec?.ports ?? [];
+  const ports = asBuiltInKind('Service', service).spec?.ports ?? [];
   const port =
     ports.find((servicePort) => servicePort.port === 9090 || String(servicePort.targetPort) === '9090') ??
     ports.find((servicePort) => /^(http-)?web$/.test(servicePort.name ?? ''));
@@ -31,13 +31,14 @@ const toPrometheusAddress = (service: KubeObject): string | null => {
   return isServer && port !== undefined ? `service://${namespace}/${name}:${port.port}` : null;
 };
 
-const isHeadlessService = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
+const isHeadlessService = (service: KubeObject): boolean =>
+  asBuiltInKind('Service', service).spec?.clusterIP === 'None';
 
 /**
  * Recognises Prometheus Services by name and port. A headless Service, such as `prometheus-operated`, is used only if
  * its namespace has no other Prometheus Service.
  */
-export const prometheusAddresses = (services: readonly KubeObject[]): readonly string[] => {
+export const listPrometheusAddresses = (services: readonly KubeObject[]): readonly string[] => {
   const servers = services.filter((service) => toPrometheusAddress(service) !== null);
   const hasRegularServiceInNamespace = ({ metadata }: KubeObject): boolean =>
     servers.some((service) => service.metadata.namespace === metadata.namespace && !isHeadlessService(service));
@@ -46,36 +47,40 @@ export const prometheusAddresses = (services: readonly KubeObject[]): readonly s
     .flatMap((service) => toPrometheusAddress(service) ?? []);
 };
 
-export const findPrometheus = async (
+export const discoverPrometheusAddresses = async (
   cluster: Cluster,
   namespace: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
-  const clusterWideList = await cluster.list(listRef(SERVICE, ''), signal);
+  const clusterWideList = await cluster.list(createListRef(SERVICE, ''), signal);
   const lists =
     clusterWideList.kind === 'ok'
       ? [clusterWideList]
       : await Promise.all(
           [...new Set([namespace, ...COMMON_PROMETHEUS_NAMESPACES])].map((candidateNamespace) =>
-            cluster.list(listRef(SERVICE, candidateNamespace), signal),
+            cluster.list(createListRef(SERVICE, candidateNamespace), signal),
           ),
         );
-  return prometheusAddresses(lists.flatMap((list) => (list.kind === 'ok' ? list.value : [])));
+  return listPrometheusAddresses(lists.flatMap((list) => (list.kind === 'ok' ? list.value : [])));
 };
 
-export type Analysis =
+export type MetricsProbeResult =
   /** `preset` is the preset that `preset: auto` named the metrics after, or null if they are not named after one. */
   { readonly hasData: true; readonly preset: string | null } | { readonly hasData: false; readonly why: string };
 
 /** Runs the pre-flight metrics check once, without waiting for new scrapes. */
-export const tryMetrics = async (input: InputWithPaths): Promise<Analysis> => {
+export const probeStableMetrics = async (input: InputWithPaths): Promise<MetricsProbeResult> => {
   const { cluster, workload, spec, source, presets, now, signal } = input;
-  const { target, chosen, seen } = await discoverTarget(input, requestOf(input));
+  const { target, chosen, seen } = await discoverTarget(input, buildWorkloadRequest(input));
   if (target === null || chosen === null) return { hasData: false, why: 'The Deployment cannot be released as it is.' };
-  const readResult = await readAll(cluster, [...chosen.router.reads(target), ...workload.reads(target, true)], signal);
+  const readResult = await readObjectsIntoCache(
+    cluster,
+    [...chosen.router.reads(target), ...workload.reads(target, true)],
+    signal,
+  );
   if (readResult.kind === 'failed') return { hasData: false, why: `Cannot read ${readResult.what}.` };
   const cache = mergeCaches(seen, readResult.seen);
-  const { metrics, findings } = await checkMetrics({ spec, source, presets, workload, now, signal }, target, cache);
+  const { metrics, findings } = await validateMetrics({ spec, source, presets, workload, now, signal }, target, cache);
   if (hasErrors(findings))
     return { hasData: false, why: findings.find(({ severity }) => severity === 'error')?.message ?? '' };
   const [name = ''] = metrics[0]?.name.split(':') ?? [];

@@ -1,17 +1,17 @@
 // Finds the Service and the route with the pre-flight discovery, and prompts the user if there are several.
-import { listRef, type ObjectCache } from '../../kube/objects/objects.ts';
-import { routeOf, withInferredService } from '../../preflight/choose-route.ts';
+import { createListRef, type ObjectCache } from '../../kube/objects/objects.ts';
+import { chooseRouteForWorkload, withInferredService } from '../../preflight/choose-route.ts';
 import type { InputWithPaths } from '../../preflight/preflight.ts';
-import { requestOf } from '../../preflight/workload-request.ts';
-import { refused } from '../../rollout/model/rejection.ts';
-import { readAll } from '../../rollout/reconciler/observe.ts';
-import { problemFinding } from '../../rules/cluster/api-errors.ts';
+import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
+import { buildRejectionFromFindings } from '../../rollout/model/rejection.ts';
+import { readObjectsIntoCache } from '../../rollout/reconciler/observe.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { Cli } from '../subcommand.ts';
-import { type Choice, choose } from './choose.ts';
-import type { Stop } from './release.ts';
+import type { CliContext } from '../subcommand.ts';
+import { type PromptChoice, promptForChoice } from './choose.ts';
+import type { StopReason } from './release.ts';
 
-export interface FoundRoute {
+export interface DiscoveredRoute {
   /** The name of stable's Service. Null if no Service selects the pods. */
   readonly service: string | null;
   /** True if the `service` input must be set, because several Services select the pods. */
@@ -21,27 +21,30 @@ export interface FoundRoute {
 }
 
 const selectStableService = async (
-  cli: Cli,
+  cli: CliContext,
   input: InputWithPaths,
   cache: ObjectCache,
-): Promise<Result<string | null, Stop>> => {
-  const request = await withInferredService(input, requestOf(input), cache);
+): Promise<Result<string | null, StopReason>> => {
+  const request = await withInferredService(input, buildWorkloadRequest(input), cache);
   if (request.service !== null) return ok(request.service);
   const [first, ...others] = input.workload
     .services(cache, request)
     .map((value) => ({ value, label: value, flags: `--service ${value}` }));
-  return first === undefined ? ok(null) : choose(cli, 'Service', [first, ...others]);
+  return first === undefined ? ok(null) : promptForChoice(cli, 'Service', [first, ...others]);
 };
 
 /**
  * Lists each route to the Service as a choice. Several routes of one router can also be used together, and such groups
  * come first.
  */
-const listRouteChoices = async (input: InputWithPaths, name: string): Promise<readonly Choice<readonly string[]>[]> => {
+const listRouteChoices = async (
+  input: InputWithPaths,
+  name: string,
+): Promise<readonly PromptChoice<readonly string[]>[]> => {
   const { cluster, namespace, paths, signal } = input;
   const routesByKind = await Promise.all(
     paths.map(async ({ type, word, router, splits }) => {
-      const listResult = word === null ? null : await cluster.list(listRef(type, namespace), signal);
+      const listResult = word === null ? null : await cluster.list(createListRef(type, namespace), signal);
       const routes =
         listResult?.kind === 'ok' ? listResult.value.filter((route) => splits(route, { namespace, name })) : [];
       return routes.map(({ metadata }) => ({ router, route: `${word}/${metadata.name}` }));
@@ -57,19 +60,24 @@ const listRouteChoices = async (input: InputWithPaths, name: string): Promise<re
   }));
 };
 
-export const findRoute = async (cli: Cli, input: InputWithPaths): Promise<Result<FoundRoute, Stop>> => {
+export const discoverServiceAndRoute = async (
+  cli: CliContext,
+  input: InputWithPaths,
+): Promise<Result<DiscoveredRoute, StopReason>> => {
   const { cluster, workload, spec, signal } = input;
-  const readResult = await readAll(cluster, workload.discoveryReads(requestOf(input)), signal);
+  const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(buildWorkloadRequest(input)), signal);
   if (readResult.kind === 'failed')
-    return problem(refused([problemFinding(readResult.problem, readResult.what, cluster.server)], null));
+    return problem(
+      buildRejectionFromFindings([toApiErrorFinding(readResult.problem, readResult.what, cluster.server)], null),
+    );
   const service = await selectStableService(cli, input, readResult.seen);
   if (!service.ok) return service;
-  const request = { ...requestOf(input), service: service.value };
+  const request = { ...buildWorkloadRequest(input), service: service.value };
   const serviceInfo = {
     service: service.value,
     isServiceNeeded: workload.services(readResult.seen, request).length > 1,
   };
-  const routeResult = await routeOf(input, service.value, request, readResult.seen);
+  const routeResult = await chooseRouteForWorkload(input, service.value, request, readResult.seen);
   if (routeResult.ok) {
     const routes = routeResult.value.routes.map(({ namespace, name }, index) =>
       [routeResult.value.words[index], ...(namespace === input.namespace ? [] : [namespace]), name].join('/'),
@@ -90,7 +98,7 @@ export const findRoute = async (cli: Cli, input: InputWithPaths): Promise<Result
     return ok({ ...serviceInfo, routes: [route] });
   }
   const [first, ...others] = rule === 'route-ambiguous' ? await listRouteChoices(input, service.value ?? '') : [];
-  if (first === undefined) return problem(refused([routeResult.problem], null));
-  const routes = await choose(cli, 'route', [first, ...others]);
+  if (first === undefined) return problem(buildRejectionFromFindings([routeResult.problem], null));
+  const routes = await promptForChoice(cli, 'route', [first, ...others]);
   return routes.ok ? ok({ ...serviceInfo, routes: routes.value }) : routes;
 };

@@ -1,5 +1,5 @@
 // Finds the parts of a flag's value that are, or look like, credentials.
-import { assignedIn, credentialsIn, isCredentialName } from '../../config/text/credentials.ts';
+import { findAssignedCredentials, findCredentialsInText, isCredentialName } from '../../config/text/credentials.ts';
 
 /** The position of a secret in a text, from `start` up to but not including `end`. */
 export interface SecretSpan {
@@ -35,9 +35,9 @@ export const isSecretName = (name: string): boolean => {
  * This character replaces each character of a variable, in inputs that expand variables. In other inputs `$name` is
  * ordinary text.
  */
-export const VARIABLE_MARK = '\uFFFC';
+export const VARIABLE_PLACEHOLDER_CHAR = '\uFFFC';
 
-const PLACEHOLDER = String.raw`(?:${VARIABLE_MARK}|\$?\{\{[^}]*\}\})`;
+const PLACEHOLDER = String.raw`(?:${VARIABLE_PLACEHOLDER_CHAR}|\$?\{\{[^}]*\}\})`;
 const NON_SECRET_VALUE_PATTERN = new RegExp(
   String.raw`^(?:|true|false|null|(?:[\w.-]*:)?${PLACEHOLDER}(?::?${PLACEHOLDER})*)$`,
 );
@@ -46,7 +46,7 @@ const NON_SECRET_VALUE_PATTERN = new RegExp(
  * True for an empty value, a boolean, `null`, or a value that has only variables or expressions after an optional
  * `user:`.
  */
-export const isHarmless = (value: string): boolean => NON_SECRET_VALUE_PATTERN.test(value);
+export const isNonSecretValue = (value: string): boolean => NON_SECRET_VALUE_PATTERN.test(value);
 
 /**
  * Matches the credentials in a URL. A password may contain `@` and `/`. A port with a path, and an image digest, are
@@ -80,12 +80,12 @@ const matchSecretSpans = (pattern: RegExp, text: string, isSecret: (name: string
   [...text.matchAll(pattern)].flatMap(({ groups = {}, indices }) => {
     const { name, value = '' } = groups;
     const [start, end] = indices?.groups?.['value'] ?? [0, 0];
-    if ((name !== undefined && !isSecret(name)) || isHarmless(value)) return [];
+    if ((name !== undefined && !isSecret(name)) || isNonSecretValue(value)) return [];
     return [{ start, end, label: name ?? 'credentials' }];
   });
 
 /** Sorts the secret spans by position, and merges those that overlap. */
-export const mergeSpans = (spans: readonly SecretSpan[]): readonly SecretSpan[] => {
+export const mergeOverlappingSpans = (spans: readonly SecretSpan[]): readonly SecretSpan[] => {
   const mergedSpans: SecretSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.start - b.start)) {
     const last = mergedSpans.at(-1);
@@ -111,25 +111,25 @@ const withMaskedValues = (
   const overlapsKnownSpan = ({ start, end }: SecretSpan): boolean =>
     spans.some((span) => start < span.end && span.start < end);
   const extraSpans = maskedValues.flatMap((value) => {
-    const occurrences = isHarmless(value) ? [] : findSubstringSpans(text, value);
+    const occurrences = isNonSecretValue(value) ? [] : findSubstringSpans(text, value);
     return occurrences.some(overlapsKnownSpan) ? [] : occurrences;
   });
-  return mergeSpans([...spans, ...extraSpans]);
+  return mergeOverlappingSpans([...spans, ...extraSpans]);
 };
 
 /**
  * Selects how a text is searched for secrets. With `labels`, `name=value` is a label or an image, not a secret. With
  * `url`, the config file's stricter check of parameter names applies.
  */
-export type Syntax = 'text' | 'labels' | 'url';
+export type SecretSyntax = 'text' | 'labels' | 'url';
 
-export const findSecrets = (text: string, syntax: Syntax): readonly SecretSpan[] => {
+export const findSecretSpans = (text: string, syntax: SecretSyntax): readonly SecretSpan[] => {
   if (syntax === 'url') {
     const urlSpans = [
       ...matchSecretSpans(URL_INPUT_USER_INFO, text, () => true),
       ...matchSecretSpans(URL_INPUT_PARAMETER, text, isCredentialName),
     ];
-    return withMaskedValues(text, urlSpans, credentialsIn(text));
+    return withMaskedValues(text, urlSpans, findCredentialsInText(text));
   }
   const spans = [
     ...matchSecretSpans(EMBEDDED_URL_USER_INFO, text, () => true),
@@ -137,7 +137,7 @@ export const findSecrets = (text: string, syntax: Syntax): readonly SecretSpan[]
     ...matchSecretSpans(QUOTED_FIELD, text, isSecretName),
     ...matchSecretSpans(BARE_FIELD, text, isSecretName),
   ];
-  if (syntax === 'labels') return withMaskedValues(text, spans, credentialsIn(text));
+  if (syntax === 'labels') return withMaskedValues(text, spans, findCredentialsInText(text));
   spans.push(...matchSecretSpans(ASSIGNMENT, text, isSecretName));
-  return withMaskedValues(text, spans, [...credentialsIn(text), ...assignedIn(text)]);
+  return withMaskedValues(text, spans, [...findCredentialsInText(text), ...findAssignedCredentials(text)]);
 };

@@ -1,6 +1,13 @@
 // Replaces the secrets in the `helm` command line with variables, and leaves all other arguments as they were typed.
-import { randomIn } from '../../config/text/credentials.ts';
-import { findSecrets, isHarmless, isSecretName, mergeSpans, type SecretSpan, VARIABLE_MARK } from './find-secrets.ts';
+import { findRandomLookingStrings } from '../../config/text/credentials.ts';
+import {
+  findSecretSpans,
+  isNonSecretValue,
+  isSecretName,
+  mergeOverlappingSpans,
+  type SecretSpan,
+  VARIABLE_PLACEHOLDER_CHAR,
+} from './find-secrets.ts';
 
 /** One character of a shell word without its quoting, or a whole variable. */
 interface ShellToken {
@@ -37,7 +44,7 @@ const tokenizeShellWord = (word: string): readonly ShellToken[] =>
  * may be a secret.
  */
 const maskVariableToken = ({ text, isVariable }: ShellToken): string =>
-  isVariable && !text.includes(':-') ? VARIABLE_MARK.repeat(text.length) : text;
+  isVariable && !text.includes(':-') ? VARIABLE_PLACEHOLDER_CHAR.repeat(text.length) : text;
 
 /**
  * Inside double quotes, variables are still expanded, and only dollar signs, backticks, quotes and backslashes need
@@ -65,7 +72,7 @@ const isSecretHelmValue = (path: string, value: string): boolean => {
   );
 };
 
-const isRandomLookingValue = (value: string): boolean => randomIn(value).join('') === value;
+const isRandomLookingValue = (value: string): boolean => findRandomLookingStrings(value).join('') === value;
 
 /**
  * Helm ends a `--set` value at a comma, unless a backslash or braces protect it. Source: helm.sh/helm/v3,
@@ -79,9 +86,11 @@ const findSecretsInSetPairs = (flag: string, text: string): readonly SecretSpan[
     ({ groups = {}, indices }) => {
       const { path = '', value = '' } = groups;
       const [start, end] = indices?.groups?.['value'] ?? [0, 0];
-      if (isHarmless(value)) return [];
+      if (isNonSecretValue(value)) return [];
       if (isSecretHelmValue(path, value)) return [{ start, end, label: path }];
-      return findSecrets(value, 'text').map((span) => offsetSpan({ ...span, label: `${path} ${span.label}` }, start));
+      return findSecretSpans(value, 'text').map((span) =>
+        offsetSpan({ ...span, label: `${path} ${span.label}` }, start),
+      );
     },
   );
 
@@ -93,17 +102,17 @@ const offsetSpan = (span: SecretSpan, offset: number): SecretSpan => ({
 
 const findSecretsInFlagValue = (flag: string, value: string): readonly SecretSpan[] => {
   if (/^--set(?:-string|-json|-literal)?$/.test(flag)) return findSecretsInSetPairs(flag, value);
-  if (flag === '--set-file' || isHarmless(value)) return [];
+  if (flag === '--set-file' || isNonSecretValue(value)) return [];
   if (flag === '--password' || flag === '--kube-token') return [{ start: 0, end: value.length, label: flag.slice(2) }];
-  return findSecrets(value, 'text');
+  return findSecretSpans(value, 'text');
 };
 
 /** A flag's value either follows its `=`, or is the next shell word. */
 const findSecretsInShellWord = (word: string, previousWord: string): readonly SecretSpan[] => {
   const [prefix = '', flag] = /^(--[\w-]+)=/.exec(word) ?? [];
   if (flag === undefined || previousWord === '--password')
-    return mergeSpans(findSecretsInFlagValue(previousWord, word));
-  return mergeSpans(
+    return mergeOverlappingSpans(findSecretsInFlagValue(previousWord, word));
+  return mergeOverlappingSpans(
     findSecretsInFlagValue(flag, word.slice(prefix.length)).map((span) => offsetSpan(span, prefix.length)),
   );
 };

@@ -5,23 +5,31 @@ import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { Option } from 'commander';
 import type { ConfigFile } from '../../config/file.ts';
-import { pathProblem } from '../../config/text/path.ts';
-import { CONFIG_PATH } from '../../migrate/print/check.ts';
-import { expression } from '../../migrate/row.ts';
-import { errorText } from '../../util/format.ts';
+import { findWorkspacePathProblem } from '../../config/text/path.ts';
+import { GENERATED_CONFIG_PATH } from '../../migrate/print/check.ts';
+import { toActionsExpression } from '../../migrate/row.ts';
+import { getErrorMessage } from '../../util/format.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { EXIT } from '../exit-codes.ts';
-import type { Cli, Subcommand } from '../subcommand.ts';
-import { accountYaml, userOf } from './account.ts';
-import { discover, inputOf, NEXT_TAG, readValues } from './discover.ts';
-import { configFile, DEFAULT_ACTION, rbacPath, secretsOf, type Values, workflowFile, workflowInputs } from './files.ts';
-import { tokenCommand } from './kubeconfig.ts';
-import { INTERRUPTED, reachCluster, type Stop, stopped } from './release.ts';
-import { type Referenced, referenceSecrets } from './secret-references.ts';
+import { EXIT_CODES } from '../exit-codes.ts';
+import type { CliContext, Subcommand } from '../subcommand.ts';
+import { buildRbacFileYaml, formatServiceAccountUser } from './account.ts';
+import { buildDiscoveryInput, discoverReleaseInputs, PLACEHOLDER_IMAGE_TAG, parseConfigFromFlags } from './discover.ts';
+import {
+  buildInitConfigFile,
+  buildInitWorkflowFile,
+  DEFAULT_ACTION_REF,
+  getRbacFilePath,
+  type InitInputValues,
+  listRepositorySecretNames,
+  listWorkflowOnlyInputs,
+} from './files.ts';
+import { formatGetTokenCommand } from './kubeconfig.ts';
+import { connectAndProbeCluster, INTERRUPTED, reportStopReason, type StopReason } from './release.ts';
+import { type InputsWithSecretReferences, replaceSecretsWithReferences } from './secret-references.ts';
 
 const ACTION_REF_PATTERN = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 
-const getActionRef = ({ options }: Cli): string => String(options['action'] ?? DEFAULT_ACTION);
+const getActionRef = ({ options }: CliContext): string => String(options['action'] ?? DEFAULT_ACTION_REF);
 
 /**
  * Returns the default branch of the remote `origin`. Without one, returns the current branch if it is `main`, `master`
@@ -39,7 +47,7 @@ const readDefaultGitBranch = (workspace: string): string => {
   return branches[0] ?? 'main';
 };
 
-const findOverwriteError = ({ workspace, options }: Cli, paths: readonly string[]): string | null => {
+const findOverwriteError = ({ workspace, options }: CliContext, paths: readonly string[]): string | null => {
   const existingPaths = paths.filter(
     (path) => lstatSync(join(workspace, path), { throwIfNoEntry: false }) !== undefined,
   );
@@ -47,36 +55,43 @@ const findOverwriteError = ({ workspace, options }: Cli, paths: readonly string[
   return `${existingPaths.join(', ')} already ${existingPaths.length === 1 ? 'exists' : 'exist'}. Add --force to overwrite. For another Deployment, add --config .github/canary/NAME.yml`;
 };
 
-const validateInitFlags = (cli: Cli): string | null => {
+const validateInitFlags = (cli: CliContext): string | null => {
   const { values } = cli.run.inputs;
-  const { config = CONFIG_PATH } = values;
+  const { config = GENERATED_CONFIG_PATH } = values;
   if (!ACTION_REF_PATTERN.test(getActionRef(cli))) return '--action must look like my-org/canary-rollout@v1';
   if (cli.options['withoutMetrics'] === true && 'metrics' in values)
     return '--without-metrics cannot be combined with --metrics. Remove one of them';
-  const pathError = pathProblem(config);
-  return pathError === null ? findOverwriteError(cli, [config, rbacPath(values)]) : `--config: ${pathError}`;
+  const pathError = findWorkspacePathProblem(config);
+  return pathError === null ? findOverwriteError(cli, [config, getRbacFilePath(values)]) : `--config: ${pathError}`;
 };
 
 const generateInitFiles = async (
-  cli: Cli,
-): Promise<Result<Referenced & { readonly files: readonly ConfigFile[] }, Stop>> => {
+  cli: CliContext,
+): Promise<Result<InputsWithSecretReferences & { readonly files: readonly ConfigFile[] }, StopReason>> => {
   const flagError = validateInitFlags(cli);
   if (flagError !== null) return problem(flagError);
-  const cluster = await reachCluster(cli, readValues(cli, cli.run.inputs.values).settings);
+  const cluster = await connectAndProbeCluster(cli, parseConfigFromFlags(cli, cli.run.inputs.values).settings);
   if (!cluster.ok) return cluster;
-  const discoveredValues = await discover(cli, cluster.value);
+  const discoveredValues = await discoverReleaseInputs(cli, cluster.value);
   if (!discoveredValues.ok) return discoveredValues;
-  const input = await inputOf(cli, discoveredValues.value, cluster.value);
+  const input = await buildDiscoveryInput(cli, discoveredValues.value, cluster.value);
   if (!input.ok) return input;
-  const safeInputs = referenceSecrets(discoveredValues.value);
+  const safeInputs = replaceSecretsWithReferences(discoveredValues.value);
   if (!safeInputs.ok) return safeInputs;
   const { values, references } = safeInputs.value;
-  const image = values['image']?.replaceAll(new RegExp(`:${NEXT_TAG}(?=,|$)`, 'g'), `:${expression('github.sha')}`);
-  const workflow = workflowFile(
+  const image = values['image']?.replaceAll(
+    new RegExp(`:${PLACEHOLDER_IMAGE_TAG}(?=,|$)`, 'g'),
+    `:${toActionsExpression('github.sha')}`,
+  );
+  const workflow = buildInitWorkflowFile(
     { ...values, ...(image && { image }) },
     { action: getActionRef(cli), branch: readDefaultGitBranch(cli.workspace), references },
   );
-  const files = [workflow, configFile(values), { path: rbacPath(values), text: await accountYaml(input.value) }];
+  const files = [
+    workflow,
+    buildInitConfigFile(values),
+    { path: getRbacFilePath(values), text: await buildRbacFileYaml(input.value) },
+  ];
   if (cli.run.cancelled.aborted) return problem(INTERRUPTED);
   const overwriteError = findOverwriteError(
     cli,
@@ -97,14 +112,14 @@ const quoteWithSecretVariables = (text: string): string =>
     .map((part, index) => (index % 2 === 1 ? `"$${part}"` : part && quoteShellWord(part)))
     .join('');
 
-const formatInputsAsFlags = (values: Values, names: readonly string[]): readonly string[] =>
+const formatInputsAsFlags = (values: InitInputValues, names: readonly string[]): readonly string[] =>
   names.flatMap((name) => (values[name] === undefined ? [] : `--${name} ${quoteWithSecretVariables(values[name])}`));
 
 /** Paths are shown relative to the current directory, which may be below the repository root. */
-const toPathFromCurrentDirectory = ({ workspace }: Cli, path: string): string =>
+const toPathFromCurrentDirectory = ({ workspace }: CliContext, path: string): string =>
   relative(process.cwd(), join(workspace, path));
 
-const describeSecretReferences = ({ references }: Referenced): string => {
+const describeSecretReferences = ({ references }: InputsWithSecretReferences): string => {
   if (references.length === 0) return '';
   const commands = references.map(({ name, input, label }) => `  gh secret set ${name}  # ${label} in --${input}\n`);
   return `
@@ -113,7 +128,7 @@ Set each to the text that the flag had, and export it under the same name for st
 ${commands.join('')}`;
 };
 
-const formatInitNextSteps = (cli: Cli, values: Values, workflow: string): string => {
+const formatInitNextSteps = (cli: CliContext, values: InitInputValues, workflow: string): string => {
   const { namespace = '', kubeconfig = '', image, config } = values;
   // `--kubeconfig` is printed only if it looks like a path, because a kubeconfig's contents are a secret.
   const clusterFlags = formatInputsAsFlags(
@@ -122,8 +137,8 @@ const formatInitNextSteps = (cli: Cli, values: Values, workflow: string): string
   );
   const formatCommand = (...words: readonly string[]): string => [...words, ...clusterFlags].join(' ');
   const paths = config === undefined ? {} : { config: toPathFromCurrentDirectory(cli, config) };
-  const flags = formatInputsAsFlags({ ...values, ...paths }, ['config', ...workflowInputs(values)]);
-  const secrets = secretsOf(values);
+  const flags = formatInputsAsFlags({ ...values, ...paths }, ['config', ...listWorkflowOnlyInputs(values)]);
+  const secrets = listRepositorySecretNames(values);
   const edits = [
     ...(getActionRef(cli).startsWith('OWNER/') ? ['replace OWNER with the account that hosts the action'] : []),
     ...(image === undefined ? [] : ["add your job that pushes the image with the commit's SHA as its tag"]),
@@ -131,21 +146,21 @@ const formatInitNextSteps = (cli: Cli, values: Values, workflow: string): string
   return `
 Next:
   # 1. Create the ServiceAccount and its permissions
-  ${formatCommand('kubectl apply -f', quoteShellWord(toPathFromCurrentDirectory(cli, rbacPath(values))))}
+  ${formatCommand('kubectl apply -f', quoteShellWord(toPathFromCurrentDirectory(cli, getRbacFilePath(values))))}
 
   # 2. Check a release as that ServiceAccount. Nothing is changed
-  ${formatCommand(`${cli.name} plan -n ${namespace}`, ...flags, `--as ${userOf(namespace)}`)}
+  ${formatCommand(`${cli.name} plan -n ${namespace}`, ...flags, `--as ${formatServiceAccountUser(namespace)}`)}
 
   # 3. Store its kubeconfig as a repository secret${secrets.length === 0 ? '' : `. Also set ${secrets.join(', ')}`}
-  ${tokenCommand(formatCommand(`kubectl -n ${namespace}`))} |
+  ${formatGetTokenCommand(formatCommand(`kubectl -n ${namespace}`))} |
     ${formatCommand(`${cli.name} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG
 
   # 4. ${edits.length === 0 ? 'Commit' : `In ${workflow}, ${edits.join(', and\n  #    ')}. Then commit`} and push`;
 };
 
-const runInitCommand = async (cli: Cli): Promise<number> => {
+const runInitCommand = async (cli: CliContext): Promise<number> => {
   const generation = await generateInitFiles(cli);
-  if (!generation.ok) return stopped(cli, generation.problem);
+  if (!generation.ok) return reportStopReason(cli, generation.problem);
   const { values, files } = generation.value;
   cli.terminal.err('');
   for (const { path, text } of files) {
@@ -154,17 +169,17 @@ const runInitCommand = async (cli: Cli): Promise<number> => {
       mkdirSync(dirname(fullPath), { recursive: true });
       writeFileSync(fullPath, text, { flag: cli.options['force'] === true ? 'w' : 'wx' });
     } catch (error) {
-      return stopped(cli, `Cannot write ${path}: ${errorText(error)}`);
+      return reportStopReason(cli, `Cannot write ${path}: ${getErrorMessage(error)}`);
     }
     cli.terminal.out(`Wrote ${toPathFromCurrentDirectory(cli, path)}`, 'green');
   }
   cli.terminal.out(
     `${describeSecretReferences(generation.value)}${formatInitNextSteps(cli, values, toPathFromCurrentDirectory(cli, files[0]?.path ?? ''))}`,
   );
-  return EXIT.ok;
+  return EXIT_CODES.ok;
 };
 
-export const INIT: Subcommand = {
+export const INIT_SUBCOMMAND: Subcommand = {
   name: 'init',
   summary: 'Write a workflow, a config file and RBAC for a Deployment',
   details:
@@ -184,7 +199,7 @@ export const INIT: Subcommand = {
   options: [
     new Option('--force', 'Overwrite existing files.'),
     new Option('--without-metrics', 'Do not look for Prometheus.'),
-    new Option('--action <owner/repo@ref>', `The workflow's \`uses\`. Default: ${DEFAULT_ACTION}.`),
+    new Option('--action <owner/repo@ref>', `The workflow's \`uses\`. Default: ${DEFAULT_ACTION_REF}.`),
   ],
   examples: [
     ['Set up a Deployment of the current context', ''],

@@ -4,34 +4,37 @@ import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import { loadKubeconfig } from '../../kube/kubeconfig/load.ts';
-import { unconnected } from '../../rollout/model/rejection.ts';
-import { errorText } from '../../util/format.ts';
-import { EXIT } from '../exit-codes.ts';
-import type { Cli, Subcommand } from '../subcommand.ts';
-import { ACCOUNT } from './account.ts';
-import { stopped } from './release.ts';
+import { buildKubeconfigRejection } from '../../rollout/model/rejection.ts';
+import { getErrorMessage } from '../../util/format.ts';
+import { EXIT_CODES } from '../exit-codes.ts';
+import type { CliContext, Subcommand } from '../subcommand.ts';
+import { CI_SERVICE_ACCOUNT } from './account.ts';
+import { reportStopReason } from './release.ts';
 
-export const tokenCommand = (kubectl: string): string =>
-  `${kubectl} get secret ${ACCOUNT} -o go-template='{{.data.token | base64decode}}'`;
+export const formatGetTokenCommand = (kubectl: string): string =>
+  `${kubectl} get secret ${CI_SERVICE_ACCOUNT} -o go-template='{{.data.token | base64decode}}'`;
 
 const PRIVATE_HOST_PATTERN =
   /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]|10\.[\d.]+|192\.168\.[\d.]+|172\.(1[6-9]|2\d|3[01])\.[\d.]+)$/;
 
-const printKubeconfig = async (cli: Cli): Promise<number> => {
+const printKubeconfig = async (cli: CliContext): Promise<number> => {
   const { inputs, environment, log } = cli.run;
   const { kubeconfig = null, context = null, namespace } = inputs.values;
   const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
   if (!/^[\w.~+/=-]+$/.test(token))
-    return stopped(cli, `Expected a token on standard input. Pipe it from: ${tokenCommand('kubectl -n NAMESPACE')}`);
+    return reportStopReason(
+      cli,
+      `Expected a token on standard input. Pipe it from: ${formatGetTokenCommand('kubectl -n NAMESPACE')}`,
+    );
   const loadResult = loadKubeconfig({ kubeconfig, context, environment, proxyFor: () => null });
-  if (!loadResult.ok) return stopped(cli, unconnected(loadResult.problem));
+  if (!loadResult.ok) return reportStopReason(cli, buildKubeconfigRejection(loadResult.problem));
   const { server, config } = loadResult.value;
   const { caData, caFile, skipTLSVerify, tlsServerName } = config.getCurrentCluster() ?? {};
   let certificateAuthority = caData;
   try {
     certificateAuthority ||= caFile ? readFileSync(caFile, 'base64') : undefined;
   } catch (error) {
-    return stopped(cli, `Cannot read the kubeconfig's certificate-authority file: ${errorText(error)}`);
+    return reportStopReason(cli, `Cannot read the kubeconfig's certificate-authority file: ${getErrorMessage(error)}`);
   }
   if (PRIVATE_HOST_PATTERN.test(new URL(server).hostname))
     log.warning(`GitHub-hosted runners cannot reach ${server}. Use a self-hosted runner or a tunnel`);
@@ -41,24 +44,28 @@ const printKubeconfig = async (cli: Cli): Promise<number> => {
     'tls-server-name': tlsServerName || undefined,
     'insecure-skip-tls-verify': skipTLSVerify || undefined,
   };
-  const contextEntry = { cluster: 'cluster', user: ACCOUNT, namespace: namespace ?? loadResult.value.namespace };
+  const contextEntry = {
+    cluster: 'cluster',
+    user: CI_SERVICE_ACCOUNT,
+    namespace: namespace ?? loadResult.value.namespace,
+  };
   // The output bypasses the terminal's secret masking, which would hide the CA certificate because it is also in the
   // user's kubeconfig.
   process.stdout.write(
     stringify(
       {
-        ...{ apiVersion: 'v1', kind: 'Config', 'current-context': ACCOUNT },
+        ...{ apiVersion: 'v1', kind: 'Config', 'current-context': CI_SERVICE_ACCOUNT },
         clusters: [{ name: 'cluster', cluster }],
-        users: [{ name: ACCOUNT, user: { token } }],
-        contexts: [{ name: ACCOUNT, context: contextEntry }],
+        users: [{ name: CI_SERVICE_ACCOUNT, user: { token } }],
+        contexts: [{ name: CI_SERVICE_ACCOUNT, context: contextEntry }],
       },
       { lineWidth: 0 },
     ),
   );
-  return EXIT.ok;
+  return EXIT_CODES.ok;
 };
 
-export const KUBECONFIG: Subcommand = {
+export const KUBECONFIG_SUBCOMMAND: Subcommand = {
   name: 'kubeconfig',
   summary: 'Print a kubeconfig for CI, from a token on standard input',
   details: 'It has the server and CA of the current context, and none of your own credentials.',

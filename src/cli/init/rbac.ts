@@ -1,32 +1,38 @@
 // The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
 import { Option } from 'commander';
-import { configure } from '../../frontend/configure.ts';
+import { loadConfiguration } from '../../frontend/configure.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
-import { groupOf } from '../../kube/objects/objects.ts';
-import { routerNamed } from '../../preflight/choose-route.ts';
-import { misconfigured } from '../../rollout/model/rejection.ts';
+import { getApiGroup } from '../../kube/objects/objects.ts';
+import { findRouterForChoice } from '../../preflight/choose-route.ts';
+import { buildInvalidConfigRejection } from '../../rollout/model/rejection.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
 import { routers } from '../../routers/index.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { EXIT } from '../exit-codes.ts';
-import { withValues } from '../invocation.ts';
-import type { Cli, Subcommand } from '../subcommand.ts';
-import { accountYaml } from './account.ts';
-import { type Configured, preflightInput, reachCluster, type Stop, stopped } from './release.ts';
+import { EXIT_CODES } from '../exit-codes.ts';
+import { withInputValues } from '../invocation.ts';
+import type { CliContext, Subcommand } from '../subcommand.ts';
+import { buildRbacFileYaml } from './account.ts';
+import {
+  buildCliPreflightInput,
+  connectAndProbeCluster,
+  reportStopReason,
+  type SpecWithSettings,
+  type StopReason,
+} from './release.ts';
 
 /**
  * RBAC permissions do not depend on the image, but a configuration is invalid without one, so this placeholder is used.
  */
 const PLACEHOLDER_IMAGE = 'app:next';
 
-const readConfigForRbac = ({ run }: Cli): Result<Configured, Stop> => {
-  const userConfig = configure(withValues(run, { command: 'plan' }));
+const readConfigForRbac = ({ run }: CliContext): Result<SpecWithSettings, StopReason> => {
+  const userConfig = loadConfiguration(withInputValues(run, { command: 'plan' }));
   const { values } = run.inputs;
   const config =
     'spec' in userConfig || 'image' in values || 'manifest' in values
       ? userConfig
-      : configure(withValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
-  return 'spec' in config ? ok(config) : problem(misconfigured('issues' in config ? config.issues : []));
+      : loadConfiguration(withInputValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
+  return 'spec' in config ? ok(config) : problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
 };
 
 const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];
@@ -42,7 +48,7 @@ const getApiGroupProject = (group: string): string =>
  * Creates a mock cluster for `--offline`. It serves the built-in kinds and those of the router's project, and denies
  * every read.
  */
-const createOfflineCluster = ({ route, namespace, application }: Spec): Result<ConnectedCluster, Stop> => {
+const createOfflineCluster = ({ route, namespace, application }: Spec): Result<ConnectedCluster, StopReason> => {
   if (route === null || namespace === null)
     return problem('--offline needs --namespace and a route, such as --route httproute/NAME or --route replicas');
   if (
@@ -50,7 +56,9 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
     (application.helm !== null || application.apply.length + application.migrations.length > 0)
   )
     return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
-  const projects = (routerNamed(routers, route)?.kinds ?? []).map((kind) => getApiGroupProject(groupOf(kind)));
+  const projects = (findRouterForChoice(routers, route)?.kinds ?? []).map((kind) =>
+    getApiGroupProject(getApiGroup(kind)),
+  );
   const isGroupServed = (group: string): boolean =>
     BUILT_IN_GROUPS.includes(group) || projects.includes(getApiGroupProject(group));
   const denyRequest = async () => ({ kind: 'forbidden', message: 'offline' }) as const;
@@ -73,25 +81,26 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
     watch: async function* () {},
     discover: async (types) => ({
       kind: 'ok',
-      value: types.map((type) => (isGroupServed(groupOf(type)) ? [type.apiVersion] : [])),
+      value: types.map((type) => (isGroupServed(getApiGroup(type)) ? [type.apiVersion] : [])),
     }),
     credentialsExpireAt: () => null,
   });
 };
 
-const printRbac = async (cli: Cli): Promise<number> => {
+const printRbac = async (cli: CliContext): Promise<number> => {
   const config = readConfigForRbac(cli);
-  if (!config.ok) return stopped(cli, config.problem);
+  if (!config.ok) return reportStopReason(cli, config.problem);
   const { spec, settings } = config.value;
-  const cluster = cli.options['offline'] === true ? createOfflineCluster(spec) : await reachCluster(cli, settings);
-  if (!cluster.ok) return stopped(cli, cluster.problem);
-  const yaml = await accountYaml(await preflightInput(cli, config.value, cluster.value));
-  if (cli.run.cancelled.aborted) return EXIT.interrupted;
+  const cluster =
+    cli.options['offline'] === true ? createOfflineCluster(spec) : await connectAndProbeCluster(cli, settings);
+  if (!cluster.ok) return reportStopReason(cli, cluster.problem);
+  const yaml = await buildRbacFileYaml(await buildCliPreflightInput(cli, config.value, cluster.value));
+  if (cli.run.cancelled.aborted) return EXIT_CODES.interrupted;
   cli.terminal.out(yaml.trimEnd());
-  return EXIT.ok;
+  return EXIT_CODES.ok;
 };
 
-export const RBAC: Subcommand = {
+export const RBAC_SUBCOMMAND: Subcommand = {
   name: 'rbac',
   summary: 'Print the ServiceAccount and Roles that a configuration needs',
   details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',

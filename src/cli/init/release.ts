@@ -3,67 +3,78 @@
 import { systemClock } from '../../adapters/clock.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import type { Settings } from '../../config/settings.ts';
-import { adaptersOf, connectTo, reportingOf, token } from '../../frontend/compose.ts';
-import { earlyWarnings } from '../../frontend/early-warnings.ts';
-import { runOf } from '../../github/context.ts';
+import {
+  connectToCluster,
+  createCommandAdapters,
+  createReportingContext,
+  generateRandomToken,
+} from '../../frontend/compose.ts';
+import { createEarlyWarningLog } from '../../frontend/early-warnings.ts';
+import { toPlanRun } from '../../github/context.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
-import { sourcePermissions } from '../../providers/index.ts';
-import { endpointPermissions } from '../../providers/web/index.ts';
-import type { Outcome } from '../../rollout/model/outcome.ts';
-import { refused, unconnected } from '../../rollout/model/rejection.ts';
+import { listMetricsProviderPermissions } from '../../providers/index.ts';
+import { listEndpointMetricPermissions } from '../../providers/web/index.ts';
+import type { RunOutcome } from '../../rollout/model/outcome.ts';
+import { buildKubeconfigRejection, buildRejectionFromFindings } from '../../rollout/model/rejection.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { problemFinding } from '../../rules/cluster/api-errors.ts';
+import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { EXIT } from '../exit-codes.ts';
+import { EXIT_CODES } from '../exit-codes.ts';
 import { printOutcome } from '../print.ts';
-import type { Cli } from '../subcommand.ts';
+import type { CliContext } from '../subcommand.ts';
 
 export const INTERRUPTED = Symbol('interrupted');
 
 /** The reason why a subcommand stops early: a rejection to report, an error message, or Ctrl-C. */
-export type Stop = Outcome | string | typeof INTERRUPTED;
+export type StopReason = RunOutcome | string | typeof INTERRUPTED;
 
 /** Prints the reason why the subcommand stopped, and returns the exit code. */
-export const stopped = (cli: Cli, reason: Stop): number => {
+export const reportStopReason = (cli: CliContext, reason: StopReason): number => {
   if (reason === INTERRUPTED || cli.run.cancelled.aborted) {
     cli.terminal.err('Interrupted. Nothing was written');
-    return EXIT.interrupted;
+    return EXIT_CODES.interrupted;
   }
   if (typeof reason === 'string') cli.terminal.err(`Error: ${reason}`, 'red');
   else printOutcome(cli, { outcome: reason, pods: [] });
-  return EXIT.rejected;
+  return EXIT_CODES.rejected;
 };
 
 /** Connects to the kubeconfig's cluster, and checks that its API server responds. */
-export const reachCluster = async ({ run }: Cli, settings: Settings): Promise<Result<ConnectedCluster, Stop>> => {
-  const cluster = connectTo(run, { settings, early: earlyWarnings(run) }, token());
-  if (!cluster.ok) return problem(unconnected(cluster.problem));
+export const connectAndProbeCluster = async (
+  { run }: CliContext,
+  settings: Settings,
+): Promise<Result<ConnectedCluster, StopReason>> => {
+  const cluster = connectToCluster(run, { settings, early: createEarlyWarningLog(run) }, generateRandomToken());
+  if (!cluster.ok) return problem(buildKubeconfigRejection(cluster.problem));
   const response = await cluster.value.discover([DEPLOYMENT], run.cancelled);
   return response.kind === 'ok'
     ? ok(cluster.value)
-    : problem(refused([problemFinding(response, 'API discovery', cluster.value.server)], null));
+    : problem(buildRejectionFromFindings([toApiErrorFinding(response, 'API discovery', cluster.value.server)], null));
 };
 
-export interface Configured {
+export interface SpecWithSettings {
   readonly spec: Spec;
   readonly settings: Settings;
 }
 
-export const preflightInput = async (
-  { run }: Cli,
-  { spec, settings }: Configured,
+export const buildCliPreflightInput = async (
+  { run }: CliContext,
+  { spec, settings }: SpecWithSettings,
   cluster: ConnectedCluster,
 ): Promise<PermissionsInput> => {
-  const adapters = adaptersOf(run, reportingOf(run, settings, spec), spec, cluster);
+  const adapters = createCommandAdapters(run, createReportingContext(run, settings, spec), spec, cluster);
   const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment)) ?? cluster.defaultNamespace;
   return {
     ...adapters,
     spec,
     namespace,
-    rolloutId: token(),
-    run: runOf(run.context),
-    sourcePermissions: [...sourcePermissions(spec.sources), ...endpointPermissions(spec, namespace)],
+    rolloutId: generateRandomToken(),
+    run: toPlanRun(run.context),
+    sourcePermissions: [
+      ...listMetricsProviderPermissions(spec.sources),
+      ...listEndpointMetricPermissions(spec, namespace),
+    ],
     sourceNotices: [],
     now: systemClock.now(),
     signal: run.cancelled,

@@ -1,27 +1,31 @@
 // Replaces the credentials in the flags of `init` with references to repository secrets.
 import type { InputDefinition } from '../../config/inputs/input-definition.ts';
-import { expression } from '../../config/inputs/input-definition.ts';
+import { formatWorkflowExpression } from '../../config/inputs/input-definition.ts';
 import { INPUTS } from '../../config/inputs/inputs.ts';
-import { secretsOf } from '../../config/secrets/secrets.ts';
+import { listInputSecrets } from '../../config/secrets/secrets.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { isWritten, type SecretReference, type Values } from './files.ts';
-import { findSecrets, type Syntax } from './find-secrets.ts';
+import { type InitInputValues, isInputWrittenToFiles, type SecretReference } from './files.ts';
+import { findSecretSpans, type SecretSyntax } from './find-secrets.ts';
 import { replaceHelmSecrets } from './helm-secrets.ts';
 
-export interface Referenced {
-  readonly values: Values;
+export interface InputsWithSecretReferences {
+  readonly values: InitInputValues;
   readonly references: readonly SecretReference[];
 }
 
-const getSecretSyntax = ({ name, type }: InputDefinition): Syntax => {
+const getSecretSyntax = ({ name, type }: InputDefinition): SecretSyntax => {
   if (type === 'url') return 'url';
   return name === 'metrics' || name === 'image' || name === 'followers' || name === 'prune' ? 'labels' : 'text';
 };
 
 /** `getReplacement` returns the text that replaces the secret with the given label. */
-export const replaceSecrets = (text: string, syntax: Syntax, getReplacement: (label: string) => string): string => {
+export const replaceSecretsInText = (
+  text: string,
+  syntax: SecretSyntax,
+  getReplacement: (label: string) => string,
+): string => {
   let [result, offset] = ['', 0];
-  for (const { start, end, label } of findSecrets(text, syntax)) {
+  for (const { start, end, label } of findSecretSpans(text, syntax)) {
     result += `${text.slice(offset, start)}${getReplacement(label)}`;
     offset = end;
   }
@@ -48,22 +52,26 @@ const buildUniqueSecretName = (
  * Replaces the credentials in each input with references to repository secrets. Returns an error message if a PEM input
  * contains more than certificates.
  */
-export const referenceSecrets = (flagValues: Values): Result<Referenced, string> => {
+export const replaceSecretsWithReferences = (
+  flagValues: InitInputValues,
+): Result<InputsWithSecretReferences, string> => {
   const values = { ...flagValues };
   const references: SecretReference[] = [];
-  for (const input of INPUTS.filter(({ name, secret }) => name in flagValues && isWritten(name) && !secret)) {
+  for (const input of INPUTS.filter(
+    ({ name, secret }) => name in flagValues && isInputWrittenToFiles(name) && !secret,
+  )) {
     const text = flagValues[input.name] ?? '';
     const registerSecret = (label: string): string => {
       const name = buildUniqueSecretName(input.name, label, references);
       references.push({ name, input: input.name, label });
       return name;
     };
-    if (input.type === 'pem' && secretsOf({ [input.name]: text }).length > 0)
+    if (input.type === 'pem' && listInputSecrets({ [input.name]: text }).length > 0)
       return problem(`--${input.name} has more than certificates, and would be committed. Remove any private key`);
     if (input.name === 'helm') values['helm'] = replaceHelmSecrets(text, registerSecret);
     else if (input.type !== 'pem')
-      values[input.name] = replaceSecrets(text, getSecretSyntax(input), (label) =>
-        expression(`secrets.${registerSecret(label)}`),
+      values[input.name] = replaceSecretsInText(text, getSecretSyntax(input), (label) =>
+        formatWorkflowExpression(`secrets.${registerSecret(label)}`),
       );
   }
   return ok({ values, references });

@@ -1,12 +1,12 @@
-import type { Endpoint } from '../../rollout/model/endpoint.ts';
-import { bindText, bindUrl } from '../../rollout/model/endpoint-placeholders.ts';
-import { placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
-import { type AskedMetric, isRelative, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import type { MetricEndpoint } from '../../rollout/model/endpoint.ts';
+import { bindEndpointQuery, bindUrlPlaceholders } from '../../rollout/model/endpoint-placeholders.ts';
+import { findPlaceholders, findUnclosedPlaceholders } from '../../rollout/model/placeholders.ts';
+import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
-import { entryOf, type MapTree, type Reports } from '../text/tree.ts';
-import { quote, suggestion } from '../text/words.ts';
-import { urlProblem } from './web.ts';
+import { type ConfigReporter, findMapEntry, type MapTree } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
+import { findMetricUrlProblem } from './web.ts';
 
 const MAX_FIELD_LENGTH = 2_000;
 const VERSION_PLACEHOLDERS = ['deployment', 'service', 'arm', 'pods'];
@@ -15,13 +15,13 @@ const SAMPLE_PLACEHOLDER_VALUES = Object.fromEntries(PLACEHOLDERS.map((name) => 
 const LABEL_REQUIREMENT_PATTERN = String.raw`\s*(?:!?[\w./-]+|[\w./-]+\s*(?:==?|!=)\s*[\w.-]+|[\w./-]+\s+(?:not)?in\s*\([\w.,\s-]+\))\s*`;
 const LABEL_SELECTOR = new RegExp(`^${LABEL_REQUIREMENT_PATTERN}(?:,${LABEL_REQUIREMENT_PATTERN})*$`);
 
-const hasKey = (tree: MapTree, key: string): boolean => entryOf(tree, key) !== null;
+const hasKey = (tree: MapTree, key: string): boolean => findMapEntry(tree, key) !== null;
 
-export const isOfEndpoint = (tree: MapTree): boolean => hasKey(tree, 'url') || hasKey(tree, 'external');
+export const isEndpointMetric = (tree: MapTree): boolean => hasKey(tree, 'url') || hasKey(tree, 'external');
 
 /** Copies a metric's `external` key to `query`, so that it is parsed with the same thresholds as any other query. */
-export const withQuery = (tree: MapTree): MapTree => {
-  const external = entryOf(tree, 'external');
+export const copyExternalKeyToQuery = (tree: MapTree): MapTree => {
+  const external = findMapEntry(tree, 'external');
   const hasNoOtherQuery = !['query', 'requests', 'failures', 'histogram', 'preset'].some((key) => hasKey(tree, key));
   return external !== null && hasNoOtherQuery
     ? { ...tree, entries: [...tree.entries, { ...external, key: 'query' }] }
@@ -39,36 +39,37 @@ const readTemplatedField = (
   const text = node.text.trim();
   const errors = [
     ...(text === '' || text.length > MAX_FIELD_LENGTH ? [`Expected 1 to ${MAX_FIELD_LENGTH} characters`] : []),
-    ...placeholdersIn(text).flatMap(({ name }) =>
+    ...findPlaceholders(text).flatMap(({ name }) =>
       allowedPlaceholders.includes(name)
         ? []
-        : [`Unknown placeholder ${quote(name)}${suggestion(name, allowedPlaceholders)}`],
+        : [`Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, allowedPlaceholders)}`],
     ),
-    ...(unclosedPlaceholders(text).length > 0 ? ['A `{{` has no closing `}}`'] : []),
+    ...(findUnclosedPlaceholders(text).length > 0 ? ['A `{{` has no closing `}}`'] : []),
   ];
   for (const message of errors.length > 0 ? errors : [findProblem(text)])
     if (message !== null) report(node.place, message);
   return text;
 };
 
-const fillSamplePlaceholders = (text: string): string => bindText({ kind: 'web' }, text, SAMPLE_PLACEHOLDER_VALUES);
+const fillSamplePlaceholders = (text: string): string =>
+  bindEndpointQuery({ kind: 'web' }, text, SAMPLE_PLACEHOLDER_VALUES);
 
 const findJsonPathProblem = (text: string): string | null => {
   const path = parseJsonPath(fillSamplePlaceholders(text));
   return path.ok
     ? null
-    : `Unsupported JSONPath syntax at ${quote(path.problem)}. With \`url\`, select one value, such as \`$.a.b\`, \`$.list[0]\` or \`$.list[?(@.name == "a")].count\``;
+    : `Unsupported JSONPath syntax at ${quoteUserValue(path.problem)}. With \`url\`, select one value, such as \`$.a.b\`, \`$.list[0]\` or \`$.list[?(@.name == "a")].count\``;
 };
 
 const findExternalMetricNameProblem = (text: string): string | null =>
   /^\w[\w.:@|-]*$/.test(fillSamplePlaceholders(text))
     ? null
-    : `Invalid external metric name ${quote(text)}. Replace \`/\` with \`|\`, and put labels in \`labels\``;
+    : `Invalid external metric name ${quoteUserValue(text)}. Replace \`/\` with \`|\`, and put labels in \`labels\``;
 
 const findLabelSelectorProblem = (text: string): string | null =>
   LABEL_SELECTOR.test(fillSamplePlaceholders(text))
     ? null
-    : `Invalid label selector ${quote(text)}. Use the form \`deployment={{deployment}},queue=orders\``;
+    : `Invalid label selector ${quoteUserValue(text)}. Use the form \`deployment={{deployment}},queue=orders\``;
 
 export const readEndpointQuery = (fields: MetricFields, key: string): string => {
   // Keys that cannot be combined with `external` are skipped here, because `readMetricEndpoint` reports them.
@@ -85,12 +86,12 @@ const INCOMPATIBLE_KEYS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Reads a metric's `url` or `external` source. Returns null if the metric has neither key. */
-export const readEndpoint = (fields: MetricFields): Endpoint | null => {
+export const readMetricEndpoint = (fields: MetricFields): MetricEndpoint | null => {
   const { tree, report, placeOf } = fields;
   const sourceKey = hasKey(tree, 'external') ? 'external' : 'url';
   if (sourceKey === 'url' && hasKey(tree, 'labels'))
     report(placeOf('labels'), '`labels` is only valid with `external`');
-  if (!isOfEndpoint(tree)) return null;
+  if (!isEndpointMetric(tree)) return null;
   const usageHint =
     sourceKey === 'url'
       ? 'takes `requests` and `failures`, or `query`'
@@ -104,31 +105,33 @@ export const readEndpoint = (fields: MetricFields): Endpoint | null => {
       labels: readTemplatedField(fields, 'labels', NAME_PLACEHOLDERS, findLabelSelectorProblem),
     };
   const findUrlTemplateProblem = (url: string): string | null =>
-    urlProblem(bindUrl(url.startsWith('/') ? `https://web${url}` : url, SAMPLE_PLACEHOLDER_VALUES));
+    findMetricUrlProblem(
+      bindUrlPlaceholders(url.startsWith('/') ? `https://web${url}` : url, SAMPLE_PLACEHOLDER_VALUES),
+    );
   return { kind: 'web', url: readTemplatedField(fields, 'url', PLACEHOLDERS, findUrlTemplateProblem) };
 };
 
 const usesPlaceholder = (text: string, names: readonly string[]): boolean =>
-  placeholdersIn(text).some(({ name }) => names.includes(name));
+  findPlaceholders(text).some(({ name }) => names.includes(name));
 
 /**
  * Adds the endpoint to a metric, and reports valid metrics that cannot detect a bad version. A metric may read the same
  * value for canary and stable, unless it compares the two.
  */
-export const atEndpoint = (
-  metric: AskedMetric,
-  endpoint: Endpoint,
+export const attachMetricEndpoint = (
+  metric: ConfiguredMetric,
+  endpoint: MetricEndpoint,
   { tree, placeOf }: MetricFields,
-  { reportBlind, warn }: Reports,
-): AskedMetric => {
+  { reportBlind, warn }: ConfigReporter,
+): ConfiguredMetric => {
   const urlOrLabels = endpoint.kind === 'web' ? endpoint.url : endpoint.labels;
   const comparedQueries = metric.kind === 'counted' ? [metric.requests, metric.failures] : [];
-  if (metric.kind === 'measured' && isRelative(metric)) comparedQueries.push(metric.query);
+  if (metric.kind === 'measured' && hasRelativeThreshold(metric)) comparedQueries.push(metric.query);
   if (comparedQueries.some((text) => !usesPlaceholder(`${urlOrLabels} ${text}`, VERSION_PLACEHOLDERS)))
     reportBlind(
       'metric-compares-with-itself',
       tree.place,
-      `Metric ${quote(metric.name)} reads the same data for canary and stable, so it cannot compare them. Select by \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
+      `Metric ${quoteUserValue(metric.name)} reads the same data for canary and stable, so it cannot compare them. Select by \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
     );
   if (metric.kind === 'counted' && usesPlaceholder(urlOrLabels, ['window']))
     reportBlind(
@@ -142,7 +145,7 @@ export const atEndpoint = (
   )
     warn(
       'endpoint-per-pod-totals',
-      `Metric ${quote(metric.name)} queries one pod per version at a time, so every pod must report the total for its version. Use \`scrape\` for per-pod counters`,
+      `Metric ${quoteUserValue(metric.name)} queries one pod per version at a time, so every pod must report the total for its version. Use \`scrape\` for per-pod counters`,
     );
   return { ...metric, endpoint };
 };

@@ -1,12 +1,12 @@
-import { atInput } from '../../findings/position.ts';
-import { climbs, isBelow, serviceAddress, type WebSpec } from '../../rollout/model/endpoint.ts';
+import { getInputPosition } from '../../findings/position.ts';
+import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, type WebSpec } from '../../rollout/model/endpoint.ts';
 import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
-import type { AskedMetric } from '../../rollout/model/spec.ts';
-import { KEPT, readCertificates } from '../providers/prometheus.ts';
-import { goesInClear } from '../providers/prometheus-address.ts';
-import { readHeaders } from '../providers/prometheus-headers.ts';
-import { type Reading, scalarOf } from '../text/fields.ts';
-import { quote } from '../text/words.ts';
+import type { ConfiguredMetric } from '../../rollout/model/spec.ts';
+import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
+import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
+import { readHeadersInput } from '../providers/prometheus-headers.ts';
+import { type ConfigReader, getScalarInput } from '../text/fields.ts';
+import { quoteUserValue } from '../text/words.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;
 
@@ -14,43 +14,47 @@ const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_
  * Explains why a metric's URL is invalid, or returns null. The message never quotes the URL, which may hold
  * credentials.
  */
-export const urlProblem = (url: string): string | null => {
+export const findMetricUrlProblem = (url: string): string | null => {
   if (/^\w+:\/\/[^/?]*@/.test(url) || SECRET_PARAMETER.test(url))
     return 'The URL must not contain credentials, because it is saved with the rollout. Pass them in `web-headers`';
-  const isSupportedUrl = serviceAddress(url) !== null || (/^https?:\/\/[^/]/i.test(url) && URL.canParse(url));
+  const isSupportedUrl = parseServiceAddress(url) !== null || (/^https?:\/\/[^/]/i.test(url) && URL.canParse(url));
   if (!isSupportedUrl) return 'Invalid URL. Use `https://…`, `http://…` or `service://NAMESPACE/NAME:PORT/PATH`';
-  return climbs(url) || url.includes('#') ? 'The URL must not contain `..`, `\\` or `#`. Use the resolved path' : null;
+  return hasPathTraversal(url) || url.includes('#')
+    ? 'The URL must not contain `..`, `\\` or `#`. Use the resolved path'
+    : null;
 };
 
 /**
  * Reads the `web`, `web-headers` and `web-ca` inputs. Returns an empty object if `web` is unset or any of them is
  * invalid.
  */
-export const readWeb = (reader: Reading): Pick<SourcesSpec, 'web'> => {
+export const readWebSource = (reader: ConfigReader): Pick<SourcesSpec, 'web'> => {
   const { report } = reader;
   const [address, headersTree, caTree] = [
-    scalarOf(reader, 'web'),
-    scalarOf(reader, 'web-headers'),
-    scalarOf(reader, 'web-ca'),
+    getScalarInput(reader, 'web'),
+    getScalarInput(reader, 'web-headers'),
+    getScalarInput(reader, 'web-ca'),
   ];
-  const headers = headersTree === null ? [] : readHeaders(headersTree, report);
-  const ca = caTree === null ? null : readCertificates(caTree, report);
+  const headers = headersTree === null ? [] : readHeadersInput(headersTree, report);
+  const ca = caTree === null ? null : readCaCertificates(caTree, report);
   if (address === null) {
     for (const tree of [headersTree, caTree])
       if (tree !== null) report(tree.place, 'This input requires `web`. Add `web: https://HOST`');
     return {};
   }
   const url = address.text.trim().replace(/\/+$/, '');
-  const isDroppedByProxy = serviceAddress(url) !== null && (ca !== null || headers?.some(([name]) => KEPT.test(name)));
+  const isDroppedByProxy =
+    parseServiceAddress(url) !== null &&
+    (ca !== null || headers?.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name)));
   const errors = [
-    urlProblem(url),
+    findMetricUrlProblem(url),
     /[?{]/.test(url) && "`web` cannot contain query parameters or placeholders. Put them in the metric's `url`",
     isDroppedByProxy &&
       'The API server proxies `service://` requests and does not forward `web-ca` or `Authorization`. Use another header, or an `https://…` URL',
   ].filter((message) => typeof message === 'string');
   for (const message of errors) report(address.place, message);
   if (errors.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
-  if (goesInClear(url, headers))
+  if (sendsCredentialsUnencrypted(url, headers))
     reader.warn('credentials-over-http', 'Credentials are sent to `web` unencrypted, over `http://`');
   return { web: { url, headers, ca } };
 };
@@ -59,24 +63,25 @@ export const readWeb = (reader: Reading): Pick<SourcesSpec, 'web'> => {
  * Rewrites each metric `url` under the `web` base URL as a path, so that a job that resumes the rollout knows that it
  * needs `web` too.
  */
-export const belowWeb = (
-  reader: Reading,
-  metrics: readonly AskedMetric[],
+export const relativiseMetricUrls = (
+  reader: ConfigReader,
+  metrics: readonly ConfiguredMetric[],
   web: WebSpec | undefined,
-): readonly AskedMetric[] => {
-  const relativeMetrics = metrics.map((metric): AskedMetric => {
+): readonly ConfiguredMetric[] => {
+  const relativeMetrics = metrics.map((metric): ConfiguredMetric => {
     const { endpoint } = metric;
     return endpoint?.kind === 'web' && web !== undefined && endpoint.url.startsWith(`${web.url}/`)
       ? { ...metric, endpoint: { ...endpoint, url: endpoint.url.slice(web.url.length) } }
       : metric;
   });
   const metricNeedingWeb = relativeMetrics.find(
-    ({ endpoint }) => endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isBelow(endpoint.url, web))),
+    ({ endpoint }) =>
+      endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isUnderWebUrl(endpoint.url, web))),
   );
   if (metricNeedingWeb !== undefined && reader.given('web') === null)
     reader.report(
-      atInput('web'),
-      `\`web\` is missing, and the \`url\` of metric ${quote(metricNeedingWeb.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
+      getInputPosition('web'),
+      `\`web\` is missing, and the \`url\` of metric ${quoteUserValue(metricNeedingWeb.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
     );
   if (metricNeedingWeb === undefined && web !== undefined)
     reader.warn('web-unused', "`web` is unused, because no metric's `url` is under it");

@@ -1,25 +1,25 @@
-import { atInput, type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { type Entry, entryOf, type MapTree, relocated, type Tree } from '../text/tree.ts';
-import { quote, suggestion } from '../text/words.ts';
+import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import { findMapEntry, type MapTree, mapTreePositions, type Tree, type YamlMapEntry } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
-export const ENVIRONMENTS = 'environments';
+export const ENVIRONMENTS_KEY = 'environments';
 
 /** The number of environments is limited because every run validates all of them. */
 const MAX_ENVIRONMENTS = 100;
 
-export interface Environment {
+export interface EnvironmentOverrides {
   readonly name: string;
   /** The overriding entries, with the key paths that they would have at the top level of the config file. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly YamlMapEntry[];
 }
 
-export interface Environments {
-  readonly all: readonly Environment[];
+export interface EnvironmentSelection {
+  readonly all: readonly EnvironmentOverrides[];
   /**
    * The overrides of the selected environment, or an empty list if none is selected. Null if the selected environment
    * does not exist, which is reported.
    */
-  readonly chosen: readonly Entry[] | null;
+  readonly chosen: readonly YamlMapEntry[] | null;
   readonly issues: readonly ConfigFinding[];
 }
 
@@ -27,12 +27,12 @@ export interface Environments {
  * Environment names are compared case-insensitively, like those of GitHub environments, whose name is usually passed
  * in.
  */
-export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
+export const isSameEnvironmentName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
-export const isEmpty = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null;
+export const isNullNode = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null;
 
-export const overridesOf = ({ key, value }: Entry): Environment => {
-  const relocatedTree = relocated(value, (place) => ({
+export const toNamedOverrides = ({ key, value }: YamlMapEntry): EnvironmentOverrides => {
+  const relocatedTree = mapTreePositions(value, (place) => ({
     ...place,
     path: place.path.slice(value.place.path.length + 1),
   }));
@@ -42,7 +42,7 @@ export const overridesOf = ({ key, value }: Entry): Environment => {
 const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
   if (tree.kind !== 'map' || tree.entries.length === 0)
     return [
-      findingAt(
+      createConfigFinding(
         'invalid-environment',
         tree.place,
         'Expected a map of environments by name, such as `staging: { weights: 50 }`',
@@ -50,23 +50,25 @@ const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
     ];
   if (tree.entries.length > MAX_ENVIRONMENTS)
     return [
-      findingAt(
+      createConfigFinding(
         'invalid-environment',
         tree.place,
         `Too many environments (${tree.entries.length}). The maximum is ${MAX_ENVIRONMENTS}`,
       ),
     ];
   return tree.entries.flatMap(({ key, place, value }, index) => {
-    if (tree.entries.slice(0, index).some((other) => isSameName(other.key, key)))
+    if (tree.entries.slice(0, index).some((other) => isSameEnvironmentName(other.key, key)))
       return [
-        findingAt(
+        createConfigFinding(
           'invalid-environment',
           place,
-          `Environment ${quote(key)} is defined twice, with different capitalisation. Remove one`,
+          `Environment ${quoteUserValue(key)} is defined twice, with different capitalisation. Remove one`,
         ),
       ];
-    const message = `Environment ${quote(key)} must be a map of overrides, or \`{}\`. Indent the keys under its name`;
-    return value.kind === 'map' || isEmpty(value) ? [] : [findingAt('invalid-environment', place, message)];
+    const message = `Environment ${quoteUserValue(key)} must be a map of overrides, or \`{}\`. Indent the keys under its name`;
+    return value.kind === 'map' || isNullNode(value)
+      ? []
+      : [createConfigFinding('invalid-environment', place, message)];
   });
 };
 
@@ -74,21 +76,23 @@ const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
  * Reads `environments` from the config file and selects the one called `name`, which is empty if none is requested. If
  * the file has no environments, any name is valid and only labels deployment records.
  */
-export const environmentsIn = (file: MapTree, name: string): Environments => {
-  const tree = entryOf(file, ENVIRONMENTS)?.value;
+export const readEnvironmentOverrides = (file: MapTree, name: string): EnvironmentSelection => {
+  const tree = findMapEntry(file, ENVIRONMENTS_KEY)?.value;
   if (tree === undefined) return { all: [], chosen: [], issues: [] };
   const issues = checkEnvironmentsShape(tree);
-  const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(overridesOf) : [];
+  const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toNamedOverrides) : [];
   const selectedEntries =
-    name === '' ? [] : (environments.find((environment) => isSameName(environment.name, name))?.entries ?? null);
+    name === ''
+      ? []
+      : (environments.find((environment) => isSameEnvironmentName(environment.name, name))?.entries ?? null);
   if (selectedEntries !== null || environments.length === 0)
     return { all: environments, chosen: selectedEntries, issues };
   const knownNames = environments.map((environment) => environment.name);
-  const message = `\`${file.place.file}\` has no environment ${quote(name)}${suggestion(name, knownNames)}`;
+  const message = `\`${file.place.file}\` has no environment ${quoteUserValue(name)}${suggestClosestName(name, knownNames)}`;
   return {
     all: environments,
     chosen: selectedEntries,
-    issues: [...issues, findingAt('invalid-environment', atInput('environment'), message)],
+    issues: [...issues, createConfigFinding('invalid-environment', getInputPosition('environment'), message)],
   };
 };
 
@@ -96,7 +100,7 @@ export const environmentsIn = (file: MapTree, name: string): Environments => {
  * Returns true if a key is overridden by the same key, or by the alternative way to define steps (`steps` versus
  * `weights`).
  */
-export const isReplaced = (key: string, overridingKeys: readonly string[]): boolean =>
+export const isKeyOverridden = (key: string, overridingKeys: readonly string[]): boolean =>
   overridingKeys.includes(key) ||
   (key === 'steps' && overridingKeys.includes('weights')) ||
   (['weights', 'interval', 'strategy', 'keep-stable'].includes(key) && overridingKeys.includes('steps'));
@@ -105,15 +109,19 @@ export const isReplaced = (key: string, overridingKeys: readonly string[]): bool
  * Applies an environment's or service's overrides to the base entries. Only an explicit `null` unsets a key, because an
  * empty `metrics:` is a mistake that must not disable analysis.
  */
-export const overlaid = (base: readonly Entry[], overrides: readonly Entry[], text: string): readonly Entry[] => {
+export const applyOverrides = (
+  base: readonly YamlMapEntry[],
+  overrides: readonly YamlMapEntry[],
+  text: string,
+): readonly YamlMapEntry[] => {
   const lines = text.split('\n');
-  const isExplicitNull = ({ value }: Entry): boolean =>
-    isEmpty(value) &&
+  const isExplicitNull = ({ value }: YamlMapEntry): boolean =>
+    isNullNode(value) &&
     /^(?:null|~)/i.test(lines[(value.place.line ?? 0) - 1]?.slice((value.place.column ?? 1) - 1) ?? '');
   const setEntries = overrides.filter((entry) => !isExplicitNull(entry));
   const keys = setEntries.map(({ key }) => key);
   return [
-    ...base.filter(({ key }) => !isReplaced(key, keys) && !overrides.some((override) => override.key === key)),
+    ...base.filter(({ key }) => !isKeyOverridden(key, keys) && !overrides.some((override) => override.key === key)),
     ...setEntries,
   ];
 };

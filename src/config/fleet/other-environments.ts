@@ -1,10 +1,10 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asWarning, type ConfigFinding } from '../../findings/position.ts';
-import { type ConfigFile, type FileRead, readFile, requestedEnvironment } from '../file.ts';
-import { type Entry, parseYaml } from '../text/tree.ts';
-import { listed, quote } from '../text/words.ts';
-import { ENVIRONMENTS, isReplaced, isSameName } from './environments.ts';
-import { SERVICES } from './services.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { type ConfigFinding, downgradeToWarning } from '../../findings/position.ts';
+import { type ConfigFile, type ConfigFileResult, getRequestedEnvironment, parseConfigFile } from '../file.ts';
+import { parseYaml, type YamlMapEntry } from '../text/tree.ts';
+import { formatBacktickList, quoteUserValue } from '../text/words.ts';
+import { ENVIRONMENTS_KEY, isKeyOverridden, isSameEnvironmentName } from './environments.ts';
+import { SERVICES_KEY } from './services.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
@@ -24,7 +24,7 @@ const hasIssueAtSamePosition = (issue: ConfigFinding, issues: readonly ConfigFin
 /** One combination of service and environment, as another job would select it from the config file. */
 interface ConfigVariant {
   readonly selectedBy: Inputs;
-  readonly overrides: readonly Entry[];
+  readonly overrides: readonly YamlMapEntry[];
   /**
    * Names the service and environment where they differ from this job's. It is empty for this job's own combination.
    */
@@ -36,13 +36,13 @@ interface ConfigVariant {
  * names an environment only if it is specific to that environment.
  */
 const listConfigVariants = (
-  { environments = [], services = [], service: currentService }: FileRead,
+  { environments = [], services = [], service: currentService }: ConfigFileResult,
   inputs: Inputs,
 ): readonly ConfigVariant[] => {
-  const currentEnvironment = requestedEnvironment(inputs);
+  const currentEnvironment = getRequestedEnvironment(inputs);
   const names = [
     currentEnvironment,
-    ...environments.map(({ name }) => name).filter((name) => !isSameName(name, currentEnvironment)),
+    ...environments.map(({ name }) => name).filter((name) => !isSameEnvironmentName(name, currentEnvironment)),
   ];
   const orderedServices =
     currentService === undefined
@@ -52,7 +52,7 @@ const listConfigVariants = (
     (orderedServices.length === 0 ? [undefined] : orderedServices).map((service) => {
       const otherService = service === currentService ? undefined : service;
       const layers = [...environments, ...(service?.environments ?? [])].filter(({ name }) =>
-        isSameName(name, environment),
+        isSameEnvironmentName(name, environment),
       );
       return {
         selectedBy: {
@@ -61,8 +61,8 @@ const listConfigVariants = (
         },
         overrides: [...layers, ...(otherService === undefined ? [] : [otherService])].flatMap(({ entries }) => entries),
         label: [
-          ...(otherService === undefined ? [] : [`service ${quote(otherService.name)}`]),
-          ...(environment === currentEnvironment ? [] : [`environment ${quote(environment)}`]),
+          ...(otherService === undefined ? [] : [`service ${quoteUserValue(otherService.name)}`]),
+          ...(environment === currentEnvironment ? [] : [`environment ${quoteUserValue(environment)}`]),
         ].join(', '),
       };
     }),
@@ -85,7 +85,7 @@ const checkConfigVariant = (
   );
   if (fileOnlyIssues.length === 0) return [];
   const keys = overrides.map(({ key }) => key);
-  const keptInputs = Object.entries(inputs).filter(([key]) => !isReplaced(key, keys));
+  const keptInputs = Object.entries(inputs).filter(([key]) => !isKeyOverridden(key, keys));
   const issuesWithInputs = validate({ ...Object.fromEntries(keptInputs), ...variantInputs }, file);
   return fileOnlyIssues.filter((issue) => hasIssueAtSamePosition(issue, issuesWithInputs));
 };
@@ -94,16 +94,16 @@ const checkConfigVariant = (
  * Finds errors in the config file's other environments and services, excluding those in `known`. They block `run` and
  * `plan`, and are only warnings for other commands.
  */
-export const otherEnvironments = (
+export const checkOtherEnvironments = (
   { inputs, file: rawFile }: RawConfig,
   { command, known }: { readonly command: string | null; readonly known: readonly ConfigFinding[] },
   validate: PartialConfigValidator,
 ): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
-  if (rawFile === null || ![ENVIRONMENTS, SERVICES].some((key) => rawFile.text.includes(key)))
+  if (rawFile === null || ![ENVIRONMENTS_KEY, SERVICES_KEY].some((key) => rawFile.text.includes(key)))
     return { issues: [], warnings: [] };
   const file = { ...rawFile, parsed: parseYaml(rawFile.path, rawFile.text, '') };
-  const fileResult = readFile(file, inputs);
-  const [environments, currentEnvironment] = [fileResult.environments ?? [], requestedEnvironment(inputs)];
+  const fileResult = parseConfigFile(file, inputs);
+  const [environments, currentEnvironment] = [fileResult.environments ?? [], getRequestedEnvironment(inputs)];
   const issues: ConfigFinding[] = [];
   for (const variant of listConfigVariants(fileResult, inputs).filter(({ label }) => label !== '')) {
     const newIssues = checkConfigVariant(variant, inputs, file, validate).filter(
@@ -111,12 +111,12 @@ export const otherEnvironments = (
     );
     issues.push(...newIssues.map((issue) => ({ ...issue, message: `In ${variant.label}: ${issue.message}` })));
   }
-  const names = listed(environments.map(({ name }) => name));
+  const names = formatBacktickList(environments.map(({ name }) => name));
   const isEnvironmentMissing =
     currentEnvironment === '' && environments.length > 0 && ['run', 'plan', 'rollback'].includes(command ?? '');
   const warnings = isEnvironmentMissing
     ? [
-        finding(
+        createFinding(
           'environment-not-chosen',
           'environment',
           `\`environment\` is not set, so the config file's overrides for ${names} do not apply`,
@@ -125,5 +125,5 @@ export const otherEnvironments = (
     : [];
   return command === 'run' || command === 'plan'
     ? { issues, warnings }
-    : { issues: [], warnings: [...warnings, ...issues.map(asWarning)] };
+    : { issues: [], warnings: [...warnings, ...issues.map(downgradeToWarning)] };
 };

@@ -19,7 +19,7 @@ const buildOverrideMapSchema = (
   },
 });
 
-export const overridesSchemas = (keys: readonly string[]): Readonly<Record<string, object>> => {
+export const buildOverridesSchemas = (keys: readonly string[]): Readonly<Record<string, object>> => {
   const serviceKeys = keys.filter((key) => key !== 'deployment');
   return {
     environments: buildOverrideMapSchema(

@@ -1,12 +1,12 @@
-import { atInput } from '../../findings/position.ts';
-import { CLUSTER_NAME_RULE, isClusterName, MOST_CLUSTERS } from '../../rollout/model/cluster-name.ts';
-import type { Run } from '../../rollout/model/plan.ts';
-import { choiceOf, type Reading, scalarOf, textOf } from '../text/fields.ts';
+import { getInputPosition } from '../../findings/position.ts';
+import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../rollout/model/cluster-name.ts';
+import type { RunInfo } from '../../rollout/model/plan.ts';
+import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from '../text/fields.ts';
 import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';
-import { pathProblem, variableIn } from '../text/path.ts';
-import { linesOf, parseYaml, type ScalarTree, type Tree } from '../text/tree.ts';
-import { quote, suggestion, unfilled } from '../text/words.ts';
-import { MOST_SERVICES } from './services.ts';
+import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
+import { parseYaml, type ScalarTree, splitIntoLines, type Tree } from '../text/tree.ts';
+import { describeUnexpandedVariable, quoteUserValue, suggestClosestName } from '../text/words.ts';
+import { MAX_MONOREPO_SERVICES } from './services.ts';
 
 export interface HistorySource {
   readonly owner: string;
@@ -25,7 +25,7 @@ export interface PageSettings {
   readonly history: readonly HistorySource[] | null;
 }
 
-export interface FleetSettings extends Pick<Run, 'environment' | 'clusters' | 'services' | 'isRecorded'> {
+export interface FleetSettings extends Pick<RunInfo, 'environment' | 'clusters' | 'services' | 'isRecorded'> {
   readonly page?: PageSettings;
 }
 
@@ -33,15 +33,15 @@ export interface FleetSettings extends Pick<Run, 'environment' | 'clusters' | 's
  * Reads the inputs for environments, multiple clusters, monorepos and the status page. Invalid values are reported and
  * omitted.
  */
-export const readFleet = (reader: Reading, cluster: string | null): FleetSettings => {
+export const readFleetSettings = (reader: ConfigReader, cluster: string | null): FleetSettings => {
   const environment = readEnvironmentName(reader);
   const clusters = readClustersInput(reader, cluster);
   const services = readServicesInput(reader, cluster);
   const page = readStatusPageSettings(reader);
   const isRecorded =
-    choiceOf(reader, 'deployment-record', ['true', 'false'], 'false') === 'true' &&
+    readChoiceInput(reader, 'deployment-record', ['true', 'false'], 'false') === 'true' &&
     requireRelatedInput(reader, 'environment', '`deployment-record` needs an environment name, such as `production`') &&
-    textOf(reader, 'command') !== 'plan';
+    readTextInput(reader, 'command') !== 'plan';
   return {
     ...(environment === null ? {} : { environment }),
     ...(clusters === null ? {} : { clusters }),
@@ -51,9 +51,9 @@ export const readFleet = (reader: Reading, cluster: string | null): FleetSetting
   };
 };
 
-const requireRelatedInput = (reader: Reading, name: string, reason: string): boolean => {
+const requireRelatedInput = (reader: ConfigReader, name: string, reason: string): boolean => {
   if (reader.given(name) === null)
-    reader.report(atInput(name), `\`${name}\` is missing. ${reason}. Set it in the workflow`, 'missing-input');
+    reader.report(getInputPosition(name), `\`${name}\` is missing. ${reason}. Set it in the workflow`, 'missing-input');
   return reader.given(name) !== null;
 };
 
@@ -63,21 +63,27 @@ const requireRelatedInput = (reader: Reading, name: string, reason: string): boo
  */
 const MAX_ENVIRONMENT_NAME_LENGTH = 128;
 
-const readEnvironmentName = (reader: Reading): string | null => {
-  const name = textOf(reader, 'environment');
+const readEnvironmentName = (reader: ConfigReader): string | null => {
+  const name = readTextInput(reader, 'environment');
   if (name === null) return null;
   const isValid = name.length <= MAX_ENVIRONMENT_NAME_LENGTH && !/\p{C}/u.test(name);
   const expectation = `Expected one name of at most ${MAX_ENVIRONMENT_NAME_LENGTH} characters`;
-  if (!isValid) reader.report(atInput('environment'), `Invalid environment ${quote(name)}. ${expectation}`);
-  const variableHint = isValid ? unfilled(name) : null;
+  if (!isValid)
+    reader.report(getInputPosition('environment'), `Invalid environment ${quoteUserValue(name)}. ${expectation}`);
+  const variableHint = isValid ? describeUnexpandedVariable(name) : null;
   if (variableHint !== null)
-    reader.warn('environment-name-unexpanded', `\`environment\` is used literally, as ${quote(name)}. ${variableHint}`);
+    reader.warn(
+      'environment-name-unexpanded',
+      `\`environment\` is used literally, as ${quoteUserValue(name)}. ${variableHint}`,
+    );
   return isValid ? name : null;
 };
 
 /** Parses names that are separated by commas, spaces or newlines, or written as a JSON or YAML list. */
-export const namesIn = (tree: Tree): readonly string[] =>
-  tree.kind === 'list' ? tree.items.flatMap(namesIn) : linesOf(tree).flatMap(({ text }) => splitIntoNames(text));
+export const parseNameList = (tree: Tree): readonly string[] =>
+  tree.kind === 'list'
+    ? tree.items.flatMap(parseNameList)
+    : splitIntoLines(tree).flatMap(({ text }) => splitIntoNames(text));
 
 const splitIntoNames = (line: string): readonly string[] =>
   line.split(/[\s,"'[\]]+/).filter((word) => !/^-?$/.test(word));
@@ -88,33 +94,37 @@ const splitIntoNames = (line: string): readonly string[] =>
  */
 const parseClusterWaves = (tree: ScalarTree): readonly (readonly string[])[] => {
   const list = tree.text.trim().startsWith('[') ? parseYaml('clusters', tree.text, '').tree : null;
-  if (list?.kind !== 'list') return linesOf(tree).map(({ text }) => splitIntoNames(text));
-  return list.items.some(({ kind }) => kind === 'list') ? list.items.map(namesIn) : [namesIn(list)];
+  if (list?.kind !== 'list') return splitIntoLines(tree).map(({ text }) => splitIntoNames(text));
+  return list.items.some(({ kind }) => kind === 'list') ? list.items.map(parseNameList) : [parseNameList(list)];
 };
 
 const listClusterProblems = (names: readonly string[], cluster: string | null): readonly string[] => {
   if (names.length === 0) return ['`clusters` is empty. List names such as `eu-west, us-east`, with one line per wave'];
-  if (names.length > MOST_CLUSTERS) return [`Too many clusters (${names.length}). The maximum is ${MOST_CLUSTERS}`];
+  if (names.length > MAX_CLUSTERS) return [`Too many clusters (${names.length}). The maximum is ${MAX_CLUSTERS}`];
   // Cluster names are compared in lowercase, because commit status names are case-insensitive.
   const lowerCaseNames = names.map((name) => name.toLowerCase());
   const errors = names.flatMap((name, index) => {
     if (!isClusterName(name))
-      return [`Invalid cluster name ${quote(name)}. ${unfilled(name) ?? `Use ${CLUSTER_NAME_RULE}`}`];
+      return [
+        `Invalid cluster name ${quoteUserValue(name)}. ${describeUnexpandedVariable(name) ?? `Use ${CLUSTER_NAME_RULE}`}`,
+      ];
     return lowerCaseNames.indexOf(name.toLowerCase()) < index
-      ? [`Cluster ${quote(name)} is listed twice. Each cluster belongs to one wave`]
+      ? [`Cluster ${quoteUserValue(name)} is listed twice. Each cluster belongs to one wave`]
       : [];
   });
   return errors.length > 0 || cluster === null || names.includes(cluster)
     ? errors
-    : [`This job's \`cluster-name\`, ${quote(cluster)}, is not in \`clusters\`${suggestion(cluster, names)}`];
+    : [
+        `This job's \`cluster-name\`, ${quoteUserValue(cluster)}, is not in \`clusters\`${suggestClosestName(cluster, names)}`,
+      ];
 };
 
-const readClustersInput = (reader: Reading, cluster: string | null): NonNullable<Run['clusters']> | null => {
-  const tree = scalarOf(reader, 'clusters');
+const readClustersInput = (reader: ConfigReader, cluster: string | null): NonNullable<RunInfo['clusters']> | null => {
+  const tree = getScalarInput(reader, 'clusters');
   if (tree === null) return null;
   const waves = parseClusterWaves(tree).filter((wave) => wave.length > 0);
   const problems = [...listClusterProblems(waves.flat(), cluster)];
-  if (textOf(reader, 'commit-status') === 'false' && reader.given('page') === null)
+  if (readTextInput(reader, 'commit-status') === 'false' && reader.given('page') === null)
     problems.push('`clusters` coordinates jobs through commit statuses. Remove `commit-status: false`');
   for (const problem of problems) reader.report(tree.place, problem);
   requireRelatedInput(reader, 'cluster-name', "It identifies this job's entry in `clusters`");
@@ -132,29 +142,32 @@ const isNamespacedDeploymentName = (name: string): boolean => {
   return isDnsSubdomain(deployment) && namespaceParts.length <= 1 && namespaceParts.every(isDnsLabel);
 };
 
-const listServicesInputProblems = (reader: Reading, names: readonly string[]): readonly string[] =>
+const listServicesInputProblems = (reader: ConfigReader, names: readonly string[]): readonly string[] =>
   [
     names.length === 0 ? '`services` is empty. List Deployments such as `cart, checkout`' : null,
-    names.length > MOST_SERVICES ? `Too many services (${names.length}). The maximum is ${MOST_SERVICES}` : null,
+    names.length > MAX_MONOREPO_SERVICES
+      ? `Too many services (${names.length}). The maximum is ${MAX_MONOREPO_SERVICES}`
+      : null,
     ...names
       .filter((name) => !isNamespacedDeploymentName(name))
       .slice(0, 1)
       .map(
-        (name) => `Invalid service ${quote(name)}. ${unfilled(name) ?? 'Use `DEPLOYMENT` or `NAMESPACE/DEPLOYMENT`'}`,
+        (name) =>
+          `Invalid service ${quoteUserValue(name)}. ${describeUnexpandedVariable(name) ?? 'Use `DEPLOYMENT` or `NAMESPACE/DEPLOYMENT`'}`,
       ),
     reader.given('clusters') === null
       ? null
       : '`services` cannot be combined with `clusters`. Keep `services` for one comment per cluster, or `clusters` for one per service',
-    textOf(reader, 'commit-status') === 'false'
+    readTextInput(reader, 'commit-status') === 'false'
       ? '`services` coordinates jobs through commit statuses. Remove `commit-status: false`'
       : null,
   ].filter((problem) => problem !== null);
 
 /** Returns the entries of the `services` input as `namespace/deployment`, or null if the input is unset or invalid. */
-const readServicesInput = (reader: Reading, cluster: string | null): readonly string[] | null => {
-  const tree = scalarOf(reader, 'services');
+const readServicesInput = (reader: ConfigReader, cluster: string | null): readonly string[] | null => {
+  const tree = getScalarInput(reader, 'services');
   if (tree === null) return null;
-  const names = namesIn(tree);
+  const names = parseNameList(tree);
   const problems = [...listServicesInputProblems(reader, names)];
   requireRelatedInput(reader, 'cluster-name', 'It keeps the rows of `services` apart from those of other clusters');
   requireRelatedInput(
@@ -162,9 +175,9 @@ const readServicesInput = (reader: Reading, cluster: string | null): readonly st
     'namespace',
     'All `services` report under their namespace, even if the cluster is unreachable',
   );
-  const namespace = textOf(reader, 'namespace') ?? '';
+  const namespace = readTextInput(reader, 'namespace') ?? '';
   const qualifiedNames = [...new Set(names.map((name) => (name.includes('/') ? name : `${namespace}/${name}`)))];
-  const currentDeployment = textOf(reader, 'deployment')?.replace(/^[^/]*\//, '');
+  const currentDeployment = readTextInput(reader, 'deployment')?.replace(/^[^/]*\//, '');
   const hasLocation = isDnsLabel(namespace) && cluster !== null;
   if (
     hasLocation &&
@@ -173,38 +186,40 @@ const readServicesInput = (reader: Reading, cluster: string | null): readonly st
     !qualifiedNames.includes(`${namespace}/${currentDeployment}`)
   )
     problems.push(
-      `This job's Deployment, ${quote(`${namespace}/${currentDeployment}`)}, is not in \`services\`${suggestion(currentDeployment, names)}`,
+      `This job's Deployment, ${quoteUserValue(`${namespace}/${currentDeployment}`)}, is not in \`services\`${suggestClosestName(currentDeployment, names)}`,
     );
   for (const problem of problems) reader.report(tree.place, problem);
   return hasLocation && problems.length === 0 ? qualifiedNames : null;
 };
 
-const readStatusPageSettings = (reader: Reading): PageSettings | null => {
-  const folder = textOf(reader, 'page');
+const readStatusPageSettings = (reader: ConfigReader): PageSettings | null => {
+  const folder = readTextInput(reader, 'page');
   const history = readPageHistoryInput(reader);
   if (history !== null) requireRelatedInput(reader, 'page', '`page-history` only applies to the status page');
   if (folder === null) return null;
   const hint = /\.html?$|^(?:true|false)$/i.test(folder)
-    ? `${quote(folder)} does not look like a folder`
-    : variableIn(folder);
+    ? `${quoteUserValue(folder)} does not look like a folder`
+    : findPathVariableProblem(folder);
   if (hint !== null) reader.warn('page-folder-suspect', `\`page\` is used as a folder name, such as \`site\`. ${hint}`);
   const problems = [
-    textOf(reader, 'command') === 'status' ? null : '`page` requires `command: status`. Move it to a separate step',
-    pathProblem(folder, 'the status page folder'),
+    readTextInput(reader, 'command') === 'status'
+      ? null
+      : '`page` requires `command: status`. Move it to a separate step',
+    findWorkspacePathProblem(folder, 'the status page folder'),
     reader.given('cluster-name') === null ? 'The status page needs a name for this cluster. Add `cluster-name`' : null,
   ].filter((problem) => problem !== null);
-  for (const problem of problems) reader.report(atInput('page'), problem);
+  for (const problem of problems) reader.report(getInputPosition('page'), problem);
   return problems.length === 0 ? { folder, history } : null;
 };
 
-const readPageHistoryInput = (reader: Reading): PageSettings['history'] => {
-  const tree = scalarOf(reader, 'page-history');
+const readPageHistoryInput = (reader: ConfigReader): PageSettings['history'] => {
+  const tree = getScalarInput(reader, 'page-history');
   if (tree === null) return null;
   if (/^(?:off|false|none)$/i.test(tree.text.trim())) return [];
-  return [...new Set(namesIn(tree))].flatMap((name) => {
+  return [...new Set(parseNameList(tree))].flatMap((name) => {
     const [, owner, repo, branch = null] = /^([\w-]+)\/(\.?[\w-][\w.-]*)(?:@(\S+))?$/.exec(name) ?? [];
     if (owner !== undefined && repo !== undefined) return [{ owner, repo, branch }];
-    reader.report(tree.place, `Invalid repository ${quote(name)}. Use \`acme/cart\` or \`acme/cart@BRANCH\``);
+    reader.report(tree.place, `Invalid repository ${quoteUserValue(name)}. Use \`acme/cart\` or \`acme/cart@BRANCH\``);
     return [];
   });
 };

@@ -1,5 +1,5 @@
-import { unlikelyImage } from '../../kube/objects/unlikely-image.ts';
-import { quote, unfilled } from '../text/words.ts';
+import { describeLikelyImageMistake } from '../../kube/objects/unlikely-image.ts';
+import { describeUnexpandedVariable, quoteUserValue } from '../text/words.ts';
 
 // These patterns follow the image reference grammar, `[domain/]path[:tag][@digest]`, from
 // https://github.com/distribution/reference/blob/main/reference.go
@@ -12,7 +12,7 @@ const IMAGE_REFERENCE = new RegExp(
 );
 const MAX_IMAGE_LENGTH = 1_024;
 
-export const isReference = (image: string): boolean => IMAGE_REFERENCE.test(image);
+export const isImageReference = (image: string): boolean => IMAGE_REFERENCE.test(image);
 
 /**
  * Matches a digest without a repository. It needs its own check, because `sha256:…` would parse as a tag of the
@@ -23,7 +23,7 @@ const BARE_DIGEST = /^(?:sha256:)?[0-9a-f]{64}$/;
  * Matches the text that a `${{ … }}` expression produces for an array or object. Source: actions/runner,
  * Expressions2/EvaluationResult.cs, ConvertToString.
  */
-export const LIST_AS_TEXT = /^(?:Array|Object)$/;
+export const STRINGIFIED_ARRAY_OR_OBJECT = /^(?:Array|Object)$/;
 
 interface ImageMistake {
   readonly found: RegExp;
@@ -54,7 +54,7 @@ const IMAGE_MISTAKES: readonly ImageMistake[] = [
   {
     found: /:[-.][\w.-]*$/,
     why: (image) =>
-      `Tags cannot start with ${quote(image.replace(/^.*:(.).*$/, '$1'))}. A variable before it is probably empty`,
+      `Tags cannot start with ${quoteUserValue(image.replace(/^.*:(.).*$/, '$1'))}. A variable before it is probably empty`,
   },
   defineImageMistake(
     /^[\w-]+(?:\.[\w-]+)+(?::\d+)?\/+[:@]/,
@@ -63,13 +63,13 @@ const IMAGE_MISTAKES: readonly ImageMistake[] = [
   {
     found: /[^/:]\/+[:@][^/]+$/,
     why: (image) =>
-      `There is an extra \`/\` before the tag. Did you mean ${quote(image.replace(/\/+([:@][^/]+)$/, '$1'))}?`,
+      `There is an extra \`/\` before the tag. Did you mean ${quoteUserValue(image.replace(/\/+([:@][^/]+)$/, '$1'))}?`,
   },
   defineImageMistake(/[^:/]\/\//, 'A path segment between two `/` is empty. Check that its variable is set'),
   {
     found: /:[\w.-]+\+[\w.+-]*$/,
     why: (image) =>
-      `Tags cannot contain \`+\`. Use the tag that was pushed, probably ${quote(image.slice(image.lastIndexOf(':') + 1).replaceAll('+', '-'))}`,
+      `Tags cannot contain \`+\`. Use the tag that was pushed, probably ${quoteUserValue(image.slice(image.lastIndexOf(':') + 1).replaceAll('+', '-'))}`,
   },
 ];
 
@@ -86,73 +86,73 @@ const NON_IMAGE_VALUES: readonly ImageMistake[] = [
     why: () => 'is a bare digest. Add the repository, such as `ghcr.io/acme/checkout@sha256:…`',
   },
   {
-    found: LIST_AS_TEXT,
+    found: STRINGIFIED_ARRAY_OR_OBJECT,
     why: () => 'is how GitHub renders an array or object. Wrap the expression in `toJSON(…)`, or select one value',
   },
 ];
 
 /** Explains why the text is not a valid image reference. Returns null if it is valid. */
-export const imageProblem = (image: string): string | null => {
+export const findImageProblem = (image: string): string | null => {
   if (image === '') return 'The image is empty';
-  const variableHint = unfilled(image);
+  const variableHint = describeUnexpandedVariable(image);
   const lowerCaseHint = image.includes(',,}') ? '. The action lowercases repository names itself' : '';
-  if (variableHint !== null) return `Invalid image ${quote(image)}. ${variableHint}${lowerCaseHint}`;
+  if (variableHint !== null) return `Invalid image ${quoteUserValue(image)}. ${variableHint}${lowerCaseHint}`;
   const mistake = IMAGE_MISTAKES.find(({ found }) => found.test(image));
-  if (mistake !== undefined) return `Invalid image ${quote(image)}. ${mistake.why(image)}`;
-  if (image.length > MAX_IMAGE_LENGTH) return `${quote(image)} is longer than ${MAX_IMAGE_LENGTH} characters`;
+  if (mistake !== undefined) return `Invalid image ${quoteUserValue(image)}. ${mistake.why(image)}`;
+  if (image.length > MAX_IMAGE_LENGTH) return `${quoteUserValue(image)} is longer than ${MAX_IMAGE_LENGTH} characters`;
   const nonImageValue = NON_IMAGE_VALUES.find(({ found }) => found.test(image));
-  if (nonImageValue !== undefined) return `${quote(image)} ${nonImageValue.why(image)}`;
+  if (nonImageValue !== undefined) return `${quoteUserValue(image)} ${nonImageValue.why(image)}`;
   if (image.startsWith('/'))
-    return `Invalid image ${quote(image)}. The registry before the first \`/\` is empty. Check that its variable is set. GitHub does not pass outputs that contain a secret to other jobs`;
-  if (isReference(image)) return null;
-  const hint = unlikelyImage(image);
-  return hint === null ? describeMalformedImage(image) : `${quote(image)} ${hint}`;
+    return `Invalid image ${quoteUserValue(image)}. The registry before the first \`/\` is empty. Check that its variable is set. GitHub does not pass outputs that contain a secret to other jobs`;
+  if (isImageReference(image)) return null;
+  const hint = describeLikelyImageMistake(image);
+  return hint === null ? describeMalformedImage(image) : `${quoteUserValue(image)} ${hint}`;
 };
 
 /**
  * Returns a warning for an image reference that is valid but probably a mistake, or null. The image is still released
  * as written.
  */
-export const imageWarning = (image: string): string | null => {
-  const hint = imageProblem(image) === null ? unlikelyImage(image) : null;
-  return hint === null ? null : `${quote(image)} ${hint}`;
+export const findImageWarning = (image: string): string | null => {
+  const hint = findImageProblem(image) === null ? describeLikelyImageMistake(image) : null;
+  return hint === null ? null : `${quoteUserValue(image)} ${hint}`;
 };
 
 const describeMalformedImage = (image: string): string => {
   // The digest is empty if the build step did not push the image:
   // https://github.com/docker/build-push-action/issues/1009
   if (/[^:@]@(?:sha256:)?$/.test(image))
-    return `Invalid image ${quote(image)}. The digest after \`@\` is empty. A build only outputs a digest when it pushes the image (\`push: true\`)`;
+    return `Invalid image ${quoteUserValue(image)}. The digest after \`@\` is empty. A build only outputs a digest when it pushes the image (\`push: true\`)`;
   if (/[^:@][:@]$/.test(image))
-    return `Invalid image ${quote(image)}. The tag after \`:\` is empty. Check that its variable is set`;
-  const lowerCaseImage = withLowerCase(image);
+    return `Invalid image ${quoteUserValue(image)}. The tag after \`:\` is empty. Check that its variable is set`;
+  const lowerCaseImage = lowerCaseImageRepository(image);
   if (lowerCaseImage !== image)
-    return `Invalid image ${quote(image)}. Repository names must be lowercase. Did you mean ${quote(lowerCaseImage)}?`;
+    return `Invalid image ${quoteUserValue(image)}. Repository names must be lowercase. Did you mean ${quoteUserValue(lowerCaseImage)}?`;
   // A build step's `tags` output holds full image references, which users mistakenly put after the `:` as a tag:
   // https://github.com/nipreps/fmripost-aroma/issues/53
   const nestedReference = /^[^:]+(?::\d+\/[^:]+)?:(?!\d+\/)([^:]+\/.+:.+)$/.exec(image)?.[1];
-  if (nestedReference !== undefined && isReference(nestedReference))
-    return `Invalid image ${quote(image)}. The tag is itself a full image reference. Use ${quote(nestedReference)}`;
+  if (nestedReference !== undefined && isImageReference(nestedReference))
+    return `Invalid image ${quoteUserValue(image)}. The tag is itself a full image reference. Use ${quoteUserValue(nestedReference)}`;
   if (/\/[^/:@]+:[^/:@]+:[^/:@]+$/.test(image))
-    return `Invalid image ${quote(image)}. It has two tags. Check whether the variable before the last \`:\` already includes one`;
+    return `Invalid image ${quoteUserValue(image)}. It has two tags. Check whether the variable before the last \`:\` already includes one`;
   // A tag cannot contain `/`. The `:` in `localhost:5000/checkout` starts a port and not a tag, so it is excluded.
   const tag = /:([^:]*\/[^:]*)$/.exec(image)?.[1];
   if (tag !== undefined && (!/^\d+\//.test(tag) || image.slice(0, -tag.length).includes('/'))) {
     const sanitisedTag = tag.replace(/^refs\/(?:heads|tags)\//, '').replaceAll('/', '-');
     // For a pull request, `github.ref_name` is `<number>/merge`, and the pushed tag is usually `pr-<number>`.
     const likelyTag = /^\d+\/merge$/.test(tag) ? `pr-${tag.replace('/merge', '')}` : sanitisedTag;
-    return `Invalid image ${quote(image)}. Tags cannot contain \`/\`. Use the tag that was pushed, probably ${quote(likelyTag)}`;
+    return `Invalid image ${quoteUserValue(image)}. Tags cannot contain \`/\`. Use the tag that was pushed, probably ${quoteUserValue(likelyTag)}`;
   }
-  return `Invalid image ${quote(image)}. Use the form \`ghcr.io/acme/checkout:1.4.2\``;
+  return `Invalid image ${quoteUserValue(image)}. Use the form \`ghcr.io/acme/checkout:1.4.2\``;
 };
 
 /**
  * Lowercases an image's repository if that makes it valid. `github.repository` keeps the owner's capitalisation, but
  * registries only accept lowercase.
  */
-export const withLowerCase = (image: string): string => {
+export const lowerCaseImageRepository = (image: string): string => {
   const tagStart = image.search(/(?::[^/]*|@.*)$/);
   const lowerCaseImage =
     tagStart < 0 ? image.toLowerCase() : image.slice(0, tagStart).toLowerCase() + image.slice(tagStart);
-  return !isReference(image) && isReference(lowerCaseImage) ? lowerCaseImage : image;
+  return !isImageReference(image) && isImageReference(lowerCaseImage) ? lowerCaseImage : image;
 };

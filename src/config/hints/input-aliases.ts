@@ -1,5 +1,5 @@
 import { INPUTS } from '../inputs/inputs.ts';
-import { nearest } from '../text/words.ts';
+import { findClosestName } from '../text/words.ts';
 
 /**
  * Input names of other deployment tools, lowercased and without `-` or `_`, with advice on which input to use instead.
@@ -58,10 +58,10 @@ const ADVICE_BY_KEYWORD: typeof ADVICE_BY_ALIAS = [
  * Returns advice to append to the error for an unknown input that comes from another tool. The text starts with a full
  * stop. Returns null if there is no advice.
  */
-export const inputInstead = (name: string): string | null => {
+export const findInputAliasAdvice = (name: string): string | null => {
   const normalisedName = name.toLowerCase().replaceAll(/[-_]/g, '');
   const isTypo =
-    nearest(
+    findClosestName(
       name,
       INPUTS.map((input) => input.name),
     ) !== null;
@@ -126,11 +126,11 @@ const KEY_ADVICE_BY_ENTRY_KIND = {
   check: CHECK_KEY_ADVICE,
 };
 
-export type Listed = keyof typeof KEY_ADVICE_BY_ENTRY_KIND;
+export type ListEntryKind = keyof typeof KEY_ADVICE_BY_ENTRY_KIND;
 
 /**
  * Returns advice for another tool's key in a metric, step, check or `load` entry. Each kind of entry has its own table,
  * so that the suggested key is valid there.
  */
-export const keyInstead = (key: string, entryKind: Listed): string | null =>
+export const findKeyAliasAdvice = (key: string, entryKind: ListEntryKind): string | null =>
   Object.hasOwn(KEY_ADVICE_BY_ENTRY_KIND[entryKind], key) ? `. ${KEY_ADVICE_BY_ENTRY_KIND[entryKind][key]}` : null;

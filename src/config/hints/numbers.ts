@@ -1,9 +1,9 @@
-import { rounded } from '../../promql/arithmetic.ts';
-import { parseQuery } from '../../promql/expression.ts';
-import { normalisedQuery } from '../metrics/normalise-query.ts';
-import { type Dimension, scaleOf } from '../metrics/query-scale.ts';
-import { shareOf, wholeOf } from '../metrics/shares.ts';
-import { entryOf, type MapTree } from '../text/tree.ts';
+import { roundOffFloatError } from '../../promql/arithmetic.ts';
+import { parsePromql } from '../../promql/expression.ts';
+import { normalisePromql } from '../metrics/normalise-query.ts';
+import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
+import { getRatioFullScale, parseCounterRatio } from '../metrics/shares.ts';
+import { findMapEntry, type MapTree } from '../text/tree.ts';
 
 const NUMBER_PATTERN = '(-?\\d+(?:\\.\\d+)?)';
 const PLAIN_NUMBER = new RegExp(`^${NUMBER_PATTERN}$`);
@@ -23,26 +23,26 @@ const MILLICORES = new RegExp(`^${NUMBER_PATTERN}m$`);
  * Parses a threshold such as `5%` or `500ms`, and converts it to the unit that the query returns. Returns null if the
  * text is not a number, or if the query's unit is ambiguous.
  */
-export const intendedNumber = (key: string, text: string, metric: MapTree): number | null => {
+export const parseThresholdInQueryUnit = (key: string, text: string, metric: MapTree): number | null => {
   if (PLAIN_NUMBER.test(text)) return Number(text);
   if (DECIMAL_COMMA_NUMBER.test(text)) return Number(text.replace(',', '.'));
   const comparedNumber = COMPARISON_BY_KEY[key]?.exec(text)?.[1];
   if (comparedNumber !== undefined) return Number(comparedNumber);
-  const quantity = quantityOf(text);
+  const quantity = parseThresholdQuantity(text);
   if (quantity === null) return null;
-  if (key === 'bound' && quantity.dimension === 'time' && textIn(metric, 'preset') !== '') return quantity.value;
-  const queryUnit = unitOf(metric, quantity.dimension);
-  return queryUnit === null ? null : rounded(quantity.value * queryUnit.unit.factor);
+  if (key === 'bound' && quantity.dimension === 'time' && getScalarText(metric, 'preset') !== '') return quantity.value;
+  const queryUnit = inferQueryUnit(metric, quantity.dimension);
+  return queryUnit === null ? null : roundOffFloatError(quantity.value * queryUnit.unit.factor);
 };
 
-export interface Quantity {
-  readonly dimension: Dimension;
+export interface ThresholdQuantity {
+  readonly dimension: UnitDimension;
   /** The value in its base unit: a fraction, seconds, bytes or cores. */
   readonly value: number;
 }
 
 /** Parses a number with a unit: `5%`, `500ms`, or a Kubernetes resource quantity such as `512Mi` or `500m`. */
-export const quantityOf = (text: string): Quantity | null => {
+export const parseThresholdQuantity = (text: string): ThresholdQuantity | null => {
   const [, time, unit = ''] = TIME_QUANTITY.exec(text) ?? [];
   if (time !== undefined) return { dimension: 'time', value: Number(time) / (/^m/i.test(unit) ? 1000 : 1) };
   const [, count, prefix = '', binarySuffix] = BYTE_QUANTITY.exec(text) ?? [];
@@ -57,24 +57,24 @@ export const quantityOf = (text: string): Quantity | null => {
  * A preset's `bound` that has a time unit is stored in seconds, because the preset's histogram and its unit are not
  * known yet.
  */
-export const unitOfBound = (metric: MapTree): { readonly boundUnit?: 's' } =>
-  quantityOf(textIn(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
+export const readBoundUnit = (metric: MapTree): { readonly boundUnit?: 's' } =>
+  parseThresholdQuantity(getScalarText(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
 
-export const textIn = (metric: MapTree, key: string): string => {
-  const value = entryOf(metric, key)?.value;
+export const getScalarText = (metric: MapTree, key: string): string => {
+  const value = findMapEntry(metric, key)?.value;
   return value?.kind === 'scalar' ? value.text : '';
 };
 
-export interface Unit {
+export interface MetricUnit {
   readonly name: string;
   readonly symbols: readonly string[];
-  readonly dimension: Dimension;
+  readonly dimension: UnitDimension;
   readonly factor: number;
   /** The phrase that completes "the query returns …" in messages. */
   readonly words: string;
 }
 
-export const UNITS: readonly Unit[] = [
+export const METRIC_UNITS: readonly MetricUnit[] = [
   { name: 'ratio', symbols: [], dimension: 'ratio', factor: 1, words: 'a ratio from 0 to 1' },
   { name: 'percent', symbols: ['%'], dimension: 'ratio', factor: 100, words: 'a percentage from 0 to 100' },
   { name: 'seconds', symbols: ['s', 'sec', 'secs'], dimension: 'time', factor: 1, words: 'seconds' },
@@ -83,44 +83,44 @@ export const UNITS: readonly Unit[] = [
   { name: 'cores', symbols: [], dimension: 'cores', factor: 1, words: 'cores' },
 ];
 
-export const unitNamed = (text: string | null): Unit | undefined => {
+export const findUnitByName = (text: string | null): MetricUnit | undefined => {
   const lowerCaseText = text?.trim().toLowerCase() ?? '';
-  return UNITS.find(({ name, symbols }) => name === lowerCaseText || symbols.includes(lowerCaseText));
+  return METRIC_UNITS.find(({ name, symbols }) => name === lowerCaseText || symbols.includes(lowerCaseText));
 };
 
 export interface QueryUnit {
-  readonly unit: Unit;
+  readonly unit: MetricUnit;
   /**
    * How the unit was determined. It is `proved` if the query divides part of a counter by its total, and `inferred` if
    * it follows from the arithmetic and metric names.
    */
   readonly source: 'proved' | 'declared' | 'inferred' | 'guessed';
   /** The unit inferred from the query and the unit declared in `unit`, if they disagree. */
-  readonly conflict: { readonly inferred: Unit; readonly declared: Unit } | null;
+  readonly conflict: { readonly inferred: MetricUnit; readonly declared: MetricUnit } | null;
 }
 
 /**
  * Returns the unit of a metric's query, or null if it is ambiguous. A unit name in `unit` overrides the inferred unit.
  * A symbol does not, because `unit: "%"` is also allowed as a display label for a ratio with `max: 5%`.
  */
-export const unitOf = (metric: MapTree, dimension: Dimension): QueryUnit | null => {
-  const histogram = textIn(metric, 'histogram');
+export const inferQueryUnit = (metric: MapTree, dimension: UnitDimension): QueryUnit | null => {
+  const histogram = getScalarText(metric, 'histogram');
   const query =
     histogram === ''
-      ? normalisedQuery(textIn(metric, 'query'), 'expression')
-      : `histogram_quantile(1, ${normalisedQuery(histogram, 'histogram')}\n)`;
-  const scale = scaleOf(query, dimension);
-  const inferredUnit = UNITS.find((unit) => unit.dimension === dimension && unit.factor === scale?.factor);
-  const unitText = textIn(metric, 'unit');
-  const declaredUnit = unitNamed(unitText)?.dimension === dimension ? unitNamed(unitText) : undefined;
+      ? normalisePromql(getScalarText(metric, 'query'), 'expression')
+      : `histogram_quantile(1, ${normalisePromql(histogram, 'histogram')}\n)`;
+  const scale = inferQueryScale(query, dimension);
+  const inferredUnit = METRIC_UNITS.find((unit) => unit.dimension === dimension && unit.factor === scale?.factor);
+  const unitText = getScalarText(metric, 'unit');
+  const declaredUnit = findUnitByName(unitText)?.dimension === dimension ? findUnitByName(unitText) : undefined;
   if (inferredUnit === undefined)
     return declaredUnit ? { unit: declaredUnit, source: 'declared', conflict: null } : null;
   const conflict =
     declaredUnit !== undefined && declaredUnit !== inferredUnit
       ? { inferred: inferredUnit, declared: declaredUnit }
       : null;
-  const share = dimension === 'ratio' ? shareOf(parseQuery(query)) : null;
-  if (share !== null && wholeOf(share) === inferredUnit.factor)
+  const share = dimension === 'ratio' ? parseCounterRatio(parsePromql(query)) : null;
+  if (share !== null && getRatioFullScale(share) === inferredUnit.factor)
     return { unit: inferredUnit, source: 'proved', conflict };
   if (declaredUnit === inferredUnit || declaredUnit?.name === unitText.trim().toLowerCase())
     return { unit: declaredUnit, source: 'declared', conflict };

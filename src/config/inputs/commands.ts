@@ -13,26 +13,26 @@ export const COMMANDS = [
   'rollback',
   'sweep',
 ] as const satisfies readonly (Spec['command'] | ControlSpec['command'])[];
-export type CommandWord = (typeof COMMANDS)[number];
+export type CommandChoice = (typeof COMMANDS)[number];
 
 /** All commands including `migrate`, which does not act on a rollout. */
-export const ALL_COMMANDS: readonly (CommandWord | 'migrate')[] = [...COMMANDS, 'migrate'];
+export const ALL_COMMANDS: readonly (CommandChoice | 'migrate')[] = [...COMMANDS, 'migrate'];
 
 const CONTROL_COMMANDS: readonly string[] = [...ROLLOUT_COMMANDS, 'status', 'sweep'];
 
 /** Returns true for commands that act on existing rollouts and do not release a version themselves. */
-export const isControl = (command: CommandWord): command is ControlSpec['command'] =>
+export const isControlCommand = (command: CommandChoice): command is ControlSpec['command'] =>
   CONTROL_COMMANDS.includes(command);
 
 /**
  * Returns true for commands that cover every rollout in a namespace, or in all namespaces, if no Deployment is named.
  */
-export const isWide = (command: CommandWord): boolean => command === 'status' || command === 'sweep';
+export const isNamespaceWideCommand = (command: CommandChoice): boolean => command === 'status' || command === 'sweep';
 
-const URGENT_COMMANDS: readonly CommandWord[] = ['status', 'pause', 'abort', 'sweep'];
+const URGENT_COMMANDS: readonly CommandChoice[] = ['status', 'pause', 'abort', 'sweep'];
 
 /**
  * Commands that inspect, stop or recover must not be blocked by an error in an input that they do not use. Commands
  * that send more traffic to the canary fail on any error.
  */
-export const isUrgent = (command: CommandWord): boolean => URGENT_COMMANDS.includes(command);
+export const isUrgentCommand = (command: CommandChoice): boolean => URGENT_COMMANDS.includes(command);

@@ -1,12 +1,17 @@
 import { z } from 'zod';
-import { type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { overridesSchemas } from '../fleet/schema.ts';
-import { withoutUnit } from '../text/durations.ts';
-import { decreaseProblem, increaseProblem, objectiveProblem, ratioProblem } from '../text/ratios.ts';
-import { type MapTree, plain, type Tree, treeAt } from '../text/tree.ts';
-import { below, quote, suggestion } from '../text/words.ts';
+import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { buildOverridesSchemas } from '../fleet/schema.ts';
+import { describeMissingDurationUnit } from '../text/durations.ts';
+import {
+  describeInvalidDecrease,
+  describeInvalidIncrease,
+  describeInvalidRatio,
+  describeInvalidSlo,
+} from '../text/ratios.ts';
+import { findNodeAtPath, type MapTree, type Tree, toPlainData } from '../text/tree.ts';
+import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
-import { INPUTS, inputHelp } from './inputs.ts';
+import { formatInputHelp, INPUTS } from './inputs.ts';
 
 // The schemas and type error messages for the values of the config file's keys.
 
@@ -18,21 +23,21 @@ const describeActualValue = (value: unknown): string => {
   if (value === undefined || value === null) return 'nothing';
   if (Array.isArray(value)) return 'a list';
   if (typeof value === 'object') return 'a map';
-  return typeof value === 'string' ? `the string ${quote(value)}` : quote(String(value));
+  return typeof value === 'string' ? `the string ${quoteUserValue(value)}` : quoteUserValue(String(value));
 };
 
-export interface Raw {
+export interface RawSchemaIssue {
   readonly input?: unknown;
 }
 
 const createTypeErrorFormatter =
   (expectation: string) =>
-  ({ input }: Raw): string =>
+  ({ input }: RawSchemaIssue): string =>
     `Expected ${expectation}, got ${describeActualValue(input)}`;
 
-const formatDurationTypeError = ({ input }: Raw): string =>
+const formatDurationTypeError = ({ input }: RawSchemaIssue): string =>
   typeof input === 'number'
-    ? withoutUnit(String(input))
+    ? describeMissingDurationUnit(String(input))
     : `Expected a duration such as \`60s\`, got ${describeActualValue(input)}`;
 
 /**
@@ -41,12 +46,12 @@ const formatDurationTypeError = ({ input }: Raw): string =>
  */
 const createNumberErrorFormatter =
   (expectation: string, describeProblem: (text: string) => string) =>
-  ({ input }: Raw): string =>
+  ({ input }: RawSchemaIssue): string =>
     typeof input === 'number'
       ? describeProblem(String(input))
       : `Expected ${expectation}, got ${describeActualValue(input)}`;
 
-const formatStringTypeError = ({ input }: Raw): string => {
+const formatStringTypeError = ({ input }: RawSchemaIssue): string => {
   const hint = typeof input === 'number' || typeof input === 'boolean' ? '. Put it in quotes' : '';
   return `Expected a string, got ${describeActualValue(input)}${hint}`;
 };
@@ -58,9 +63,9 @@ const buildNumberSchema = () => z.number({ error: createTypeErrorFormatter("a nu
 const buildBooleanSchema = () => z.boolean({ error: createTypeErrorFormatter('`true` or `false`') });
 const buildEnumSchema = <const Values extends readonly [string, ...string[]]>(values: Values) =>
   z.enum(values, {
-    error: ({ input }: Raw) =>
+    error: ({ input }: RawSchemaIssue) =>
       typeof input === 'string'
-        ? `Unknown value ${quote(input)}${suggestion(input, values)}`
+        ? `Unknown value ${quoteUserValue(input)}${suggestClosestName(input, values)}`
         : `Expected one of ${values.map((value) => `\`${value}\``).join(', ')}, got ${describeActualValue(input)}`,
   });
 
@@ -92,7 +97,7 @@ const buildCountSchema = () =>
 /** YAML parses a bare port as a number, so the error message suggests the `:PORT` form for it. */
 const buildScrapeEndpointSchema = () =>
   z.string({
-    error: ({ input }: Raw) =>
+    error: ({ input }: RawSchemaIssue) =>
       `Expected a port and path such as \`:9102/metrics\`, got ${describeActualValue(input)}${Number.isInteger(input) ? `. Did you mean \`:${input}\`?` : ''}`,
   });
 const buildWeightListSchema = () =>
@@ -104,13 +109,13 @@ const PERCENTAGE_PATTERN = '^[0-9]+([.][0-9]+)?\\s*%$';
 const buildPercentageSchema = (expectation: string, describeProblem: (text: string) => string) =>
   z.string({ error: createNumberErrorFormatter(expectation, describeProblem) }).meta({ pattern: PERCENTAGE_PATTERN });
 const buildRatioSchema = () => {
-  const error = createNumberErrorFormatter('a ratio such as `0.02` or `2%`', ratioProblem);
+  const error = createNumberErrorFormatter('a ratio such as `0.02` or `2%`', describeInvalidRatio);
   const numberSchema = z.number({ error }).gt(0, { error }).lt(1, { error });
   return z.union([numberSchema, z.string().meta({ pattern: PERCENTAGE_PATTERN })], { error });
 };
 /** An SLO written as a number of 1 or more is converted to a percentage string before this schema is applied. */
 const buildSloSchema = () => {
-  const error = createNumberErrorFormatter('an SLO such as `99.9%`', objectiveProblem);
+  const error = createNumberErrorFormatter('an SLO such as `99.9%`', describeInvalidSlo);
   return z.union(
     [z.string().meta({ pattern: PERCENTAGE_PATTERN }), z.number({ error }).gte(1, { error }).lt(100, { error })],
     {
@@ -186,10 +191,10 @@ const METRIC_SCHEMA = z
         .optional(),
       min: buildNumberSchema().describe('The lowest healthy value of the query.').optional(),
       max: buildNumberSchema().describe('The highest healthy value of the query.').optional(),
-      'max-increase': buildPercentageSchema('an increase such as `20%`', increaseProblem)
+      'max-increase': buildPercentageSchema('an increase such as `20%`', describeInvalidIncrease)
         .describe("How far the canary's value may exceed stable's, such as `20%`.")
         .optional(),
-      'max-decrease': buildPercentageSchema('a decrease such as `10%`', decreaseProblem)
+      'max-decrease': buildPercentageSchema('a decrease such as `10%`', describeInvalidDecrease)
         .describe("How far the canary's value may fall below stable's, such as `10%`.")
         .optional(),
       unit: buildStringSchema().describe('The unit of the query or histogram.').optional(),
@@ -237,7 +242,7 @@ const METRIC_SCHEMA = z
 
 const METRICS_SCHEMA = z
   .array(METRIC_SCHEMA, {
-    error: ({ input }: Raw) =>
+    error: ({ input }: RawSchemaIssue) =>
       input === null || input === ''
         ? NO_METRICS_MESSAGE
         : `Expected a list of metrics, got ${describeActualValue(input)}${typeof input === 'string' && input.startsWith('- ') ? '. Remove the `|` after `metrics:`' : '. Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
@@ -335,7 +340,7 @@ const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType =
 const FILE_KEY_SCHEMAS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
   INPUTS.filter((input) => input.inConfigFile).map((input) => [
     input.name,
-    buildInputSchema(input).describe(inputHelp(input)),
+    buildInputSchema(input).describe(formatInputHelp(input)),
   ]),
 );
 
@@ -357,10 +362,10 @@ const VALIDATION_SCHEMAS: Readonly<Record<string, z.ZodType>> = {
 };
 
 /** Builds the config file's JSON Schema, which editors use for completion and validation. */
-export const configJsonSchema = (): Record<string, unknown> => {
+export const buildConfigJsonSchema = (): Record<string, unknown> => {
   const shapes = Object.fromEntries(Object.entries(FILE_KEY_SCHEMAS).map(([key, shape]) => [key, shape.optional()]));
   const schema = z.toJSONSchema(z.strictObject(shapes), { target: 'draft-7' });
-  const properties = { ...schema.properties, ...overridesSchemas(FILE_KEY_NAMES) };
+  const properties = { ...schema.properties, ...buildOverridesSchemas(FILE_KEY_NAMES) };
   return { ...schema, properties, title: 'Canary Rollout configuration' };
 };
 
@@ -368,23 +373,23 @@ export const configJsonSchema = (): Record<string, unknown> => {
  * Validates an input against its schema, and returns errors for wrong types, invalid enum values and missing keys.
  * Unknown keys are not reported here.
  */
-export const shapeIssues = (name: string, tree: Tree): readonly ConfigFinding[] => {
+export const checkInputTypes = (name: string, tree: Tree): readonly ConfigFinding[] => {
   const shape = VALIDATION_SCHEMAS[name];
-  const result = shape?.safeParse(plain(tree));
+  const result = shape?.safeParse(toPlainData(tree));
   if (result === undefined || result.success) return [];
   return result.error.issues
     .filter((issue) => issue.code !== 'unrecognized_keys')
     .map((issue) => {
-      const node = treeAt(tree, issue.path);
+      const node = findNodeAtPath(tree, issue.path);
       const path = issue.path.reduce<string>(
-        (parentPath, key) => below(parentPath, typeof key === 'number' ? key : String(key)),
+        (parentPath, key) => appendKeyPath(parentPath, typeof key === 'number' ? key : String(key)),
         tree.place.path,
       );
       const lastKey = issue.path.at(-1);
-      const parent = treeAt(tree, issue.path.slice(0, -1));
+      const parent = findNodeAtPath(tree, issue.path.slice(0, -1));
       const isKeyMissing =
         typeof lastKey === 'string' && node === parent && node.kind === 'map' && !hasKey(node, lastKey);
-      return findingAt(
+      return createConfigFinding(
         'invalid-type',
         { ...node.place, path },
         isKeyMissing ? `\`${lastKey}\` is missing` : issue.message,

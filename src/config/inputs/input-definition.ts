@@ -49,9 +49,9 @@ type InputOptions = Partial<InputDefinition> & Pick<InputDefinition, 'name' | 't
  * Wraps text in GitHub's `${{ … }}` expression syntax. Never use it in a description, because the runner rejects
  * expressions anywhere in action.yml except in a default.
  */
-export const expression = (context: string): string => `\${{ ${context} }}`;
+export const formatWorkflowExpression = (context: string): string => `\${{ ${context} }}`;
 
-export const input = (options: InputOptions): InputDefinition => ({
+export const defineInput = (options: InputOptions): InputDefinition => ({
   default: null,
   details: null,
   secret: false,

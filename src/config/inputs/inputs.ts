@@ -1,13 +1,13 @@
 import type { AnalysisSpec } from '../../rollout/model/spec.ts';
 import { ALL_COMMANDS } from './commands.ts';
-import { expression, type InputDefinition, type InputGroup, input } from './input-definition.ts';
+import { defineInput, formatWorkflowExpression, type InputDefinition, type InputGroup } from './input-definition.ts';
 import { LOAD_INPUTS } from './load-inputs.ts';
-import { RECEIVER_INPUTS } from './receiver-inputs.ts';
+import { NOTIFIER_INPUTS } from './receiver-inputs.ts';
 
-export const ODDS = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
-export const MODES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
+export const ODDS_CHOICES = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
+export const MODE_CHOICES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
 
-const GITHUB_TOKEN_EXPRESSION = expression('github.token');
+const GITHUB_TOKEN_EXPRESSION = formatWorkflowExpression('github.token');
 const BOOLEAN_CHOICES = ['true', 'false'];
 
 /**
@@ -15,7 +15,7 @@ const BOOLEAN_CHOICES = ['true', 'false'];
  * credentials are sent.
  */
 export const VENDOR_INPUTS: readonly InputDefinition[] = [
-  input({
+  defineInput({
     name: 'store',
     type: 'string',
     example: 'datadog',
@@ -23,7 +23,7 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
     details: 'Metrics then use its query language.',
     inConfigFile: false,
   }),
-  input({
+  defineInput({
     name: 'store-url',
     type: 'url',
     default: "the vendor's public API",
@@ -31,7 +31,7 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
     description: 'The URL of that provider.',
     inConfigFile: false,
   }),
-  input({
+  defineInput({
     name: 'store-settings',
     type: 'string',
     example: 'site: datadoghq.eu',
@@ -39,25 +39,25 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
     details: 'For example `region`, `index`, `pod`, `bucket` and `delay`.',
     inConfigFile: false,
   }),
-  input({
+  defineInput({
     name: 'store-headers',
     type: 'headers',
-    example: `DD-API-KEY: ${expression('secrets.DD_API_KEY')}`,
+    example: `DD-API-KEY: ${formatWorkflowExpression('secrets.DD_API_KEY')}`,
     description: 'HTTP headers for that provider.',
     secret: true,
     inConfigFile: false,
   }),
-  input({
+  defineInput({
     name: 'store-login',
     type: 'string',
     example: 'aws role=arn:aws:iam::123456789012:role/metrics',
     description: 'OIDC authentication for that provider, in the format of `prometheus-login`.',
     inConfigFile: false,
   }),
-  input({
+  defineInput({
     name: 'store-ca',
     type: 'pem',
-    example: expression('vars.CA_BUNDLE'),
+    example: formatWorkflowExpression('vars.CA_BUNDLE'),
     description: 'CA certificates for that provider.',
     inConfigFile: false,
   }),
@@ -71,7 +71,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Essentials',
     inputs: [
-      input({
+      defineInput({
         name: 'image',
         type: 'list',
         example: 'ghcr.io/acme/checkout:1.4.2',
@@ -79,7 +79,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           'For several containers, write one `container=image` per line. Given several tags of one image, the action prefers a digest, then a commit, then a version. Only for `run` and `plan`.',
       }),
-      input({
+      defineInput({
         name: 'deployment',
         type: 'string',
         example: 'checkout',
@@ -87,7 +87,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           'Optional for `status` and `sweep`, which then cover the namespace, and when `manifest` has only one Deployment. Selects the entry of `services` in the config file.',
       }),
-      input({
+      defineInput({
         name: 'namespace',
         type: 'string',
         default: "the context's namespace",
@@ -96,16 +96,16 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: '`status` and `sweep` accept `*` for all namespaces.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'kubeconfig',
         type: 'string',
         default: '`$KUBECONFIG`, then `~/.kube/config`, then in-cluster',
-        example: expression('secrets.KUBECONFIG'),
+        example: formatWorkflowExpression('secrets.KUBECONFIG'),
         description: 'The kubeconfig, as a path, as YAML or in base64.',
         secret: true,
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'prometheus',
         type: 'url',
         example: 'service://monitoring/prometheus:9090',
@@ -113,7 +113,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           '`service://NAMESPACE/NAME:PORT` connects through the API server. A path and query parameters may follow.',
       }),
-      input({
+      defineInput({
         name: 'metrics',
         type: 'yaml',
         example: '- preset: auto',
@@ -124,7 +124,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'General',
     inputs: [
-      input({
+      defineInput({
         name: 'command',
         type: 'choice',
         actionDefault: 'run',
@@ -136,7 +136,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
           "`run` releases; `plan` runs the pre-flight checks without writing; `rollback` releases the previous version. On an open rollout, `status` reports, `pause` holds the weight, `resume` continues or approves, `promote` skips the remaining steps and `abort` returns traffic to stable. `sweep` recovers orphaned rollouts. `migrate` converts another tool's configuration.",
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'manifest',
         type: 'path',
         example: 'k8s/deployment.yaml',
@@ -144,7 +144,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           'The file must be in the workspace or `runner.temp`, and may be the output of `kustomize build` or `helm template`. Name and selector must match stable. `image` is optional and overrides its image.',
       }),
-      input({
+      defineInput({
         name: 'helm',
         type: 'string',
         example: 'upgrade --install shop ./chart --set image.tag=1.4.2',
@@ -153,7 +153,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
           'Needs Helm 3.13 or later on the runner. It runs without a shell, and `$NAME` is expanded. See [Helm](../guides/helm.md).',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'apply',
         type: 'list',
         example: 'k8s/production',
@@ -161,7 +161,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           'Paths or glob patterns in the workspace or `runner.temp`, up to 64 MiB each. See [manifests and workers](../guides/apply.md).',
       }),
-      input({
+      defineInput({
         name: 'followers',
         type: 'list',
         example: 'deployment/worker, cronjob/nightly',
@@ -169,7 +169,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           'Deployments, StatefulSets, DaemonSets and CronJobs. Every container of the same repository gets the image, in stable too.',
       }),
-      input({
+      defineInput({
         name: 'migrations',
         type: 'list',
         example: 'job/migrate',
@@ -177,14 +177,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           '`job/NAME` for a Job in `apply` or the chart, or the path of a Job manifest. Helm pre-upgrade hooks need no entry.',
       }),
-      input({
+      defineInput({
         name: 'prune',
         type: 'string',
         example: 'app.kubernetes.io/part-of=shop',
         description:
           'A label selector: applied objects that match it and are no longer in `apply` are deleted after the promotion.',
       }),
-      input({
+      defineInput({
         name: 'config',
         type: 'path',
         default: '`.github/canary.yml` or `.yaml`, if present',
@@ -192,7 +192,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The path of the config file in the workspace.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'environment',
         type: 'string',
         example: 'production',
@@ -200,7 +200,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Also used in deployment records.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'config-keys',
         type: 'list',
         default: 'all keys',
@@ -208,7 +208,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The only keys that the config file may set, for use in reusable workflows.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'from',
         type: 'list',
         default: 'the whole workspace',
@@ -222,7 +222,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Traffic',
     inputs: [
-      input({
+      defineInput({
         name: 'weights',
         type: 'list',
         default: '5, 10, 20, 50, 80 (without 80 for `route: replicas`)',
@@ -230,7 +230,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The percentage of traffic that the canary gets in each step.',
         details: 'Increasing, above 0, at most 100, with at most one decimal.',
       }),
-      input({
+      defineInput({
         name: 'interval',
         type: 'duration',
         default: '60s',
@@ -238,14 +238,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'How long each step lasts.',
         details: 'At least `1s`; below `10s` raises a warning.',
       }),
-      input({
+      defineInput({
         name: 'steps',
         type: 'yaml',
         example: '[{weight: 5, interval: 2m}, {weight: 50, approval: true}]',
         description: 'Steps with their own interval or manual approval, instead of `weights` and `interval`.',
         details: 'Analysis continues while a step waits for approval.',
       }),
-      input({
+      defineInput({
         name: 'route',
         type: 'list',
         default: 'the only route to the Service',
@@ -253,7 +253,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The objects that split traffic, as `KIND/NAME`, or `replicas` or `selector` without a router.',
         details: '`KIND/NAMESPACE/NAME` names a route in another namespace.',
       }),
-      input({
+      defineInput({
         name: 'service',
         type: 'string',
         default: 'found by pod labels',
@@ -261,7 +261,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The Service that selects the stable pods.',
         details: 'Queue workers need none.',
       }),
-      input({
+      defineInput({
         name: 'strategy',
         type: 'choice',
         allowed: ['canary', 'blue-green'],
@@ -271,35 +271,35 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           '`blue-green` switches all traffic after a small first share (`weights`, default 5%). Without a route, it switches the Service selector.',
       }),
-      input({
+      defineInput({
         name: 'keep-stable',
         type: 'duration',
         default: '10m',
         example: '30m',
         description: 'How long a blue-green rollout keeps the old version ready for instant rollback.',
       }),
-      input({
+      defineInput({
         name: 'match',
         type: 'string',
         example: 'header x-plan=beta',
         description: 'A header or cookie that selects users for the canary before the weighted steps.',
         details: 'Both versions are reported, but only a total failure triggers a rollback.',
       }),
-      input({
+      defineInput({
         name: 'match-for',
         type: 'duration',
         default: 'the first interval',
         example: '10m',
         description: 'How long only the users selected by `match` get the canary.',
       }),
-      input({
+      defineInput({
         name: 'mirror',
         type: 'string',
         example: '20%',
         description: 'The share of requests to mirror to the canary (shadow traffic) before it gets users.',
         details: 'Lasts one `interval`. Responses are analysed, then discarded.',
       }),
-      input({
+      defineInput({
         name: 'sticky',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
@@ -308,21 +308,21 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'Keep each client on one version with a cookie (session affinity).',
         details: 'Gateway API, Istio and Traefik only.',
       }),
-      input({
+      defineInput({
         name: 'min-canary-replicas',
         type: 'number',
         default: '1',
         example: '3',
         description: 'The minimum number of canary pods at every weight.',
       }),
-      input({
+      defineInput({
         name: 'canary-replicas',
         type: 'number',
         default: "the weight's share of stable's pods",
         example: '2',
         description: 'A fixed number of canary pods for all weights below 100.',
       }),
-      input({
+      defineInput({
         name: 'promote-at',
         type: 'string',
         default: '100',
@@ -336,16 +336,16 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Analysis',
     inputs: [
-      input({
+      defineInput({
         name: 'mode',
         type: 'choice',
-        allowed: MODES,
+        allowed: MODE_CHOICES,
         default: 'decide',
         example: 'dry-run',
         description: 'Whether metrics can trigger a rollback or are only reported.',
         details: 'With `dry-run`, other failures still roll back.',
       }),
-      input({
+      defineInput({
         name: 'skip-analysis',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
@@ -355,17 +355,17 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Steps, approvals, metrics and checks are skipped.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'odds',
         type: 'choice',
-        allowed: ODDS,
+        allowed: ODDS_CHOICES,
         default: 'balanced',
         example: 'strict',
         description: 'How much evidence a rollback needs.',
         details:
           'The rollback threshold is an evidence score of 100, 30 or 20, in that order. The weight is held from 10, 5 or 5.',
       }),
-      input({
+      defineInput({
         name: 'min-requests',
         type: 'number',
         default: '20',
@@ -373,7 +373,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The number of user requests that the canary must serve in each step.',
         details: 'If unset, low-traffic steps advance and the minimum applies to the whole rollout.',
       }),
-      input({
+      defineInput({
         name: 'require-evidence',
         type: 'string',
         example: '3x',
@@ -381,7 +381,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
           "Promote only with 95% confidence that the canary's error rate is below this multiple of stable's.",
         details: 'From `1.1x` to `100x`.',
       }),
-      input({
+      defineInput({
         name: 'ignore-first',
         type: 'duration',
         default: '0s',
@@ -393,17 +393,17 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Metrics providers',
     inputs: [
-      input({
+      defineInput({
         name: 'prometheus-headers',
         type: 'headers',
-        example: `Authorization: Bearer ${expression('secrets.PROMETHEUS_TOKEN')}`,
+        example: `Authorization: Bearer ${formatWorkflowExpression('secrets.PROMETHEUS_TOKEN')}`,
         description: 'HTTP headers for Prometheus.',
         secret: true,
         inConfigFile: false,
       }),
       // The config file cannot set `prometheus-login`, because a pull request must not choose the job's cloud identity
       // or where its OIDC token is exchanged.
-      input({
+      defineInput({
         name: 'prometheus-login',
         type: 'string',
         example: 'aws role=arn:aws:iam::123456789012:role/metrics',
@@ -412,13 +412,13 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
           "Also `google provider=NAME` or `azure client-id=ID tenant-id=ID`. After the cloud's own login action, the first word is enough. Tokens are refreshed automatically.",
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'prometheus-ca',
         type: 'pem',
-        example: expression('vars.CA_BUNDLE'),
+        example: formatWorkflowExpression('vars.CA_BUNDLE'),
         description: 'CA certificates for Prometheus.',
       }),
-      input({
+      defineInput({
         name: 'scrape',
         type: 'string',
         default: 'alongside `prometheus`, if annotations and RBAC allow',
@@ -427,7 +427,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details:
           '`:PORT/PATH` (port number or name), `auto` (uses `prometheus.io/*` annotations) or `off`. Reads counters and histograms. Unreachable pods are scraped through the API server, which needs `get` on `pods/proxy`.',
       }),
-      input({
+      defineInput({
         name: 'scrape-router',
         type: 'string',
         default: 'off',
@@ -437,25 +437,25 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       }),
       ...VENDOR_INPUTS,
       // The config file cannot set `web`, because a pull request must not choose where `web-headers` are sent.
-      input({
+      defineInput({
         name: 'web',
         type: 'url',
         example: 'https://quality.example.com',
         description: 'The base URL for web metrics, and the only one that gets `web-headers` and `web-ca`.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'web-headers',
         type: 'headers',
-        example: `Authorization: Bearer ${expression('secrets.WEB_TOKEN')}`,
+        example: `Authorization: Bearer ${formatWorkflowExpression('secrets.WEB_TOKEN')}`,
         description: 'HTTP headers for `web`.',
         secret: true,
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'web-ca',
         type: 'pem',
-        example: expression('vars.CA_BUNDLE'),
+        example: formatWorkflowExpression('vars.CA_BUNDLE'),
         description: 'CA certificates for `web`.',
         inConfigFile: false,
       }),
@@ -464,7 +464,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Tests',
     inputs: [
-      input({
+      defineInput({
         name: 'checks',
         type: 'yaml',
         example: '/healthz',
@@ -473,7 +473,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
           'Entries are HTTP checks `{path, status, body, within, port}` (need `get` on `pods/proxy`), workflows `{workflow, within, at}` (need `actions: write`) or Jobs `{job, within, at}` (need permission to create Jobs).',
       }),
       ...LOAD_INPUTS,
-      input({
+      defineInput({
         name: 'preview',
         type: 'string',
         example: 'cookie canary=always',
@@ -484,14 +484,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Approvals',
     inputs: [
-      input({
+      defineInput({
         name: 'approvers',
         type: 'list',
         default: 'anyone who may send commands',
         example: 'octocat, hubot',
         description: 'The GitHub users who may approve a step or `promote`.',
       }),
-      input({
+      defineInput({
         name: 'self-approval',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
@@ -499,21 +499,21 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'false',
         description: 'Whether the user who started the rollout may approve it.',
       }),
-      input({
+      defineInput({
         name: 'approval-timeout',
         type: 'duration',
         default: '1h',
         example: '2h',
         description: 'How long a step waits for approval before rolling back.',
       }),
-      input({
+      defineInput({
         name: 'until',
         type: 'string',
         example: '20',
         description: 'The weight, or `promotion`, at which the job ends as `paused` for a later job to `resume`.',
         details: '`resume` ignores this key in the config file.',
       }),
-      input({
+      defineInput({
         name: 'hold',
         type: 'duration',
         default: '1h',
@@ -527,28 +527,28 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Timeouts and recovery',
     inputs: [
-      input({
+      defineInput({
         name: 'timeout',
         type: 'duration',
         default: '5h',
         example: '2h',
         description: 'The time limit for the whole rollout.',
       }),
-      input({
+      defineInput({
         name: 'ready-timeout',
         type: 'duration',
         default: '5m',
         example: '10m',
         description: 'How long pods may take to become ready.',
       }),
-      input({
+      defineInput({
         name: 'no-data-timeout',
         type: 'duration',
         default: '5m',
         example: '10m',
         description: 'How long a step waits for missing metrics before rolling back.',
       }),
-      input({
+      defineInput({
         name: 'drain',
         type: 'duration',
         default: '30s',
@@ -556,14 +556,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'How long to drain the canary before removing it.',
         details: 'Ends early when metrics show no requests.',
       }),
-      input({
+      defineInput({
         name: 'lock-wait',
         type: 'duration',
         default: '0s',
         example: '15m',
         description: 'How long to wait for another rollout of the same Deployment to finish.',
       }),
-      input({
+      defineInput({
         name: 'on-failure',
         type: 'choice',
         allowed: ['rollback', 'hold'],
@@ -571,7 +571,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'hold',
         description: 'Whether a failed canary is deleted, or kept without traffic for debugging until `hold` expires.',
       }),
-      input({
+      defineInput({
         name: 'on-cancel',
         type: 'choice',
         allowed: ['rollback', 'keep'],
@@ -579,7 +579,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'keep',
         description: 'Whether cancelling the workflow run rolls back or leaves the rollout paused.',
       }),
-      input({
+      defineInput({
         name: 'on-expired',
         type: 'choice',
         allowed: ['resume', 'rollback'],
@@ -587,7 +587,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'rollback',
         description: 'Whether an orphaned rollout of the same image is resumed, or rolled back and restarted.',
       }),
-      input({
+      defineInput({
         name: 'watchdog-image',
         type: 'string',
         default: 'off',
@@ -596,7 +596,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Needs kubectl, a shell and a digest.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'watchdog-service-account',
         type: 'string',
         example: 'canary-watchdog',
@@ -604,7 +604,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Required with `watchdog-image`. `plan` prints its Role.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'watchdog-after',
         type: 'duration',
         default: '60s',
@@ -618,7 +618,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Cluster',
     inputs: [
-      input({
+      defineInput({
         name: 'context',
         type: 'string',
         default: 'the current context',
@@ -626,7 +626,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The kubeconfig context to use.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'cluster-name',
         type: 'string',
         example: 'eu-west',
@@ -634,7 +634,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Required in multi-cluster releases, so that each cluster gets its own comment and commit status.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'clusters',
         type: 'list',
         example: 'eu-west, us-east',
@@ -642,7 +642,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'The clusters share one comment and one commit status, which shows the worst result.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'canary-deployment',
         type: 'string',
         default: 'creates `<deployment>-canary`',
@@ -650,7 +650,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'An existing Deployment to use as the canary.',
         details: 'It is scaled back afterwards, not deleted.',
       }),
-      input({
+      defineInput({
         name: 'engine',
         type: 'choice',
         allowed: ['auto', 'none'],
@@ -659,7 +659,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'Whether to release through Flagger, Argo Rollouts or Devtron when one manages the workload.',
         details: '`none` rejects such workloads.',
       }),
-      input({
+      defineInput({
         name: 'copy',
         type: 'list',
         default: 'all that RBAC allows',
@@ -667,7 +667,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The policy kinds that must be copied for the canary.',
         details: 'Copies are deleted afterwards.',
       }),
-      input({
+      defineInput({
         name: 'allow',
         type: 'list',
         example: 'NetworkPolicy/deny-all, drift',
@@ -679,18 +679,18 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
   {
     title: 'Reporting',
     inputs: [
-      input({
+      defineInput({
         name: 'github-token',
         type: 'string',
         actionDefault: GITHUB_TOKEN_EXPRESSION,
         default: "the job's token",
-        example: expression('secrets.BOT_TOKEN'),
+        example: formatWorkflowExpression('secrets.BOT_TOKEN'),
         description: 'The token for the pull request comment and the commit status.',
         details: 'Without one, both are skipped with a warning.',
         secret: true,
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'comment',
         type: 'choice',
         allowed: ['auto', ...BOOLEAN_CHOICES],
@@ -698,7 +698,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'false',
         description: 'Whether to post a live report as a pull request comment.',
       }),
-      input({
+      defineInput({
         name: 'commit-status',
         type: 'choice',
         allowed: ['auto', ...BOOLEAN_CHOICES],
@@ -706,7 +706,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'false',
         description: 'Whether to set a status on the head commit.',
       }),
-      input({
+      defineInput({
         name: 'pod-logs',
         type: 'choice',
         allowed: ['summary', 'comment', 'off'],
@@ -714,7 +714,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'comment',
         description: "Where to show the canary's error logs and the last log lines of failing pods.",
       }),
-      input({
+      defineInput({
         name: 'services',
         type: 'list',
         example: 'cart, checkout',
@@ -722,7 +722,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Write `NAMESPACE/NAME` if they are in different namespaces. Needs `cluster-name` and `namespace`.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'fail-on-rollback',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
@@ -730,7 +730,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         example: 'false',
         description: 'Whether a rollback fails the step.',
       }),
-      input({
+      defineInput({
         name: 'deployment-record',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
@@ -740,7 +740,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Needs `artifact-metadata: write`.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'page',
         type: 'path',
         example: 'site',
@@ -748,7 +748,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         details: 'Needs `cluster-name`. Each step that uses the folder adds its cluster to `index.html`.',
         inConfigFile: false,
       }),
-      input({
+      defineInput({
         name: 'page-history',
         type: 'list',
         default: 'this repository',
@@ -756,16 +756,16 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         description: 'The repositories whose past rollouts the status page shows, or `off`.',
         inConfigFile: false,
       }),
-      ...RECEIVER_INPUTS,
+      ...NOTIFIER_INPUTS,
     ],
   },
 ];
 
 export const INPUTS: readonly InputDefinition[] = INPUT_GROUPS.flatMap(({ inputs }) => inputs);
 
-export const inputNamed = (name: string): InputDefinition | null =>
+export const findInputDefinition = (name: string): InputDefinition | null =>
   INPUTS.find((definition) => definition.name === name) ?? null;
 
 /** Formats an input's description, details and default as help text for editors. */
-export const inputHelp = ({ description, details, default: fallback }: InputDefinition): string =>
+export const formatInputHelp = ({ description, details, default: fallback }: InputDefinition): string =>
   [description, details, fallback === null ? null : `Default: ${fallback}.`].filter((part) => part !== null).join(' ');

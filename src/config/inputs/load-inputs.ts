@@ -1,7 +1,7 @@
-import { expression, type InputDefinition, input } from './input-definition.ts';
+import { defineInput, formatWorkflowExpression, type InputDefinition } from './input-definition.ts';
 
 export const LOAD_INPUTS: readonly InputDefinition[] = [
-  input({
+  defineInput({
     name: 'load',
     type: 'yaml',
     example: '/api/orders',
@@ -9,15 +9,15 @@ export const LOAD_INPUTS: readonly InputDefinition[] = [
     details:
       'Entries are paths, or `{path, method, body, rate, status, within, port, min-size, latency}`. Needs `pods/proxy`, unless `load-url` is set.',
   }),
-  input({
+  defineInput({
     name: 'load-headers',
     type: 'headers',
-    example: `X-Api-Key: ${expression('secrets.LOAD_KEY')}`,
+    example: `X-Api-Key: ${formatWorkflowExpression('secrets.LOAD_KEY')}`,
     description: 'HTTP headers for `load`.',
     secret: true,
     inConfigFile: false,
   }),
-  input({
+  defineInput({
     name: 'load-url',
     type: 'url',
     default: 'the pods, through the API server',

@@ -5,7 +5,7 @@ export interface OutputDefinition {
 }
 
 /** Every output of the action, in documentation order. */
-export const OUTPUTS: readonly OutputDefinition[] = [
+export const ACTION_OUTPUTS: readonly OutputDefinition[] = [
   {
     name: 'status',
     description:

@@ -1,7 +1,7 @@
-import { expression, type InputDefinition, type InputType, input } from './input-definition.ts';
+import { defineInput, formatWorkflowExpression, type InputDefinition, type InputType } from './input-definition.ts';
 
 /** An input that configures a notification target. Its `form` determines how it is parsed, validated and masked. */
-export interface ReceiverInput extends InputDefinition {
+export interface NotifierInput extends InputDefinition {
   readonly form: 'address' | 'token' | 'headers' | 'channel' | 'people';
   /** If this input is set, at least one of the listed inputs must be set too. */
   readonly needs: readonly string[];
@@ -9,7 +9,7 @@ export interface ReceiverInput extends InputDefinition {
   readonly mistaken: readonly (readonly [pattern: RegExp, message: string])[];
 }
 
-const INPUT_TYPE_BY_FORM: Readonly<Record<ReceiverInput['form'], InputType>> = {
+const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['form'], InputType>> = {
   address: 'url',
   token: 'string',
   headers: 'headers',
@@ -22,9 +22,9 @@ const INPUT_TYPE_BY_FORM: Readonly<Record<ReceiverInput['form'], InputType>> = {
  * are sent.
  */
 const defineNotifierInput = (
-  options: Pick<ReceiverInput, 'name' | 'form' | 'example' | 'description'> & Partial<ReceiverInput>,
-): ReceiverInput => ({
-  ...input({ ...options, type: INPUT_TYPE_BY_FORM[options.form] }),
+  options: Pick<NotifierInput, 'name' | 'form' | 'example' | 'description'> & Partial<NotifierInput>,
+): NotifierInput => ({
+  ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[options.form] }),
   form: options.form,
   needs: options.needs ?? [],
   mistaken: options.mistaken ?? [],
@@ -32,13 +32,13 @@ const defineNotifierInput = (
 });
 
 /** The inputs for notification targets outside GitHub, such as Slack, Teams and PagerDuty. */
-export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
+export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
   defineNotifierInput({
     name: 'slack-token',
     form: 'token',
     secret: true,
     needs: ['slack-channel'],
-    example: expression('secrets.SLACK_TOKEN'),
+    example: formatWorkflowExpression('secrets.SLACK_TOKEN'),
     description: 'A Slack bot token with `chat:write`, for one live message per rollout.',
     mistaken: [
       [/^https?:/, 'This is a URL. Pass an incoming webhook as `slack-webhook`'],
@@ -56,7 +56,7 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     name: 'slack-webhook',
     form: 'address',
     secret: true,
-    example: expression('secrets.SLACK_WEBHOOK'),
+    example: formatWorkflowExpression('secrets.SLACK_WEBHOOK'),
     description: 'A Slack incoming webhook, notified at the start, at the end and when action is needed.',
     mistaken: [
       [/^xox/, 'This is a token. Pass it as `slack-token`, with `slack-channel`'],
@@ -85,14 +85,14 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     name: 'teams-webhook',
     form: 'address',
     secret: true,
-    example: expression('secrets.TEAMS_WEBHOOK'),
+    example: formatWorkflowExpression('secrets.TEAMS_WEBHOOK'),
     description: 'The URL of a Microsoft Teams workflow that posts cards.',
   }),
   defineNotifierInput({
     name: 'events-webhook',
     form: 'address',
     secret: true,
-    example: expression('secrets.EVENTS_WEBHOOK'),
+    example: formatWorkflowExpression('secrets.EVENTS_WEBHOOK'),
     description: 'A URL that receives a CloudEvent for the start, each step, each manual wait and the end.',
   }),
   defineNotifierInput({
@@ -100,14 +100,14 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     form: 'headers',
     secret: true,
     needs: ['events-webhook'],
-    example: `Authorization: Bearer ${expression('secrets.EVENTS_TOKEN')}`,
+    example: `Authorization: Bearer ${formatWorkflowExpression('secrets.EVENTS_TOKEN')}`,
     description: 'HTTP headers for `events-webhook`.',
   }),
   defineNotifierInput({
     name: 'pagerduty-key',
     form: 'token',
     secret: true,
-    example: expression('secrets.PAGERDUTY_KEY'),
+    example: formatWorkflowExpression('secrets.PAGERDUTY_KEY'),
     description: 'A PagerDuty integration key, for change events at the start and the end.',
     mistaken: [
       [
@@ -136,7 +136,7 @@ export const RECEIVER_INPUTS: readonly ReceiverInput[] = [
     form: 'token',
     secret: true,
     needs: ['grafana-url'],
-    example: expression('secrets.GRAFANA_TOKEN'),
+    example: formatWorkflowExpression('secrets.GRAFANA_TOKEN'),
     description: 'A Grafana service account token that can create annotations.',
   }),
 ];

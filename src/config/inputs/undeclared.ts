@@ -1,12 +1,12 @@
-import { inputInstead } from '../hints/input-aliases.ts';
-import { entryOf, parseYaml, type Tree } from '../text/tree.ts';
-import { nearest, quote } from '../text/words.ts';
+import { findInputAliasAdvice } from '../hints/input-aliases.ts';
+import { findMapEntry, parseYaml, type Tree } from '../text/tree.ts';
+import { findClosestName, quoteUserValue } from '../text/words.ts';
 import { INPUTS } from './inputs.ts';
 
 // The GitHub runner passes a `with:` key and a job's `INPUT_*` environment variable in the same way (actions/runner
 // 02835c2, ActionRunner.cs). Only the workflow file shows which of the two an undeclared input is.
 
-export interface Step {
+export interface ActionStepContext {
   /** The text of the workflow file, or the empty string if it is not in the workspace. */
   readonly workflow: string;
   /** The id of the current job, from `GITHUB_JOB`. */
@@ -16,13 +16,13 @@ export interface Step {
 }
 
 const findChildNode = (tree: Tree | null, key: string): Tree | null =>
-  tree?.kind === 'map' ? (entryOf(tree, key)?.value ?? null) : null;
+  tree?.kind === 'map' ? (findMapEntry(tree, key)?.value ?? null) : null;
 
 /**
  * Lists the `with:` keys of the job's steps that use this action. They are spelled like their `INPUT_*` variable names,
  * in lowercase and without the prefix.
  */
-export const keysOfWith = ({ workflow, job, action }: Step): readonly string[] => {
+export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext): readonly string[] => {
   const steps = findChildNode(findChildNode(findChildNode(parseYaml('', workflow, '').tree, 'jobs'), job), 'steps');
   return (steps?.kind === 'list' ? steps.items : []).flatMap((step) => {
     const [uses, withBlock] = [findChildNode(step, 'uses'), findChildNode(step, 'with')];
@@ -37,24 +37,27 @@ export const keysOfWith = ({ workflow, job, action }: Step): readonly string[] =
  * Returns true if an undeclared name must come from `with:`, such as `dry-run` or `private-cluster`. It must be a known
  * input of another tool and contain a hyphen, which a shell variable cannot.
  */
-export const isSurelyOfWith = (name: string): boolean => name.includes('-') && inputInstead(name) !== null;
+export const isCertainlyStepInput = (name: string): boolean =>
+  name.includes('-') && findInputAliasAdvice(name) !== null;
 
 const suggestFixForUnknownInput = (name: string): string => {
-  const closestName = nearest(
+  const closestName = findClosestName(
     name,
     INPUTS.map((input) => input.name),
   );
   return (
-    inputInstead(name)?.replace(/^\. /, '') ?? (closestName === null ? 'Remove it' : `Did you mean \`${closestName}\`?`)
+    findInputAliasAdvice(name)?.replace(/^\. /, '') ??
+    (closestName === null ? 'Remove it' : `Did you mean \`${closestName}\`?`)
   );
 };
 
 /** Builds the warning for undeclared inputs that may only be `INPUT_*` environment variables of the job. */
-export const ignoredWarning = (names: readonly string[]): string =>
+export const formatIgnoredInputsWarning = (names: readonly string[]): string =>
   [
-    `Ignoring unknown inputs: ${names.map((name) => quote(name)).join(', ')}.`,
+    `Ignoring unknown inputs: ${names.map((name) => quoteUserValue(name)).join(', ')}.`,
     'If they come from `INPUT_*` environment variables of the job, no change is needed.',
     ...names.map(
-      (name) => `If ${quote(name)} is under \`with:\`: ${suggestFixForUnknownInput(name).replace(/(?<!\?)$/, '.')}`,
+      (name) =>
+        `If ${quoteUserValue(name)} is under \`with:\`: ${suggestFixForUnknownInput(name).replace(/(?<!\?)$/, '.')}`,
     ),
   ].join(' ');

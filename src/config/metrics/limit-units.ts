@@ -1,11 +1,19 @@
-import { rounded } from '../../promql/arithmetic.ts';
+import { roundOffFloatError } from '../../promql/arithmetic.ts';
 import type { MeasuredSpec, StableCheck } from '../../rollout/model/spec.ts';
-import { type Quantity, type QueryUnit, quantityOf, textIn, UNITS, type Unit, unitOf } from '../hints/numbers.ts';
-import type { Warning } from '../text/tree.ts';
-import { below, quote } from '../text/words.ts';
+import {
+  getScalarText,
+  inferQueryUnit,
+  METRIC_UNITS,
+  type MetricUnit,
+  parseThresholdQuantity,
+  type QueryUnit,
+  type ThresholdQuantity,
+} from '../hints/numbers.ts';
+import type { RuleWarning } from '../text/tree.ts';
+import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 
-interface ThresholdWithUnit extends Quantity {
+interface ThresholdWithUnit extends ThresholdQuantity {
   readonly key: string;
   readonly text: string;
   readonly found: QueryUnit | null;
@@ -14,25 +22,25 @@ interface ThresholdWithUnit extends Quantity {
 /** Lists a metric's thresholds that were written with a unit, such as `99%` or `500ms`. */
 const listThresholdsWithUnits = ({ tree }: MetricFields, keys: readonly string[]): readonly ThresholdWithUnit[] =>
   keys.flatMap((key) => {
-    const text = textIn(tree, key).trim();
-    const quantity = quantityOf(text);
-    return quantity === null ? [] : [{ ...quantity, key, text, found: unitOf(tree, quantity.dimension) }];
+    const text = getScalarText(tree, key).trim();
+    const quantity = parseThresholdQuantity(text);
+    return quantity === null ? [] : [{ ...quantity, key, text, found: inferQueryUnit(tree, quantity.dimension) }];
   });
 
-const formatUnitChoices = ({ dimension }: Quantity): string =>
-  UNITS.filter((unit) => unit.dimension === dimension)
+const formatUnitChoices = ({ dimension }: ThresholdQuantity): string =>
+  METRIC_UNITS.filter((unit) => unit.dimension === dimension)
     .map(({ name, words }) => `\`unit: ${name}\` if it returns ${words}`)
     .join(', or ');
 
-const describeThresholdConversion = (threshold: ThresholdWithUnit, unit: Unit): string =>
-  `${quote(`${threshold.key}: ${threshold.text}`)} is applied as ${rounded(threshold.value * unit.factor)}`;
+const describeThresholdConversion = (threshold: ThresholdWithUnit, unit: MetricUnit): string =>
+  `${quoteUserValue(`${threshold.key}: ${threshold.text}`)} is applied as ${roundOffFloatError(threshold.value * unit.factor)}`;
 
 export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[]): void => {
   const threshold = listThresholdsWithUnits(fields, keys).find(({ found }) => found === null);
   if (threshold === undefined) return;
   fields.report(
-    { ...fields.placeOf(threshold.key), path: below(fields.tree.place.path, 'unit') },
-    `Cannot convert ${quote(threshold.text)}, because the query's unit is unknown. Set ${formatUnitChoices(threshold)}, or use a plain number`,
+    { ...fields.placeOf(threshold.key), path: appendKeyPath(fields.tree.place.path, 'unit') },
+    `Cannot convert ${quoteUserValue(threshold.text)}, because the query's unit is unknown. Set ${formatUnitChoices(threshold)}, or use a plain number`,
   );
 };
 
@@ -40,8 +48,8 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
  * Warns about each threshold whose conversion relies on a guessed unit, or where the query contradicts the declared
  * `unit`.
  */
-export const unitWarnings = (fields: MetricFields): readonly Warning[] =>
-  listThresholdsWithUnits(fields, ['min', 'max', 'bound']).flatMap((threshold): readonly Warning[] => {
+export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =>
+  listThresholdsWithUnits(fields, ['min', 'max', 'bound']).flatMap((threshold): readonly RuleWarning[] => {
     const { found } = threshold;
     if (found?.conflict != null) {
       const { inferred, declared } = found.conflict;
@@ -66,7 +74,7 @@ export const unitWarnings = (fields: MetricFields): readonly Warning[] =>
  * Returns the thresholds as the user wrote them, and the ranges of stable's value that would show that their unit
  * conversion is wrong.
  */
-export const conversionsOf = (fields: MetricFields): Pick<MeasuredSpec, 'written' | 'stableChecks'> => {
+export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSpec, 'written' | 'stableChecks'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
   return thresholds.length === 0
     ? {}

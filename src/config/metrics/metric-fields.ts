@@ -1,9 +1,9 @@
 import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
 import { SIGNALS } from '../../rollout/model/signals.ts';
-import type { AskedMetric } from '../../rollout/model/spec.ts';
+import type { ConfiguredMetric } from '../../rollout/model/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { entryOf, type MapTree, type Place, type Report, type ScalarTree } from '../text/tree.ts';
-import { nearest } from '../text/words.ts';
+import { findMapEntry, type MapTree, type ReportError, type ScalarTree, type SourcePosition } from '../text/tree.ts';
+import { findClosestName } from '../text/words.ts';
 
 /** Accessors for the keys of one entry in `metrics`, used while it is parsed. */
 export interface MetricFields {
@@ -14,20 +14,20 @@ export interface MetricFields {
   readonly scalar: (key: string) => ScalarTree | null;
   readonly number: (key: string) => number | null;
   /** Returns the position at which to report an error about a key. */
-  readonly placeOf: (key: string) => Place;
-  readonly report: Report;
+  readonly placeOf: (key: string) => SourcePosition;
+  readonly report: ReportError;
   /** The metrics provider whose query language the metric uses. Unset for PromQL. */
   readonly store?: ProviderKind | undefined;
 }
 
-export const fieldsOf = (
+export const createMetricFields = (
   tree: MapTree,
-  report: Report,
+  report: ReportError,
   hasTypeError: (path: string) => boolean,
   onTypeError: () => void,
 ): MetricFields => {
   const scalar = (key: string): ScalarTree | null => {
-    const value = entryOf(tree, key)?.value;
+    const value = findMapEntry(tree, key)?.value;
     if (value === undefined) return null;
     if (value.kind === 'scalar' && !hasTypeError(value.place.path)) return value;
     onTypeError();
@@ -40,7 +40,7 @@ export const fieldsOf = (
       const value = scalar(key)?.value;
       return typeof value === 'number' ? value : null;
     },
-    placeOf: (key) => entryOf(tree, key)?.place ?? tree.place,
+    placeOf: (key) => findMapEntry(tree, key)?.place ?? tree.place,
     report,
   };
 };
@@ -49,10 +49,10 @@ export const fieldsOf = (
  * Returns true if the map has a likely misspelling of one of `keys`. Callers use it to avoid also reporting that key as
  * missing.
  */
-export const isMisspelt = (tree: MapTree, keys: readonly string[], validKeys: readonly string[]): boolean =>
-  tree.entries.some(({ key }) => !validKeys.includes(key) && keys.includes(nearest(key, validKeys) ?? ''));
+export const hasMisspeltKey = (tree: MapTree, keys: readonly string[], validKeys: readonly string[]): boolean =>
+  tree.entries.some(({ key }) => !validKeys.includes(key) && keys.includes(findClosestName(key, validKeys) ?? ''));
 
-type MetricKind = AskedMetric['kind'];
+type MetricKind = ConfiguredMetric['kind'];
 
 const METRIC_KINDS = ['counted', 'latency', 'measured', 'preset'] as const satisfies readonly MetricKind[];
 /** The keys whose presence determines the kind of a metric. */
@@ -85,11 +85,13 @@ const ALL_KINDS_TEXT = formatMetricKindList(METRIC_KINDS, 'or');
  * Determines a metric's kind from its keys. Reports an error and returns null if they match no kind or several. Keys
  * that belong to other kinds are reported as errors.
  */
-export const kindOf = (tree: MapTree, report: Report): MetricKind | null => {
-  const matchingKinds = METRIC_KINDS.filter((kind) => DEFINING_KEYS[kind].some((key) => entryOf(tree, key) !== null));
+export const readMetricKind = (tree: MapTree, report: ReportError): MetricKind | null => {
+  const matchingKinds = METRIC_KINDS.filter((kind) =>
+    DEFINING_KEYS[kind].some((key) => findMapEntry(tree, key) !== null),
+  );
   const [kind, ...otherKinds] = matchingKinds;
   if (kind === undefined) {
-    if (!isMisspelt(tree, ALL_DEFINING_KEYS, METRIC_KEYS))
+    if (!hasMisspeltKey(tree, ALL_DEFINING_KEYS, METRIC_KEYS))
       report(
         tree.place,
         `The metric has nothing to measure. Set one of ${ALL_KINDS_TEXT}. \`- preset: auto\` covers error rate and latency`,
@@ -104,7 +106,7 @@ export const kindOf = (tree: MapTree, report: Report): MetricKind | null => {
     return null;
   }
   for (const key of DEFINING_KEYS[kind]) {
-    if (entryOf(tree, key) === null && !isMisspelt(tree, [key], METRIC_KEYS))
+    if (findMapEntry(tree, key) === null && !hasMisspeltKey(tree, [key], METRIC_KEYS))
       report(tree.place, `\`${key}\` is missing. An error rate metric needs both \`requests\` and \`failures\``);
   }
   reportKeysOfOtherKinds(tree, kind, report);
@@ -119,7 +121,7 @@ const suggestThresholdKey = (key: string, kind: MetricKind): string => {
   return `, so it is compared with stable and needs no threshold. Use \`ceiling: 1%\` for a maximum error rate${latencyHint}`;
 };
 
-const reportKeysOfOtherKinds = (tree: MapTree, kind: MetricKind, report: Report): void => {
+const reportKeysOfOtherKinds = (tree: MapTree, kind: MetricKind, report: ReportError): void => {
   for (const { key, place } of tree.entries) {
     const acceptingKinds = METRIC_KINDS.filter((candidate) => OPTION_KEYS_BY_KIND[candidate].includes(key));
     if (acceptingKinds.length === 0 || acceptingKinds.includes(kind)) continue;

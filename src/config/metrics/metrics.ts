@@ -1,45 +1,51 @@
 // Parses the `metrics` input, including each metric's thresholds: `min`, `max`, `max-increase`, `ceiling` and `slo`.
-import { constantOf } from '../../promql/arithmetic.ts';
-import { isOperator, parseQuery } from '../../promql/expression.ts';
-import { PODS } from '../../rollout/model/pod-health.ts';
+import { evaluateConstantExpression } from '../../promql/arithmetic.ts';
+import { isBinaryOperation, parsePromql } from '../../promql/expression.ts';
+import { PODS_METRIC_NAME } from '../../rollout/model/pod-health.ts';
 import { SIGNALS } from '../../rollout/model/signals.ts';
-import type { AskedMetric, CountedSpec, MeasuredSpec } from '../../rollout/model/spec.ts';
+import type { ConfiguredMetric, CountedSpec, MeasuredSpec } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
-import { atEndpoint, isOfEndpoint, readEndpoint, readEndpointQuery, withQuery } from '../endpoints/metric.ts';
-import { keyInstead, type Listed } from '../hints/input-aliases.ts';
-import { unitOfBound } from '../hints/numbers.ts';
-import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { formatDuration, parseDuration } from '../text/durations.ts';
 import {
-  burnRateLimit,
-  ceilingOf,
-  decreaseProblem,
+  attachMetricEndpoint,
+  copyExternalKeyToQuery,
+  isEndpointMetric,
+  readEndpointQuery,
+  readMetricEndpoint,
+} from '../endpoints/metric.ts';
+import { findKeyAliasAdvice, type ListEntryKind } from '../hints/input-aliases.ts';
+import { readBoundUnit } from '../hints/numbers.ts';
+import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
+import { formatDurationInput, parseDuration } from '../text/durations.ts';
+import {
+  computeMaxBurnRate,
+  computeSloErrorRateCeiling,
+  describeInvalidDecrease,
+  describeInvalidIncrease,
+  describeInvalidRatio,
+  describeInvalidSlo,
   formatPercentage,
-  increaseProblem,
   isRatio,
-  objectiveProblem,
   parsePercentage,
-  ratioProblem,
 } from '../text/ratios.ts';
 import {
-  entryOf,
+  type ConfigReporter,
+  findMapEntry,
   type MapTree,
-  type Place,
-  piecesOf,
-  type Report,
-  type Reports,
+  type ReportError,
+  type ReportWarning,
+  type SourcePosition,
+  splitOnCommasAndLines,
   type Tree,
-  type Warn,
 } from '../text/tree.ts';
-import { below, listed, quote, suggestion } from '../text/words.ts';
-import { asVendorMetric, isForVendor, readVendorQuery } from '../vendors/queries.ts';
-import type { ProviderRead } from '../vendors/vendor.ts';
-import { conversionsOf, reportAmbiguousUnit, unitWarnings } from './limit-units.ts';
-import { fieldsOf, kindOf, type MetricFields } from './metric-fields.ts';
-import { corrections, normalisedQuery } from './normalise-query.ts';
-import { isOfPods, reportPodsKeys } from './pods-preset.ts';
-import { withQueryChecks } from './query-checks.ts';
-import { type PromqlUse, promqlProblems } from './syntax.ts';
+import { appendKeyPath, formatBacktickList, quoteUserValue, suggestClosestName } from '../text/words.ts';
+import { readVendorQuery, toVendorMetric, usesVendorQueryLanguage } from '../vendors/queries.ts';
+import type { ParsedVendorConfig } from '../vendors/vendor.ts';
+import { buildThresholdConversions, listUnitWarnings, reportAmbiguousUnit } from './limit-units.ts';
+import { createMetricFields, type MetricFields, readMetricKind } from './metric-fields.ts';
+import { listQueryRewriteWarnings, normalisePromql } from './normalise-query.ts';
+import { isPodsPreset, reportInvalidPodsPresetKeys } from './pods-preset.ts';
+import { applyQuerySanityChecks } from './query-checks.ts';
+import { findPromqlProblems, type PromqlUse } from './syntax.ts';
 
 /** Maps alternative names of routers, frameworks and instrumentation to the preset that covers them. */
 const PRESET_ALIASES: Readonly<Record<string, string>> = {
@@ -84,15 +90,15 @@ type QueryThresholds = Pick<
 const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
   const { tree, number, report } = fields;
   const [min, max] = [number('min'), number('max')];
-  if (!THRESHOLD_KEYS.some((key) => entryOf(tree, key) !== null))
+  if (!THRESHOLD_KEYS.some((key) => findMapEntry(tree, key) !== null))
     report(
       tree.place,
-      `A \`query\` metric needs a threshold. Set at least one of ${listed(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.scalar('query')?.text ?? '')}`,
+      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.scalar('query')?.text ?? '')}`,
     );
   reportAmbiguousUnit(fields, ['min', 'max']);
   if (min !== null && max !== null && min > max)
     report(tree.place, `\`min\` (${min}) is greater than \`max\` (${max})`);
-  if (entryOf(tree, 'failure-limit') !== null && entryOf(tree, 'failed-checks') !== null)
+  if (findMapEntry(tree, 'failure-limit') !== null && findMapEntry(tree, 'failed-checks') !== null)
     report(
       fields.placeOf('failed-checks'),
       '`failure-limit` and `failed-checks` cannot be combined. After a failed measurement, the first lets the rollout advance and the second holds it. Remove one',
@@ -113,10 +119,12 @@ const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
  * comparison describes failure and a success condition's describes success.
  */
 const suggestThresholdFromComparison = (query: string): string => {
-  const expression = parseQuery(query) ?? undefined;
-  const limit = isOperator(expression, '>', '>=', '<', '<=') ? constantOf(expression?.args[1]) : null;
+  const expression = parsePromql(query) ?? undefined;
+  const limit = isBinaryOperation(expression, '>', '>=', '<', '<=')
+    ? evaluateConstantExpression(expression?.args[1])
+    : null;
   if (limit === null) return '';
-  const [alertKey, conditionKey] = isOperator(expression, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
+  const [alertKey, conditionKey] = isBinaryOperation(expression, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
   return `. Remove the comparison from the query. Set \`${alertKey}: ${limit}\` if it describes a failure, as in an alert, or \`${conditionKey}: ${limit}\` if it describes success`;
 };
 
@@ -132,7 +140,7 @@ const readMaxIncrease = ({ scalar, report }: MetricFields): number | null => {
   const tree = scalar('max-increase');
   if (tree === null) return null;
   const increase = parsePercentage(tree.text.trim());
-  if (increase === null) report(tree.place, increaseProblem(tree.text.trim()));
+  if (increase === null) report(tree.place, describeInvalidIncrease(tree.text.trim()));
   return increase;
 };
 
@@ -142,7 +150,7 @@ const readMaxDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, '
   if (tree === null) return {};
   const maxDecrease = parsePercentage(tree.text.trim());
   if (maxDecrease !== null && maxDecrease < 1) return { maxDecrease };
-  report(tree.place, decreaseProblem(tree.text.trim()));
+  report(tree.place, describeInvalidDecrease(tree.text.trim()));
   return {};
 };
 
@@ -161,14 +169,14 @@ const readErrorRateLimits = (fields: MetricFields): ErrorRateLimits => {
   const slo = readSlo(fields);
   const explicitCeiling = readRatioField(fields, 'ceiling');
   const floor = readRatioField(fields, 'floor');
-  const hasKey = (key: string): boolean => entryOf(fields.tree, key) !== null;
+  const hasKey = (key: string): boolean => findMapEntry(fields.tree, key) !== null;
   if (hasKey('slo') && hasKey('ceiling'))
     fields.report(
       fields.placeOf('ceiling'),
       '`slo` and `ceiling` cannot be combined, because `slo` sets the ceiling. Remove one',
     );
   if (hasKey('burn-rate') && !hasKey('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
-  const ceiling = slo === null ? explicitCeiling : ceilingOf(slo.objective, slo.burnRate);
+  const ceiling = slo === null ? explicitCeiling : computeSloErrorRateCeiling(slo.objective, slo.burnRate);
   reportFloorAboveCeiling(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
   return { ceiling, floor, slo };
 };
@@ -196,7 +204,9 @@ const readRatioField = ({ scalar, report }: MetricFields, key: string): number |
   const isQuotedNumber = isText && text !== '' && isRatio(Number(text));
   report(
     tree.place,
-    isQuotedNumber ? `Expected a number, got the string ${quote(text)}. Remove the quotes` : ratioProblem(text),
+    isQuotedNumber
+      ? `Expected a number, got the string ${quoteUserValue(text)}. Remove the quotes`
+      : describeInvalidRatio(text),
   );
   return null;
 };
@@ -207,14 +217,14 @@ const readSlo = ({ scalar, number, placeOf, report }: MetricFields): ErrorRateLi
   if (tree === null) return null;
   const objective = parsePercentage(tree.text.trim());
   if (objective === null || !isRatio(objective)) {
-    report(tree.place, objectiveProblem(tree.text.trim()));
+    report(tree.place, describeInvalidSlo(tree.text.trim()));
     return null;
   }
-  const ceiling = ceilingOf(objective, burnRate);
+  const ceiling = computeSloErrorRateCeiling(objective, burnRate);
   if (isRatio(ceiling)) return { objective, burnRate };
   report(
     placeOf('slo'),
-    `An SLO of ${quote(tree.text)} with a \`burn-rate\` of ${burnRate} gives a ceiling of ${formatPercentage(ceiling)}, which no error rate can exceed. Set \`burn-rate\` below ${burnRateLimit(objective)}`,
+    `An SLO of ${quoteUserValue(tree.text)} with a \`burn-rate\` of ${burnRate} gives a ceiling of ${formatPercentage(ceiling)}, which no error rate can exceed. Set \`burn-rate\` below ${computeMaxBurnRate(objective)}`,
   );
   return null;
 };
@@ -227,13 +237,17 @@ const AUTO_PRESET = 'auto';
  * Warns if a metric's `every` is longer than a step's interval, because that step could then pass without a
  * measurement.
  */
-export const warnOfRare = (metrics: readonly AskedMetric[], intervalMs: Ms, warn: Reports['warn']): void => {
+export const warnOfInfrequentMeasurements = (
+  metrics: readonly ConfiguredMetric[],
+  intervalMs: Ms,
+  warn: ConfigReporter['warn'],
+): void => {
   for (const metric of metrics) {
     if (metric.kind !== 'measured' || metric.store !== undefined || metric.everyMs <= intervalMs) continue;
-    const [every, interval] = [formatDuration(metric.everyMs), formatDuration(intervalMs)];
+    const [every, interval] = [formatDurationInput(metric.everyMs), formatDurationInput(intervalMs)];
     warn(
       'metric-interval-too-long',
-      `Metric ${quote(metric.name)} is measured every \`${every}\`, but a step lasts only \`${interval}\``,
+      `Metric ${quoteUserValue(metric.name)} is measured every \`${every}\`, but a step lasts only \`${interval}\``,
     );
   }
 };
@@ -242,20 +256,20 @@ export const warnOfRare = (metrics: readonly AskedMetric[], intervalMs: Ms, warn
  * Parses the list of metrics. Reports every error, and returns null if any metric is invalid. `presets` holds the valid
  * values of `preset`.
  */
-export const readMetrics = (
+export const readMetricList = (
   tree: Tree,
   presets: readonly string[],
-  reporter: Reports,
-  provider: ProviderRead | null = null,
-): readonly AskedMetric[] | null => {
+  reporter: ConfigReporter,
+  provider: ParsedVendorConfig | null = null,
+): readonly ConfiguredMetric[] | null => {
   if (tree.kind !== 'list') return null;
-  const metrics: AskedMetric[] = [];
-  const names = new Map<string, Place>();
+  const metrics: ConfiguredMetric[] = [];
+  const names = new Map<string, SourcePosition>();
   for (const item of tree.items) {
     if (item.kind !== 'map' || reportPastedAlertingRule(item, reporter.report)) continue;
     const metric = readMetric(
       item,
-      { names, presets, store: isForVendor(item) && !isOfEndpoint(item) ? provider : null },
+      { names, presets, store: usesVendorQueryLanguage(item) && !isEndpointMetric(item) ? provider : null },
       reporter,
     );
     if (metric !== null) metrics.push(metric);
@@ -267,8 +281,8 @@ export const readMetrics = (
  * Reports a pasted Prometheus alerting rule as one error, instead of one for each unknown key, and returns true if it
  * did. The rule format: https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/
  */
-const reportPastedAlertingRule = (tree: MapTree, report: Report): boolean => {
-  const isAlertingRule = ['alert', 'expr', 'labels'].every((key) => entryOf(tree, key) !== null);
+const reportPastedAlertingRule = (tree: MapTree, report: ReportError): boolean => {
+  const isAlertingRule = ['alert', 'expr', 'labels'].every((key) => findMapEntry(tree, key) !== null);
   if (isAlertingRule)
     report(
       tree.place,
@@ -278,35 +292,40 @@ const reportPastedAlertingRule = (tree: MapTree, report: Report): boolean => {
 };
 
 /** Reports each key of a map that is not in `validKeys`, with a suggestion. */
-export const reportKeys = (tree: MapTree, entryKind: Listed, validKeys: readonly string[], report: Report): void => {
+export const reportUnknownKeys = (
+  tree: MapTree,
+  entryKind: ListEntryKind,
+  validKeys: readonly string[],
+  report: ReportError,
+): void => {
   for (const { key, place } of tree.entries) {
     if (!validKeys.includes(key))
       report(
         place,
-        `Unknown key ${quote(key)} in \`${tree.place.path}\`${keyInstead(key, entryKind) ?? suggestion(key, validKeys)}`,
+        `Unknown key ${quoteUserValue(key)} in \`${tree.place.path}\`${findKeyAliasAdvice(key, entryKind) ?? suggestClosestName(key, validKeys)}`,
       );
   }
 };
 
 interface MetricListContext {
   /** The metric names read so far, with their positions, to detect duplicates. */
-  readonly names: Map<string, Place>;
+  readonly names: Map<string, SourcePosition>;
   readonly presets: readonly string[];
-  readonly store: ProviderRead | null;
+  readonly store: ParsedVendorConfig | null;
 }
 
-const readMetric = (tree: MapTree, context: MetricListContext, reporter: Reports): AskedMetric | null => {
+const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigReporter): ConfiguredMetric | null => {
   let isValid = true;
-  const report: Report = (place, message) => {
+  const report: ReportError = (place, message) => {
     isValid = false;
     reporter.report(place, message);
   };
-  const fields = fieldsOf(tree, report, reporter.broken, () => {
+  const fields = createMetricFields(tree, report, reporter.broken, () => {
     isValid = false;
   });
-  reportKeys(tree, 'metric', METRIC_KEYS, report);
-  const kind = kindOf(withQuery(tree), report);
-  const endpoint = readEndpoint(fields);
+  reportUnknownKeys(tree, 'metric', METRIC_KEYS, report);
+  const kind = readMetricKind(copyExternalKeyToQuery(tree), report);
+  const endpoint = readMetricEndpoint(fields);
   const name = readMetricName(fields, context.names);
   const metric =
     kind === null
@@ -317,24 +336,24 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: Reports
           { ...fields, store: context.store?.kind },
         );
   if (metric?.kind === 'preset') reportUnknownPreset(fields, context.presets);
-  if (isOfPods(metric)) reportPodsKeys(fields);
+  if (isPodsPreset(metric)) reportInvalidPodsPresetKeys(fields);
   if (!isValid || name === null || metric === null) return null;
   const isPromql = endpoint === null && context.store === null;
-  const warn: Warn = (rule, text) => reporter.warn(rule, `Metric ${quote(name)}: ${text}`);
-  for (const text of isPromql ? corrections(fields) : []) warn('query-normalised', text);
-  for (const warning of metric.kind === 'preset' ? [] : unitWarnings(fields)) warn(...warning);
-  if (endpoint !== null) return atEndpoint(metric, endpoint, fields, reporter);
-  if (context.store !== null) return asVendorMetric(metric, context.store, reporter.warn);
-  return withQueryChecks(metric, fields, reporter);
+  const warn: ReportWarning = (rule, text) => reporter.warn(rule, `Metric ${quoteUserValue(name)}: ${text}`);
+  for (const text of isPromql ? listQueryRewriteWarnings(fields) : []) warn('query-normalised', text);
+  for (const warning of metric.kind === 'preset' ? [] : listUnitWarnings(fields)) warn(...warning);
+  if (endpoint !== null) return attachMetricEndpoint(metric, endpoint, fields, reporter);
+  if (context.store !== null) return toVendorMetric(metric, context.store, reporter.warn);
+  return applyQuerySanityChecks(metric, fields, reporter);
 };
 
-type CommonMetricFields = Pick<AskedMetric, 'name' | 'onNoData' | 'dryRun' | 'replicaLabels'>;
+type CommonMetricFields = Pick<ConfiguredMetric, 'name' | 'onNoData' | 'dryRun' | 'replicaLabels'>;
 
 const readCommonMetricFields = (
   { tree, scalar, report }: MetricFields,
-  { broken }: Reports,
+  { broken }: ConfigReporter,
 ): Omit<CommonMetricFields, 'name'> => {
-  const labels = entryOf(tree, 'replica-labels')?.value;
+  const labels = findMapEntry(tree, 'replica-labels')?.value;
   const noData = scalar('on-no-data')?.text;
   const hasValidLabels = labels !== undefined && !broken(labels.place.path);
   return {
@@ -345,9 +364,13 @@ const readCommonMetricFields = (
 };
 
 /** Builds the spec for a metric of the given kind. The result is only usable if no error was reported. */
-const buildMetricSpec = (kind: AskedMetric['kind'], common: CommonMetricFields, fields: MetricFields): AskedMetric => {
+const buildMetricSpec = (
+  kind: ConfiguredMetric['kind'],
+  common: CommonMetricFields,
+  fields: MetricFields,
+): ConfiguredMetric => {
   const readQueryField = (key: string, use: PromqlUse): string => {
-    if (isOfEndpoint(fields.tree)) return readEndpointQuery(fields, key);
+    if (isEndpointMetric(fields.tree)) return readEndpointQuery(fields, key);
     return fields.store === undefined ? readPromqlField(fields, key, use) : readVendorQuery(fields, key, fields.store);
   };
   switch (kind) {
@@ -372,7 +395,7 @@ const buildMetricSpec = (kind: AskedMetric['kind'], common: CommonMetricFields, 
         query: readQueryField('query', 'expression'),
         unit: readMetricUnit(fields),
         ...readQueryThresholds(fields),
-        ...conversionsOf(fields),
+        ...buildThresholdConversions(fields),
       };
     case 'preset': {
       const preset = resolvePresetAlias(fields.scalar('preset')?.text ?? '');
@@ -382,7 +405,7 @@ const buildMetricSpec = (kind: AskedMetric['kind'], common: CommonMetricFields, 
         ...common,
         preset,
         bound: fields.number('bound'),
-        ...unitOfBound(fields.tree),
+        ...readBoundUnit(fields.tree),
         ...(disabledSignals.length > 0 && { off: disabledSignals }),
         ...readErrorRateLimits(fields),
       };
@@ -391,13 +414,13 @@ const buildMetricSpec = (kind: AskedMetric['kind'], common: CommonMetricFields, 
 };
 
 /** Reads a metric's unique name. A preset defaults to the preset's name, and every other metric must set `name`. */
-const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<string, Place>): string | null => {
+const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<string, SourcePosition>): string | null => {
   const nameNode = scalar('name');
-  if (nameNode === null && entryOf(tree, 'name') !== null) return null;
+  if (nameNode === null && findMapEntry(tree, 'name') !== null) return null;
   const source = nameNode ?? scalar('preset');
   if (source === null) {
-    if (entryOf(tree, 'preset') === null)
-      report({ ...tree.place, path: below(tree.place.path, 'name') }, '`name` is missing');
+    if (findMapEntry(tree, 'preset') === null)
+      report({ ...tree.place, path: appendKeyPath(tree.place.path, 'name') }, '`name` is missing');
     return null;
   }
   const name = source.text.trim();
@@ -408,7 +431,7 @@ const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<strin
   else if (firstUse !== undefined)
     report(
       source.place,
-      `Duplicate metric name ${quote(name)}, first used by ${quote(firstUse.path)}${nameNode === null ? '. Set a different `name` on this metric' : ''}`,
+      `Duplicate metric name ${quoteUserValue(name)}, first used by ${quoteUserValue(firstUse.path)}${nameNode === null ? '. Set a different `name` on this metric' : ''}`,
     );
   else {
     names.set(name, tree.place);
@@ -420,10 +443,10 @@ const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<strin
 const reportUnknownPreset = ({ scalar, report }: MetricFields, presets: readonly string[]): void => {
   const presetNode = scalar('preset');
   const name = presetNode?.text.trim() ?? '';
-  const validPresets = [AUTO_PRESET, ...presets, PODS];
+  const validPresets = [AUTO_PRESET, ...presets, PODS_METRIC_NAME];
   if (presetNode === null || validPresets.includes(resolvePresetAlias(name))) return;
-  const error = name === '' ? '`preset` is empty' : `Unknown preset ${quote(name)}`;
-  const hint = suggestion(name, validPresets);
+  const error = name === '' ? '`preset` is empty' : `Unknown preset ${quoteUserValue(name)}`;
+  const hint = suggestClosestName(name, validPresets);
   report(presetNode.place, `${error}${hint}${hint.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
 };
 
@@ -432,9 +455,9 @@ const reportUnknownPreset = ({ scalar, report }: MetricFields, presets: readonly
  * that are slower than `bound`.
  */
 const reportMissingLatencyBound = ({ tree, report }: MetricFields): void => {
-  if (entryOf(tree, 'bound') !== null) return;
+  if (findMapEntry(tree, 'bound') !== null) return;
   for (const key of ['ceiling', 'floor', 'slo']) {
-    const entry = entryOf(tree, key);
+    const entry = findMapEntry(tree, key);
     if (entry !== null)
       report(
         entry.place,
@@ -453,8 +476,8 @@ const readMetricUnit = ({ scalar, report }: MetricFields): string | null => {
 const readPromqlField = ({ scalar, report }: MetricFields, key: string, use: PromqlUse): string => {
   const queryNode = scalar(key);
   if (queryNode === null) return '';
-  const query = normalisedQuery(queryNode.text, use);
-  for (const { offset, message } of promqlProblems(query, use)) {
+  const query = normalisePromql(queryNode.text, use);
+  for (const { offset, message } of findPromqlProblems(query, use)) {
     const place = queryNode.at(offset);
     // If YAML escapes or line folding prevent an exact position in the file, the message gives the offset within the
     // query instead.
@@ -466,14 +489,18 @@ const readPromqlField = ({ scalar, report }: MetricFields, key: string, use: Pro
 };
 
 /** `failure-limit` resets at each step, so it can never be exceeded if no step has more measurements than that. */
-export const warnOfTolerance = (metrics: readonly AskedMetric[], longestStepMs: Ms, warn: Warn): void => {
+export const warnOfUnreachableFailureLimit = (
+  metrics: readonly ConfiguredMetric[],
+  longestStepMs: Ms,
+  warn: ReportWarning,
+): void => {
   for (const metric of metrics) {
     if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
     const maxMeasurements = Math.floor(longestStepMs / metric.everyMs) + 1;
     if (metric.failureLimit < maxMeasurements) continue;
     warn(
       'failure-limit-unreachable',
-      `Metric ${quote(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDuration(longestStepMs)}\` step only has time for ${maxMeasurements === 1 ? 'one measurement' : `${maxMeasurements} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
+      `Metric ${quoteUserValue(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDurationInput(longestStepMs)}\` step only has time for ${maxMeasurements === 1 ? 'one measurement' : `${maxMeasurements} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
     );
   }
 };
@@ -489,8 +516,8 @@ const SERIES_IDENTITY_LABELS = ['__name__', 'namespace', 'pod', 'container', 'in
 /**
  * Reads `replica-labels` as a list of unique label names, which may be empty. Invalid names are reported and omitted.
  */
-const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
-  const labels = piecesOf(tree).flatMap(({ text, place }) => {
+const readReplicaLabels = (tree: Tree, report: ReportError): readonly string[] => {
+  const labels = splitOnCommasAndLines(tree).flatMap(({ text, place }) => {
     const error = findReplicaLabelProblem(text);
     if (error !== null) report(place, error);
     return error === null ? [text] : [];
@@ -500,8 +527,8 @@ const readReplicaLabels = (tree: Tree, report: Report): readonly string[] => {
 
 const findReplicaLabelProblem = (label: string): string | null => {
   if (label === '') return 'A label is missing between two commas';
-  if (!PROMETHEUS_LABEL_NAME.test(label)) return `Invalid label name ${quote(label)}`;
+  if (!PROMETHEUS_LABEL_NAME.test(label)) return `Invalid label name ${quoteUserValue(label)}`;
   return SERIES_IDENTITY_LABELS.includes(label)
-    ? `${quote(label)} identifies series that must be counted separately. List only labels that differ between Prometheus replicas`
+    ? `${quoteUserValue(label)} identifies series that must be counted separately. List only labels that differ between Prometheus replicas`
     : null;
 };

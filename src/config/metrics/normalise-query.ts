@@ -1,6 +1,6 @@
-import { nodesOf, readable } from '../../promql/tree.ts';
+import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { LONGEST_QUERY, onlySelector, type PromqlUse, promqlProblems } from './syntax.ts';
+import { findPromqlProblems, findSingleSelectorText, MAX_QUERY_LENGTH, type PromqlUse } from './syntax.ts';
 
 /**
  * Matches the range variables of Grafana and Flagger, which are rewritten as `[{{window}}]`:
@@ -45,13 +45,13 @@ const OR_VECTOR_ZERO_SUFFIX = /\s+or\s+(?:on\s*\(\s*\)\s*)?vector\(\s*0\s*\)\s*$
  */
 const unwrapCounterSelector = (text: string): string => {
   const query = text.replace(OR_VECTOR_ZERO_SUFFIX, '');
-  const { top } = readable(query);
-  const isPlainCounterQuery = nodesOf(top).every(
+  const { top } = parseTreeWithPlaceholders(query);
+  const isPlainCounterQuery = listSyntaxNodes(top).every(
     ({ name, firstChild, parent }) =>
       (!VALUE_CHANGING_NODES.includes(name) || parent?.name === 'MatrixSelector') &&
       (!['FunctionIdentifier', 'AggregateOp'].includes(name) || COUNTER_WRAPPER_NODES.includes(firstChild?.name ?? '')),
   );
-  return (isPlainCounterQuery ? onlySelector(top, query) : null) ?? query;
+  return (isPlainCounterQuery ? findSingleSelectorText(top, query) : null) ?? query;
 };
 
 /**
@@ -62,7 +62,7 @@ const ESCAPE_SEQUENCE = /\\(?:([abfnrtv\\"'0-7xuU])|(.))/gs;
 
 /** Doubles the backslash of escapes that PromQL rejects, such as the `\d` in `code=~"5\d\d"`. */
 const fixQueryStringEscapes = (query: string): string =>
-  nodesOf(readable(query).top)
+  listSyntaxNodes(parseTreeWithPlaceholders(query).top)
     .filter(({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`')
     .reduceRight(
       (text, { from, to }) => text.slice(0, from) + doubleUnknownEscapes(text.slice(from, to)) + text.slice(to),
@@ -79,7 +79,7 @@ const JSON_ESCAPED_QUERY = /^"?((?:[^"\\]|\\["\\/nrt]|\\u[0-9a-f]{4})*?)(?:",?)?
 
 const unescapeDashboardJson = (text: string): string => {
   const inner =
-    /[=~]\s*\\"/.test(text) && text.length <= LONGEST_QUERY ? JSON_ESCAPED_QUERY.exec(text.trim())?.[1] : undefined;
+    /[=~]\s*\\"/.test(text) && text.length <= MAX_QUERY_LENGTH ? JSON_ESCAPED_QUERY.exec(text.trim())?.[1] : undefined;
   return inner === undefined ? text : String(JSON.parse(`"${inner.replace(/\p{Cc}/gu, ' ')}"`));
 };
 
@@ -98,14 +98,14 @@ const removeCopyPasteArtefacts = (text: string): string =>
  * Returns a valid query unchanged, and an invalid one with the fewest corrections that make it valid. If no correction
  * helps, the query is returned as written, so that errors point to the right position.
  */
-export const normalisedQuery = (text: string, use: PromqlUse): string => {
-  if (text.length > LONGEST_QUERY) return text;
+export const normalisePromql = (text: string, use: PromqlUse): string => {
+  if (text.length > MAX_QUERY_LENGTH) return text;
   const query = fixQueryStringEscapes(text);
-  if (promqlProblems(query, use).length === 0) return query;
+  if (findPromqlProblems(query, use).length === 0) return query;
   const candidates = [query, fixQueryStringEscapes(removeCopyPasteArtefacts(text))].map((candidate) =>
     use === 'expression' ? fixPlaceholderSyntax(candidate) : unwrapCounterSelector(fixPlaceholderSyntax(candidate)),
   );
-  return candidates.find((candidate) => promqlProblems(candidate, use).length === 0) ?? query;
+  return candidates.find((candidate) => findPromqlProblems(candidate, use).length === 0) ?? query;
 };
 
 const MAX_SHOWN_QUERY_LENGTH = 300;
@@ -118,10 +118,10 @@ const PROMQL_USE_BY_KEY: Readonly<Record<string, PromqlUse>> = {
 };
 
 /** Returns a warning for each query of a metric that had to be rewritten to be valid. */
-export const corrections = ({ scalar }: MetricFields): readonly string[] =>
+export const listQueryRewriteWarnings = ({ scalar }: MetricFields): readonly string[] =>
   Object.entries(PROMQL_USE_BY_KEY).flatMap(([key, use]) => {
     const originalQuery = scalar(key)?.text.trim() ?? '';
-    const rewrittenQuery = normalisedQuery(originalQuery, use).trim();
+    const rewrittenQuery = normalisePromql(originalQuery, use).trim();
     if (rewrittenQuery === originalQuery) return [];
     const line = rewrittenQuery.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
     const displayText =

@@ -2,27 +2,32 @@
 // suspected mistake is a warning, and becomes an error only if stable's data confirms it.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { constantOf, rounded } from '../../promql/arithmetic.ts';
+import { evaluateConstantExpression, roundOffFloatError } from '../../promql/arithmetic.ts';
 import {
   type Expression,
-  isCall,
-  isOperator,
-  parseQuery,
-  partsOf,
-  type Selector,
-  selectorsOf,
+  isBinaryOperation,
+  isFunctionCall,
+  listExpressionSelectors,
+  listSubexpressions,
+  parsePromql,
+  type SelectorExpression,
 } from '../../promql/expression.ts';
-import type { Matcher } from '../../promql/matcher.ts';
-import { patternInstead } from '../../promql/statuses.ts';
-import { placeholdersIn } from '../../rollout/model/placeholders.ts';
-import { type AskedMetric, isRelative, type MeasuredSpec, type StableCheck } from '../../rollout/model/spec.ts';
-import { unitNamed } from '../hints/numbers.ts';
-import type { Reports, Warn } from '../text/tree.ts';
-import { quote } from '../text/words.ts';
+import type { LabelMatcher } from '../../promql/matcher.ts';
+import { suggestRegexMatcher } from '../../promql/statuses.ts';
+import { findPlaceholders } from '../../rollout/model/placeholders.ts';
+import {
+  type ConfiguredMetric,
+  hasRelativeThreshold,
+  type MeasuredSpec,
+  type StableCheck,
+} from '../../rollout/model/spec.ts';
+import { findUnitByName } from '../hints/numbers.ts';
+import type { ConfigReporter, ReportWarning } from '../text/tree.ts';
+import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
-import { scaleOf } from './query-scale.ts';
-import { risesWith, type Share, shareOf, wholeOf } from './shares.ts';
-import { metricNameOf, selectsByVersion } from './syntax.ts';
+import { inferQueryScale } from './query-scale.ts';
+import { type CounterRatio, getOutcomeThatRaisesRatio, getRatioFullScale, parseCounterRatio } from './shares.ts';
+import { hasPerVersionPlaceholder, parseSelectorMetricName } from './syntax.ts';
 
 type ThresholdedQuery = Pick<
   MeasuredSpec,
@@ -43,9 +48,9 @@ interface UnreachableThreshold {
 
 /** Detects thresholds that no version could pass, or that none could fail. */
 const findUnreachableThresholds = (metric: ThresholdedQuery): readonly UnreachableThreshold[] => {
-  const expression = parseQuery(metric.query);
+  const expression = parsePromql(metric.query);
   if (expression === null) return [];
-  const ratio = shareOf(expression);
+  const ratio = parseCounterRatio(expression);
   const problem =
     (ratio && checkRatioThresholds(metric, ratio)) ??
     checkFilteringComparison(metric, stripSetOperatorFilters(expression)) ??
@@ -53,8 +58,8 @@ const findUnreachableThresholds = (metric: ThresholdedQuery): readonly Unreachab
   return problem === null ? [] : [problem];
 };
 
-const checkRatioThresholds = (metric: ThresholdedQuery, ratio: Share): UnreachableThreshold | null => {
-  const fullScale = wholeOf(ratio);
+const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): UnreachableThreshold | null => {
+  const fullScale = getRatioFullScale(ratio);
   if (fullScale === null) return checkSelfDivision(metric, ratio) ?? checkThresholdAgainstValueRange(metric, ratio);
   return (
     checkSelfDivision(metric, ratio) ??
@@ -66,39 +71,40 @@ const checkRatioThresholds = (metric: ThresholdedQuery, ratio: Share): Unreachab
 
 const checkSelfDivision = (
   { min }: ThresholdedQuery,
-  { isConstant, keptLabel }: Share,
+  { isConstant, keptLabel }: CounterRatio,
 ): UnreachableThreshold | null => {
   if (!isConstant && keptLabel === null) return null;
   const advice =
     keptLabel === null
       ? 'Filter only the numerator by status, such as `code!~"5.."`'
-      : `Remove ${quote(keptLabel)} from both \`by (…)\` clauses${keptLabel === 'le' ? ", and divide by the histogram's `_count`" : ''}`;
+      : `Remove ${quoteUserValue(keptLabel)} from both \`by (…)\` clauses${keptLabel === 'le' ? ", and divide by the histogram's `_count`" : ''}`;
   const message = `The query divides a value by itself, so its result is constant. ${advice}`;
   return { key: min === null ? 'max' : 'min', message, isSure: true };
 };
 
 const checkSwappedMinAndMax = (
   { min, max }: ThresholdedQuery,
-  ratio: Share,
+  ratio: CounterRatio,
   fullScale: number,
 ): UnreachableThreshold | null => {
-  const measuredOutcome = risesWith(ratio);
+  const measuredOutcome = getOutcomeThatRaisesRatio(ratio);
   if (measuredOutcome === 'successes' && min === null && max !== null && max < fullScale) {
     const message = `The query appears to return a success rate, so a healthy version would fail \`max: ${max}\`. Use \`min: ${max}\``;
     return { key: 'max', message, isSure: false, confirmedBy: { above: Math.max(max, fullScale / 2), upTo: null } };
   }
   if (measuredOutcome !== 'failures' || max !== null || min === null || min <= 0 || min > fullScale) return null;
-  const message = `The query appears to return an error rate, so a healthy version would fail \`min: ${min}\`. Use \`max: ${rounded(Math.min(min, fullScale - min))}\``;
+  const message = `The query appears to return an error rate, so a healthy version would fail \`min: ${min}\`. Use \`max: ${roundOffFloatError(Math.min(min, fullScale - min))}\``;
   return { key: 'min', message, isSure: false, confirmedBy: { above: -1, upTo: Math.min(min, fullScale) / 2 } };
 };
 
 const checkRatioThresholdOnPercentQuery = (
   { min, unit, written }: ThresholdedQuery,
-  ratio: Share,
+  ratio: CounterRatio,
 ): UnreachableThreshold | null => {
-  const isExplicit = written?.min !== undefined || unitNamed(unit)?.name === 'percent';
-  if (risesWith(ratio) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit) return null;
-  const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${rounded(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
+  const isExplicit = written?.min !== undefined || findUnitByName(unit)?.name === 'percent';
+  if (getOutcomeThatRaisesRatio(ratio) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit)
+    return null;
+  const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${roundOffFloatError(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
   return { key: 'min', message, isSure: false, confirmedBy: { above: min * 100, upTo: null } };
 };
 
@@ -108,12 +114,12 @@ const checkRatioThresholdOnPercentQuery = (
  */
 const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): UnreachableThreshold | null => {
   const { min, max } = metric;
-  const hasOnlyMax = min === null && !isRelative(metric);
+  const hasOnlyMax = min === null && !hasRelativeThreshold(metric);
   const limit = min !== null && min > 1 ? min : hasOnlyMax && max !== null && max >= 1 ? max : null;
   if (limit === null) return null;
   const key = limit === min ? 'min' : 'max';
   const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
-  const suggestion = limit < 100 ? `use \`${key}: ${rounded(limit / 100)}\` or ` : '';
+  const suggestion = limit < 100 ? `use \`${key}: ${roundOffFloatError(limit / 100)}\` or ` : '';
   const message = `The query returns a ratio from 0 to 1, so with \`${key}: ${limit}\` ${effect}. To fix it, ${suggestion}multiply the query by 100`;
   return { key, message, isSure: true };
 };
@@ -122,25 +128,30 @@ const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): Unreachabl
  * Detects thresholds that the query's range of values always or never meets. For example, `1 - successes / all * 100`
  * ranges from -99 to 1.
  */
-const checkThresholdAgainstValueRange = (metric: ThresholdedQuery, ratio: Share): UnreachableThreshold | null => {
+const checkThresholdAgainstValueRange = (
+  metric: ThresholdedQuery,
+  ratio: CounterRatio,
+): UnreachableThreshold | null => {
   const { min, max } = metric;
   const { ends } = ratio;
   if (!ends.every(Number.isFinite) || (min ?? max) === null) return null;
   const [minValue, maxValue] = [Math.min(...ends), Math.max(...ends)];
   const [lower, upper] = [min ?? Number.NEGATIVE_INFINITY, max ?? Number.POSITIVE_INFINITY];
-  const passesAlways = !isRelative(metric) && lower <= minValue && maxValue <= upper;
+  const passesAlways = !hasRelativeThreshold(metric) && lower <= minValue && maxValue <= upper;
   if (!passesAlways && maxValue >= lower && minValue <= upper) return null;
   const key = max === null || maxValue < lower ? 'min' : 'max';
   const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
   // An unreachable threshold on a plain percentage is only a warning, because `max: 100` is a way to report a value
   // without gating on it.
-  return { key, message, isSure: wholeOf(ratio) === null };
+  return { key, message, isSure: getRatioFullScale(ratio) === null };
 };
 
 /** Returns the left operand of `A and B` or `A unless B`, because the result only has values from `A`. */
 const stripSetOperatorFilters = (expression: Expression): Expression => {
   const [left] = expression.args;
-  return left !== undefined && isOperator(expression, 'and', 'unless') ? stripSetOperatorFilters(left) : expression;
+  return left !== undefined && isBinaryOperation(expression, 'and', 'unless')
+    ? stripSetOperatorFilters(left)
+    : expression;
 };
 
 const FLIPPED_COMPARISONS: Readonly<Record<string, string>> = { '>': '<', '>=': '<=', '<': '>', '<=': '>=' };
@@ -154,7 +165,7 @@ const checkFilteringComparison = (
   expression: Expression,
 ): UnreachableThreshold | null => {
   if (onNoData === 'ignore' || expression.kind !== 'binary' || expression.isBool) return null;
-  const [leftConstant = null, rightConstant = null] = expression.args.map(constantOf);
+  const [leftConstant = null, rightConstant = null] = expression.args.map(evaluateConstantExpression);
   const [operator, comparedValue] =
     rightConstant === null
       ? [FLIPPED_COMPARISONS[expression.operator], leftConstant]
@@ -182,19 +193,20 @@ const checkMillisecondThresholdOnSecondsQuery = (
   expression: Expression,
 ): UnreachableThreshold | null => {
   const [key, limit] = max === null ? (['min', min] as const) : (['max', max] as const);
-  if (limit === null || limit < 1 || scaleOf(query, 'time')?.factor !== 1) return null;
-  const seconds = rounded(limit / 1000);
-  if (unitNamed(unit)?.name === 'milliseconds' && (written?.[key] === undefined || unit === 'milliseconds')) {
-    const message = `The query appears to return seconds, but \`unit\` is ${quote(unit ?? '')}. Use \`${key}: ${seconds}\` with \`unit: s\`, or multiply the query by 1000`;
+  if (limit === null || limit < 1 || inferQueryScale(query, 'time')?.factor !== 1) return null;
+  const seconds = roundOffFloatError(limit / 1000);
+  if (findUnitByName(unit)?.name === 'milliseconds' && (written?.[key] === undefined || unit === 'milliseconds')) {
+    const message = `The query appears to return seconds, but \`unit\` is ${quoteUserValue(unit ?? '')}. Use \`${key}: ${seconds}\` with \`unit: s\`, or multiply the query by 1000`;
     return { key, message, isSure: false, confirmedBy: { above: 0, upTo: seconds } };
   }
   const hasNoUnit = unit === null && written === undefined && key === 'max';
-  if (!hasNoUnit || !isCall(expression, 'histogram_quantile') || limit < IMPLAUSIBLE_LATENCY_SECONDS) return null;
+  if (!hasNoUnit || !isFunctionCall(expression, 'histogram_quantile') || limit < IMPLAUSIBLE_LATENCY_SECONDS)
+    return null;
   const message = `The query returns seconds. For ${limit} ms, use \`max: ${seconds}\`. Otherwise set \`unit: s\``;
   return { key, message, isSure: false };
 };
 
-export interface MeaningProblem {
+export interface QuerySemanticProblem {
   readonly rule: RuleId;
   readonly message: string;
   /**
@@ -207,25 +219,30 @@ export interface MeaningProblem {
 }
 
 /** Finds likely mistakes in a valid query that would make every version look healthy, or return no data. */
-const findQuerySemanticProblems = (query: string): readonly MeaningProblem[] => {
-  const expression = parseQuery(query);
-  const parts = partsOf(expression);
+const findQuerySemanticProblems = (query: string): readonly QuerySemanticProblem[] => {
+  const expression = parsePromql(query);
+  const parts = listSubexpressions(expression);
   const checkEachMatcher = (
-    checkMatcher: (matcher: Matcher, selector: Selector) => MeaningProblem | null,
-  ): readonly MeaningProblem[] =>
-    selectorsOf(expression).flatMap((selector) =>
+    checkMatcher: (matcher: LabelMatcher, selector: SelectorExpression) => QuerySemanticProblem | null,
+  ): readonly QuerySemanticProblem[] =>
+    listExpressionSelectors(expression).flatMap((selector) =>
       selector.matchers.flatMap((matcher) => checkMatcher(matcher, selector) ?? []),
     );
   const problems = [
     ...checkEachMatcher(checkUnexpandedVariable),
     ...checkEachMatcher(checkRegexUsedAsLiteral),
-    ...(parts.some((part) => isOperator(part, 'unless')) ? [] : checkEachMatcher(checkFlaggerNameSuffix).slice(0, 1)),
+    ...(parts.some((part) => isBinaryOperation(part, 'unless'))
+      ? []
+      : checkEachMatcher(checkFlaggerNameSuffix).slice(0, 1)),
     ...parts.flatMap((part) => checkQuantileKeepsBucketLabel(part) ?? []),
   ];
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 };
 
-const buildMatcherProbeQuery = ({ text, matches }: Matcher, { metric }: Selector): Pick<MeaningProblem, 'probe'> =>
+const buildMatcherProbeQuery = (
+  { text, matches }: LabelMatcher,
+  { metric }: SelectorExpression,
+): Pick<QuerySemanticProblem, 'probe'> =>
   metric === null || matches('') ? {} : { probe: `count({__name__=${JSON.stringify(metric)}, ${text}})` };
 
 /**
@@ -239,7 +256,7 @@ const UNEXPANDED_VARIABLE = /^\$\{?([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}/;
  */
 const VARIABLE_IN_REGEX = /^[\w.*+/-]*\$\{?([A-Za-z_]\w*)[^|]*$/;
 
-const checkUnexpandedVariable = (matcher: Matcher, selector: Selector): MeaningProblem | null => {
+const checkUnexpandedVariable = (matcher: LabelMatcher, selector: SelectorExpression): QuerySemanticProblem | null => {
   const { operator, value } = matcher;
   const variableInRegex = operator === '=~' ? VARIABLE_IN_REGEX.exec(value)?.[1] : undefined;
   const name = variableInRegex ?? UNEXPANDED_VARIABLE.exec(value)?.slice(1).join('');
@@ -247,7 +264,7 @@ const checkUnexpandedVariable = (matcher: Matcher, selector: Selector): MeaningP
   const advice = value.startsWith('/')
     ? 'To match a dollar sign in a regular expression, use `[$]`'
     : "Use `{{pods}}` for each version's pods, or `{{namespace}}`, `{{deployment}}` or `{{service}}`";
-  const message = `The variable ${quote(`$${name}`)} is not expanded. ${advice}`;
+  const message = `The variable ${quoteUserValue(`$${name}`)} is not expanded. ${advice}`;
   return {
     rule: 'query-unexpanded-variable',
     message,
@@ -260,14 +277,14 @@ const checkUnexpandedVariable = (matcher: Matcher, selector: Selector): MeaningP
  * Detects a `-primary` or `-canary` suffix after a placeholder. Patterns with `|` are skipped, because another
  * alternative may match. Flagger's queries name a version in this way: https://github.com/fluxcd/flagger/issues/739
  */
-const checkFlaggerNameSuffix = (matcher: Matcher, selector: Selector): MeaningProblem | null => {
+const checkFlaggerNameSuffix = (matcher: LabelMatcher, selector: SelectorExpression): QuerySemanticProblem | null => {
   const { operator, value } = matcher;
-  const [name] = placeholdersIn(value).flatMap(({ name, from, to }) => {
+  const [name] = findPlaceholders(value).flatMap(({ name, from, to }) => {
     const suffix = ['deployment', 'service'].includes(name) ? /^-(?:primary|canary)\b/.exec(value.slice(to)) : null;
     return suffix === null ? [] : [value.slice(from, to) + suffix[0]];
   });
   if (name === undefined || operator.startsWith('!') || value.includes('|')) return null;
-  const message = `${quote(name)} matches neither version. The query runs once per version, and the placeholder expands to the full name. Remove the suffix, and compare with stable using \`max-increase\`, or \`requests\` and \`failures\``;
+  const message = `${quoteUserValue(name)} matches neither version. The query runs once per version, and the placeholder expands to the full name. Remove the suffix, and compare with stable using \`max-increase\`, or \`requests\` and \`failures\``;
   return { rule: 'query-version-suffix', message, isSure: false, ...buildMatcherProbeQuery(matcher, selector) };
 };
 
@@ -275,12 +292,12 @@ const checkFlaggerNameSuffix = (matcher: Matcher, selector: Selector): MeaningPr
  * Detects a regular expression that is compared as a literal string. Pre-flight makes this an error if stable's series
  * show that the label holds status codes.
  */
-const checkRegexUsedAsLiteral = (matcher: Matcher): MeaningProblem | null => {
-  const advice = patternInstead(matcher);
+const checkRegexUsedAsLiteral = (matcher: LabelMatcher): QuerySemanticProblem | null => {
+  const advice = suggestRegexMatcher(matcher);
   if (advice === null) return null;
   return {
     rule: 'query-regex-as-literal',
-    message: `${quote(matcher.text)} matches the literal string. For a regular expression, use ${quote(advice)}`,
+    message: `${quoteUserValue(matcher.text)} matches the literal string. For a regular expression, use ${quoteUserValue(advice)}`,
     isSure: false,
   };
 };
@@ -295,10 +312,10 @@ const BUCKET_LABELS = ['le', 'vmrange'];
  * Detects an aggregation that drops the `le` label before `histogram_quantile`. Native histograms are skipped, because
  * they have no `_bucket` series and need no such label.
  */
-const checkQuantileKeepsBucketLabel = (expression: Expression): MeaningProblem | null => {
-  const sum = isCall(expression, 'histogram_quantile') ? expression.args[1] : undefined;
-  if (sum?.kind !== 'call' || !isCall(sum, 'sum', 'avg', 'max', 'min')) return null;
-  if (!selectorsOf(sum).some(({ metric }) => metric?.endsWith('_bucket'))) return null;
+const checkQuantileKeepsBucketLabel = (expression: Expression): QuerySemanticProblem | null => {
+  const sum = isFunctionCall(expression, 'histogram_quantile') ? expression.args[1] : undefined;
+  if (sum?.kind !== 'call' || !isFunctionCall(sum, 'sum', 'avg', 'max', 'min')) return null;
+  if (!listExpressionSelectors(sum).some(({ metric }) => metric?.endsWith('_bucket'))) return null;
   const { grouping } = sum;
   if (grouping !== null && grouping.labels.some((label) => BUCKET_LABELS.includes(label)) !== grouping.isExcluding)
     return null;
@@ -332,16 +349,16 @@ const findStableOnlyMatcher = (query: string, deployment: string): string | null
  * because they still reveal a bad pod.
  */
 const findMatcherForBothVersions = (query: string, deployment: string): string | null =>
-  isCall(parseQuery(query) ?? undefined, 'max', 'min', 'topk', 'bottomk')
+  isFunctionCall(parsePromql(query) ?? undefined, 'max', 'min', 'topk', 'bottomk')
     ? null
     : (listDeploymentNameMatchers(query, deployment).find(
         ({ label, matches }) => label === 'service_name' && matches(deployment),
       )?.text ?? null);
 
-const listDeploymentNameMatchers = (query: string, deployment: string): readonly Matcher[] =>
-  selectsByVersion(query)
+const listDeploymentNameMatchers = (query: string, deployment: string): readonly LabelMatcher[] =>
+  hasPerVersionPlaceholder(query)
     ? []
-    : selectorsOf(parseQuery(query))
+    : listExpressionSelectors(parsePromql(query))
         .flatMap(({ matchers }) => matchers)
         .filter(
           ({ operator, value }) => !operator.startsWith('!') && value.includes(deployment) && !value.includes('|'),
@@ -357,11 +374,11 @@ const MIN_LONG_OFFSET_MS = 3_600_000;
  * none, or if the query uses `or` or `unless`, which may supply a fallback.
  */
 const findOffsetOlderThanPods = (query: string): string | null => {
-  const parts = partsOf(parseQuery(query));
-  if (parts.some((part) => isOperator(part, 'or', 'unless'))) return null;
+  const parts = listSubexpressions(parsePromql(query));
+  if (parts.some((part) => isBinaryOperation(part, 'or', 'unless'))) return null;
   // The PromQL parser attaches `offset` to a whole binary expression, although it applies only to the last selector.
   const selectsByPods = (part: Expression): boolean =>
-    placeholdersIn(selectorsOf(part).at(-1)?.text ?? '').some(({ name }) => name === 'pods');
+    findPlaceholders(listExpressionSelectors(part).at(-1)?.text ?? '').some(({ name }) => name === 'pods');
   const [offsetText = null] = parts.flatMap((part) =>
     part.kind === 'shift' && (part.ms ?? 0) >= MIN_LONG_OFFSET_MS && selectsByPods(part) ? [part.text] : [],
   );
@@ -369,7 +386,7 @@ const findOffsetOlderThanPods = (query: string): string | null => {
 };
 
 /** Returns a metric's queries by their config key, such as `requests` or `query`. */
-const getMetricQueries = (metric: AskedMetric): Readonly<Record<string, string>> => {
+const getMetricQueries = (metric: ConfiguredMetric): Readonly<Record<string, string>> => {
   switch (metric.kind) {
     case 'counted':
       return { requests: metric.requests, failures: metric.failures };
@@ -387,7 +404,7 @@ interface MetricProblem extends Omit<UnreachableThreshold, 'key'> {
   readonly key: string;
 }
 
-const findMetricProblems = (metric: AskedMetric): readonly MetricProblem[] => [
+const findMetricProblems = (metric: ConfiguredMetric): readonly MetricProblem[] => [
   ...Object.entries(getMetricQueries(metric)).flatMap(([key, query]) =>
     findQuerySemanticProblems(query).map(({ probe, ...problem }) => ({
       ...problem,
@@ -404,8 +421,12 @@ const findMetricProblems = (metric: AskedMetric): readonly MetricProblem[] => [
  * Reports valid PromQL that could not detect a bad version. Returns the metric with the checks that pre-flight must run
  * against stable's data.
  */
-export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, reporter: Reports): AskedMetric => {
-  const warn: Warn = (rule, message) => reporter.warn(rule, `Metric ${quote(metric.name)}${message}`);
+export const applyQuerySanityChecks = (
+  metric: ConfiguredMetric,
+  { placeOf }: MetricFields,
+  reporter: ConfigReporter,
+): ConfiguredMetric => {
+  const warn: ReportWarning = (rule, message) => reporter.warn(rule, `Metric ${quoteUserValue(metric.name)}${message}`);
   const problems = findMetricProblems(metric);
   const isError = ({ isSure }: MetricProblem): boolean => isSure && !metric.dryRun;
   for (const { rule, key, message } of problems.filter(isError)) reporter.reportBlind(rule, placeOf(key), message);
@@ -413,25 +434,25 @@ export const withQueryChecks = (metric: AskedMetric, { placeOf }: MetricFields, 
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
   // A query that does not select by version is only a warning. Direct scraping separates the versions anyway, and other
   // metrics may cover the canary.
-  if (!Object.values(getMetricQueries(metric)).every(selectsByVersion))
+  if (!Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
     warn(
       'query-same-for-both-versions',
       ' reads the same data for canary and stable. Select by `{{pods}}`, `{{deployment}}`, `{{service}}` or `{{arm}}`',
     );
-  const series = metric.kind === 'latency' ? metricNameOf(metric.histogram) : null;
+  const series = metric.kind === 'latency' ? parseSelectorMetricName(metric.histogram) : null;
   if (series !== null && !series.endsWith('_bucket'))
     warn(
       'histogram-not-buckets',
-      ` sets \`histogram\` to ${quote(series)}, but the series of a classic histogram end in \`_bucket\``,
+      ` sets \`histogram\` to ${quoteUserValue(series)}, but the series of a classic histogram end in \`_bucket\``,
     );
-  const [requestsSelector] = metric.kind === 'counted' ? selectorsOf(parseQuery(metric.requests)) : [];
+  const [requestsSelector] = metric.kind === 'counted' ? listExpressionSelectors(parsePromql(metric.requests)) : [];
   if (
     requestsSelector?.metric?.endsWith('_bucket') === true &&
     !requestsSelector.matchers.some(({ label }) => label === 'le')
   )
     warn(
       'requests-counts-buckets',
-      ` sets \`requests\` to ${quote(requestsSelector.metric)}, which counts each request once per bucket. Use the histogram's \`_count\``,
+      ` sets \`requests\` to ${quoteUserValue(requestsSelector.metric)}, which counts each request once per bucket. Use the histogram's \`_count\``,
     );
   const checks = problems.flatMap(({ message, isSure, confirmedBy: when }): readonly StableCheck[] =>
     isSure || when === undefined
@@ -453,13 +474,13 @@ const ANY_VALUE: StableCheck['when'] = { above: -Number.MAX_VALUE, upTo: null };
  * canary pods have a different `app` value. If another metric selects by version, this is only a warning, because the
  * query is still a valid gate on the whole service.
  */
-export const withNameChecks = (
-  metrics: readonly AskedMetric[],
+export const applyVersionSelectorChecks = (
+  metrics: readonly ConfiguredMetric[],
   deployment: string | null,
-  warn: Reports['warn'],
-): readonly AskedMetric[] => {
+  warn: ConfigReporter['warn'],
+): readonly ConfiguredMetric[] => {
   const hasVersionAwareMetric = metrics.some(
-    (metric) => !metric.dryRun && Object.values(getMetricQueries(metric)).every(selectsByVersion),
+    (metric) => !metric.dryRun && Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder),
   );
   return metrics.map((metric) => {
     if (deployment === null || metric.kind !== 'measured' || metric.dryRun || metric.store !== undefined) return metric;
@@ -470,14 +491,16 @@ export const withNameChecks = (
     const offset = metric.onNoData === 'ignore' ? null : findOffsetOlderThanPods(metric.query);
     const selectorProblem =
       (stableOnlyMatcher &&
-        `probably never matches the canary, because ${quote(stableOnlyMatcher)} selects stable. Select by \`{{pods}}\``) ??
+        `probably never matches the canary, because ${quoteUserValue(stableOnlyMatcher)} selects stable. Select by \`{{pods}}\``) ??
       (sharedMatcher &&
-        `probably cannot distinguish canary from stable, because ${quote(sharedMatcher)} matches both. Select by \`{{pods}}\``);
+        `probably cannot distinguish canary from stable, because ${quoteUserValue(sharedMatcher)} matches both. Select by \`{{pods}}\``);
     const offsetProblem =
       offset &&
-      `has no data until the canary pods are older than ${quote(offset)}. Compare with stable instead, using \`max-increase\`, or \`requests\` and \`failures\``;
-    if (selectorProblem !== null) warn('query-selects-by-app-name', `Metric ${quote(metric.name)} ${selectorProblem}`);
-    if (offsetProblem !== null) warn('query-offset-before-pods', `Metric ${quote(metric.name)} ${offsetProblem}`);
+      `has no data until the canary pods are older than ${quoteUserValue(offset)}. Compare with stable instead, using \`max-increase\`, or \`requests\` and \`failures\``;
+    if (selectorProblem !== null)
+      warn('query-selects-by-app-name', `Metric ${quoteUserValue(metric.name)} ${selectorProblem}`);
+    if (offsetProblem !== null)
+      warn('query-offset-before-pods', `Metric ${quoteUserValue(metric.name)} ${offsetProblem}`);
     if (selectorProblem === null || hasVersionAwareMetric) return metric;
     const message = `No metric selects by version, and this one ${selectorProblem}.`;
     const check: StableCheck = { when: ANY_VALUE, severity: 'error', message, advice: null };

@@ -1,11 +1,23 @@
 // Infers the unit of a query's result from its arithmetic and its metric names, which by convention end in a unit:
 // https://prometheus.io/docs/practices/naming/#base-units
-import { constantOf, filtered, linearOf, rounded } from '../../promql/arithmetic.ts';
-import { type Expression, isCall, isOperator, parseQuery, partsOf, selectorsOf } from '../../promql/expression.ts';
+import {
+  evaluateConstantExpression,
+  findFilteredOperand,
+  roundOffFloatError,
+  toLinearForm,
+} from '../../promql/arithmetic.ts';
+import {
+  type Expression,
+  isBinaryOperation,
+  isFunctionCall,
+  listExpressionSelectors,
+  listSubexpressions,
+  parsePromql,
+} from '../../promql/expression.ts';
 
-export type Dimension = 'ratio' | 'time' | 'bytes' | 'cores';
+export type UnitDimension = 'ratio' | 'time' | 'bytes' | 'cores';
 
-export interface Scale {
+export interface QueryScale {
   /** The value that the query returns for 100%, one second, one byte or one core. */
   readonly factor: number;
   /** True if the expression does not prove the factor, and it is only the most common interpretation. */
@@ -13,7 +25,7 @@ export interface Scale {
 }
 
 /** Metric name suffixes that indicate a unit, each with its factor relative to the base unit. */
-const FACTOR_BY_METRIC_SUFFIX: Readonly<Record<Dimension, readonly (readonly [RegExp, number])[]>> = {
+const FACTOR_BY_METRIC_SUFFIX: Readonly<Record<UnitDimension, readonly (readonly [RegExp, number])[]>> = {
   ratio: [
     [/_(?:percent|percentage|pct)(?:_sum|_max)?(?::|$)/, 100],
     [/_ratio(?:_sum|_max)?(?::|$)/, 1],
@@ -26,7 +38,7 @@ const FACTOR_BY_METRIC_SUFFIX: Readonly<Record<Dimension, readonly (readonly [Re
   cores: [[/cpu\w*_seconds_total(?::|$)/, 1]],
 };
 
-const SUPPORTED_FACTORS: Readonly<Record<Dimension, readonly number[]>> = {
+const SUPPORTED_FACTORS: Readonly<Record<UnitDimension, readonly number[]>> = {
   ratio: [1, 100],
   time: [1, 1000],
   bytes: [1],
@@ -37,12 +49,12 @@ const SUPPORTED_FACTORS: Readonly<Record<Dimension, readonly number[]>> = {
  * Infers the scale of a query's result, such as ratio or percent, or seconds or milliseconds. Returns null if it is
  * ambiguous.
  */
-export const scaleOf = (query: string, dimension: Dimension): Scale | null => {
-  const expression = parseQuery(query);
+export const inferQueryScale = (query: string, dimension: UnitDimension): QueryScale | null => {
+  const expression = parsePromql(query);
   if (expression === null) return toGuessedScale(guessFactorForNonPromql(query, dimension));
   const computedFactor = computeUnitFactor(expression, dimension);
   const exactFactor = SUPPORTED_FACTORS[dimension].find(
-    (factor) => computedFactor !== null && rounded(computedFactor) === factor,
+    (factor) => computedFactor !== null && roundOffFloatError(computedFactor) === factor,
   );
   if (exactFactor !== undefined) return { factor: exactFactor, isGuess: false };
   // A small integer multiplier or divisor is not a unit conversion. It appears in the mean of two values, or in an
@@ -51,24 +63,30 @@ export const scaleOf = (query: string, dimension: Dimension): Scale | null => {
     (factor) => computedFactor !== null && isSmallIntegerMultiple(computedFactor / factor),
   );
   if (nearbyFactor !== undefined || dimension !== 'ratio') return toGuessedScale(nearbyFactor ?? null);
-  return computedFactor !== null && Number.isInteger(rounded(Math.log10(computedFactor)))
+  return computedFactor !== null && Number.isInteger(roundOffFloatError(Math.log10(computedFactor)))
     ? null
     : toGuessedScale(guessRatioFactorFromDivision(expression));
 };
 
-const toGuessedScale = (factor: number | null): Scale | null => (factor === null ? null : { factor, isGuess: true });
+const toGuessedScale = (factor: number | null): QueryScale | null =>
+  factor === null ? null : { factor, isGuess: true };
 
 const isSmallIntegerMultiple = (ratio: number): boolean =>
-  [ratio, 1 / ratio].map(rounded).some((multiple) => Number.isInteger(multiple) && multiple > 1 && multiple < 10);
+  [ratio, 1 / ratio]
+    .map(roundOffFloatError)
+    .some((multiple) => Number.isInteger(multiple) && multiple > 1 && multiple < 10);
 
 /**
  * Guesses that a query with a division, such as `memory_bytes / 536870912`, returns a ratio, or a percentage if it also
  * multiplies by 100.
  */
 const guessRatioFactorFromDivision = (expression: Expression): number | null => {
-  const parts = partsOf(expression);
-  if (!parts.some((part) => isOperator(part, '/'))) return null;
-  return parts.some((part) => isOperator(part, '*') && part.args.some((argument) => constantOf(argument) === 100))
+  const parts = listSubexpressions(expression);
+  if (!parts.some((part) => isBinaryOperation(part, '/'))) return null;
+  return parts.some(
+    (part) =>
+      isBinaryOperation(part, '*') && part.args.some((argument) => evaluateConstantExpression(argument) === 100),
+  )
     ? 100
     : 1;
 };
@@ -93,48 +111,55 @@ const UNITLESS_FUNCTIONS = new Set([
 
 /** Returns the operand whose unit is preserved by a function, range, offset or filtering comparison. */
 const findPassThroughOperand = (expression: Expression): Expression | undefined => {
-  if (expression.kind === 'binary') return filtered(expression) ?? undefined;
+  if (expression.kind === 'binary') return findFilteredOperand(expression) ?? undefined;
   if (expression.kind === 'call' && UNITLESS_FUNCTIONS.has(expression.name)) return undefined;
-  return expression.args.find((argument) => argument.kind !== 'string' && constantOf(argument) === null);
+  return expression.args.find(
+    (argument) => argument.kind !== 'string' && evaluateConstantExpression(argument) === null,
+  );
 };
 
-const inferFactorFromMetricName = (metric: string | null | undefined, dimension: Dimension): number | null =>
+const inferFactorFromMetricName = (metric: string | null | undefined, dimension: UnitDimension): number | null =>
   FACTOR_BY_METRIC_SUFFIX[dimension].find(([ending]) => ending.test(metric ?? ''))?.[1] ?? null;
 
-const computeUnitFactor = (expression: Expression | undefined, dimension: Dimension): number | null => {
+const computeUnitFactor = (expression: Expression | undefined, dimension: UnitDimension): number | null => {
   if (expression === undefined) return null;
-  const { factor, of } = linearOf(expression);
+  const { factor, of } = toLinearForm(expression);
   const innerFactor = computeUnscaledUnitFactor(of, dimension);
   return innerFactor === null ? null : innerFactor * Math.abs(factor);
 };
 
-const computeUnscaledUnitFactor = (expression: Expression, dimension: Dimension): number | null => {
+const computeUnscaledUnitFactor = (expression: Expression, dimension: UnitDimension): number | null => {
   if (expression.kind === 'selector') return inferFactorFromMetricName(expression.metric, dimension);
-  if (isCall(expression, 'histogram_quantile'))
-    return inferFactorFromMetricName(selectorsOf(expression)[0]?.metric?.replace(/_bucket(?=:|$)/, ''), dimension);
-  if (isCall(expression, 'histogram_fraction')) return dimension === 'ratio' ? 1 : null;
-  if (!isOperator(expression, '+', '-', '*', '/', 'or'))
+  if (isFunctionCall(expression, 'histogram_quantile'))
+    return inferFactorFromMetricName(
+      listExpressionSelectors(expression)[0]?.metric?.replace(/_bucket(?=:|$)/, ''),
+      dimension,
+    );
+  if (isFunctionCall(expression, 'histogram_fraction')) return dimension === 'ratio' ? 1 : null;
+  if (!isBinaryOperation(expression, '+', '-', '*', '/', 'or'))
     return computeUnitFactor(findPassThroughOperand(expression), dimension);
   const [left = null, right = null] = expression.args.map((argument) => computeUnitFactor(argument, dimension));
   const [leftMultiplier = 1, rightMultiplier = 1] = expression.args.map(computeConstantMultiplier);
-  if (isOperator(expression, '/')) {
+  if (isBinaryOperation(expression, '/')) {
     if (dimension === 'ratio') return (left ?? leftMultiplier) / (right ?? rightMultiplier);
     return left === null || right !== null ? null : left / rightMultiplier;
   }
-  if (left !== null && right !== null) return !isOperator(expression, '*') && rounded(left / right) === 1 ? left : null;
-  if (!isOperator(expression, '*')) return left ?? right;
+  if (left !== null && right !== null)
+    return !isBinaryOperation(expression, '*') && roundOffFloatError(left / right) === 1 ? left : null;
+  if (!isBinaryOperation(expression, '*')) return left ?? right;
   return left === null ? right && right * leftMultiplier : left * rightMultiplier;
 };
 
 /** Returns the product of the constants by which an expression multiplies its series, regardless of their unit. */
 const computeConstantMultiplier = (expression: Expression | undefined): number => {
   if (expression === undefined) return 1;
-  const { factor, of } = linearOf(expression);
-  if (!isOperator(of, '+', '-', '*', '/', 'or'))
+  const { factor, of } = toLinearForm(expression);
+  if (!isBinaryOperation(of, '+', '-', '*', '/', 'or'))
     return Math.abs(factor) * computeConstantMultiplier(findPassThroughOperand(of));
   const [left = 1, right = 1] = of.args.map(computeConstantMultiplier);
-  if (isOperator(of, '*', '/')) return Math.abs(factor) * (isOperator(of, '*') ? left * right : left / right);
-  return Math.abs(factor) * Math.max(left, constantOf(of.args[1]) === null ? right : 0);
+  if (isBinaryOperation(of, '*', '/'))
+    return Math.abs(factor) * (isBinaryOperation(of, '*') ? left * right : left / right);
+  return Math.abs(factor) * Math.max(left, evaluateConstantExpression(of.args[1]) === null ? right : 0);
 };
 
 const STRING_LITERALS = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'/g;
@@ -144,7 +169,7 @@ const QUERY_TOKENS = /[A-Za-z_]\w*|\d+(?:\.\d*)?(?:e[+-]?\d+)?|[*/]/gi;
  * Guesses the unit factor from a query's metric names and numbers alone, because there is no parser for MetricsQL or
  * other providers' languages.
  */
-const guessFactorForNonPromql = (query: string, dimension: Dimension): number | null => {
+const guessFactorForNonPromql = (query: string, dimension: UnitDimension): number | null => {
   const tokens: readonly string[] = query.replace(STRING_LITERALS, ' ').match(QUERY_TOKENS) ?? [];
   const multipliesBy = (number: number): boolean =>
     tokens.some((token, index) => Number(token) === number && [tokens[index - 1], tokens[index + 1]].includes('*'));

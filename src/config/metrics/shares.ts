@@ -1,15 +1,20 @@
-import { constantOf, linearOf, rounded } from '../../promql/arithmetic.ts';
-import { type Expression, isCall, isOperator, type Selector } from '../../promql/expression.ts';
-import type { Matcher } from '../../promql/matcher.ts';
+import { evaluateConstantExpression, roundOffFloatError, toLinearForm } from '../../promql/arithmetic.ts';
+import {
+  type Expression,
+  isBinaryOperation,
+  isFunctionCall,
+  type SelectorExpression,
+} from '../../promql/expression.ts';
+import type { LabelMatcher } from '../../promql/matcher.ts';
 import { COUNTER_FUNCTIONS } from '../../promql/ranges.ts';
-import { type Outcome, outcomeOf } from '../../promql/statuses.ts';
+import { classifyStatusMatcher, type ResponseOutcome } from '../../promql/statuses.ts';
 
 /** A query that provably divides a subset of a counter's series by all of them, such as an error rate. */
-export interface Share {
+export interface CounterRatio {
   /** The query's value when the numerator selects no requests, and when it selects all of them. */
   readonly ends: readonly [none: number, all: number];
   /** Whether the numerator counts successes or failures, as guessed from its status code matchers. */
-  readonly selects: Outcome | null;
+  readonly selects: ResponseOutcome | null;
   /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
   /** Set if `by (…)` groups by the same label that filters the numerator, so that each group is divided by itself. */
@@ -20,23 +25,29 @@ export interface Share {
  * Recognises a counter ratio `a / b` with any constant arithmetic around it, such as `100 * a / b` or `(1 - a / b) *
  * 100`. Returns null for any other expression.
  */
-export const shareOf = (expression: Expression | null): Share | null => {
+export const parseCounterRatio = (expression: Expression | null): CounterRatio | null => {
   if (expression === null) return null;
-  const { offset, factor, of } = linearOf(expression);
-  const ratio = isOperator(of, '/') ? parseCounterDivision(of) : parseGuardedRatio(of);
+  const { offset, factor, of } = toLinearForm(expression);
+  const ratio = isBinaryOperation(of, '/') ? parseCounterDivision(of) : parseGuardedRatio(of);
   if (ratio === null) return null;
   const [valueForNone, valueForAll] = ratio.ends;
-  return { ...ratio, ends: [rounded(offset + factor * valueForNone), rounded(offset + factor * valueForAll)] };
+  return {
+    ...ratio,
+    ends: [roundOffFloatError(offset + factor * valueForNone), roundOffFloatError(offset + factor * valueForAll)],
+  };
 };
 
 /** Returns 1 if the query is a ratio from 0 to 1, or 100 if it is a percentage. Returns null for any other range. */
-export const wholeOf = ({ ends }: Share): 1 | 100 | null => {
+export const getRatioFullScale = ({ ends }: CounterRatio): 1 | 100 | null => {
   const maxValue = Math.max(...ends);
   return Math.min(...ends) === 0 && (maxValue === 1 || maxValue === 100) ? maxValue : null;
 };
 
 /** Returns whether the query's value rises with successes or with failures, or null if that is unknown. */
-export const risesWith = ({ ends: [valueForNone, valueForAll], selects }: Share): Outcome | null => {
+export const getOutcomeThatRaisesRatio = ({
+  ends: [valueForNone, valueForAll],
+  selects,
+}: CounterRatio): ResponseOutcome | null => {
   if (selects === null || valueForAll > valueForNone) return selects;
   return selects === 'failures' ? 'successes' : 'failures';
 };
@@ -49,22 +60,22 @@ const parseNoDataGuard = (
   expression: Expression,
 ): { readonly of: Expression; readonly value: number | null } | null => {
   const [operand, right] = expression.args;
-  const number = constantOf(right);
+  const number = evaluateConstantExpression(right);
   if (expression.kind !== 'binary' || expression.isBool || operand === undefined || number === null) return null;
   if (expression.operator === 'or') return { of: operand, value: number };
   return expression.operator === '>' && number === 0 ? { of: operand, value: null } : null;
 };
 
-const parseGuardedRatio = (expression: Expression): Share | null => {
+const parseGuardedRatio = (expression: Expression): CounterRatio | null => {
   const guard = parseNoDataGuard(expression);
-  const ratio = shareOf(guard?.of ?? null);
+  const ratio = parseCounterRatio(guard?.of ?? null);
   if (ratio === null || guard?.value == null) return ratio;
   return Math.min(...ratio.ends) <= guard.value && guard.value <= Math.max(...ratio.ends) ? ratio : null;
 };
 
 interface CounterTerm {
   readonly factor: number;
-  readonly selector: Selector;
+  readonly selector: SelectorExpression;
   /** The functions and the range that wrap the selector, outermost first. */
   readonly around: readonly Expression[];
 }
@@ -75,12 +86,12 @@ interface CounterTerm {
  */
 const parseCounterTerm = (expression: Expression | undefined, defaults: readonly number[]): CounterTerm | null => {
   if (expression === undefined) return null;
-  const { offset, factor, of } = linearOf(expression);
+  const { offset, factor, of } = toLinearForm(expression);
   if (offset !== 0) return null;
   if (of.kind === 'selector') return { factor, selector: of, around: [] };
   const guard = parseNoDataGuard(of);
   const isGuard = guard !== null && (guard.value === null || defaults.includes(guard.value));
-  const isCounting = isCall(of, 'sum', ...COUNTER_FUNCTIONS) || (of.kind === 'range' && of.duration !== null);
+  const isCounting = isFunctionCall(of, 'sum', ...COUNTER_FUNCTIONS) || (of.kind === 'range' && of.duration !== null);
   const inner = isGuard || isCounting ? parseCounterTerm(of.args[0], defaults) : null;
   return inner && { ...inner, factor: factor * inner.factor, around: isGuard ? inner.around : [of, ...inner.around] };
 };
@@ -99,7 +110,10 @@ const buildCounterSignature = ({ around, selector }: CounterTerm): string =>
     ),
   ]);
 
-const listMatchersMissingFrom = (matchers: readonly Matcher[], selector: Selector): readonly Matcher[] =>
+const listMatchersMissingFrom = (
+  matchers: readonly LabelMatcher[],
+  selector: SelectorExpression,
+): readonly LabelMatcher[] =>
   matchers.filter(
     ({ label, operator, value }) =>
       !selector.matchers.some(
@@ -107,7 +121,7 @@ const listMatchersMissingFrom = (matchers: readonly Matcher[], selector: Selecto
       ),
   );
 
-const parseCounterDivision = ({ args }: Expression): Share | null => {
+const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
   const [numerator, denominator] = [parseCounterTerm(args[0], [0]), parseCounterTerm(args[1], [0, 1])];
   if (
     numerator === null ||
@@ -118,7 +132,9 @@ const parseCounterDivision = ({ args }: Expression): Share | null => {
     return null;
   if (listMatchersMissingFrom(denominator.selector.matchers, numerator.selector).length > 0) return null;
   const numeratorMatchers = listMatchersMissingFrom(numerator.selector.matchers, denominator.selector);
-  const [outcome = null, ...otherOutcomes] = new Set(numeratorMatchers.flatMap((matcher) => outcomeOf(matcher) ?? []));
+  const [outcome = null, ...otherOutcomes] = new Set(
+    numeratorMatchers.flatMap((matcher) => classifyStatusMatcher(matcher) ?? []),
+  );
   const selects = otherOutcomes.length === 0 ? outcome : null;
   const groupedLabel = findFilterLabelInGrouping(numerator, numeratorMatchers);
   // Grouping by a failure status is not reported. Such a group only exists while there are failures, so its presence is
@@ -132,8 +148,11 @@ const parseCounterDivision = ({ args }: Expression): Share | null => {
   };
 };
 
-const findFilterLabelInGrouping = ({ around }: CounterTerm, numeratorMatchers: readonly Matcher[]): string | null => {
-  const [sum, ...otherSums] = around.filter((part) => isCall(part, 'sum'));
+const findFilterLabelInGrouping = (
+  { around }: CounterTerm,
+  numeratorMatchers: readonly LabelMatcher[],
+): string | null => {
+  const [sum, ...otherSums] = around.filter((part) => isFunctionCall(part, 'sum'));
   const grouping =
     sum?.kind === 'call' && otherSums.length === 0 && sum.grouping?.isExcluding === false ? sum.grouping : null;
   return grouping !== null && numeratorMatchers.every(({ label }) => grouping.labels.includes(label))

@@ -1,11 +1,11 @@
 // Finds the errors in a user's PromQL that can be detected without querying a metrics provider.
 
-import { parseQuery, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
-import { unquote } from '../../promql/matcher.ts';
-import { childrenOf, nodesOf, readable, type SyntaxNode } from '../../promql/tree.ts';
-import { isPlaceholder, placeholdersIn, unclosedPlaceholders } from '../../rollout/model/placeholders.ts';
+import { parsePromql, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
+import { unquotePromqlString } from '../../promql/matcher.ts';
+import { listChildNodes, listSyntaxNodes, parseTreeWithPlaceholders, type SyntaxNode } from '../../promql/tree.ts';
+import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder } from '../../rollout/model/placeholders.ts';
 import { PLACEHOLDERS } from '../../rollout/model/spec.ts';
-import { nearest, quote } from '../text/words.ts';
+import { findClosestName, quoteUserValue } from '../text/words.ts';
 
 const STRING_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;
 
@@ -40,22 +40,24 @@ const SYNTAX_HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly st
     // https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
     /<<\s*\.\w+\s*>>|%(?:\(\w+\))?s\b|\[\[\w+\]\]/d,
     ([matchedText = '']) =>
-      `The template variable ${quote(matchedText)} is not expanded. Use its value, or \`pod=~"{{pods}}"\` for each version's pods`,
+      `The template variable ${quoteUserValue(matchedText)} is not expanded. Use its value, or \`pod=~"{{pods}}"\` for each version's pods`,
   ],
   [/\[\s*\$\{?\w+\}?\s*\]/d, () => 'Variables are not expanded. Use `[{{window}}]` for the range'],
   [
     /\$\{?\w+/d,
-    ([matchedText = '']) => `The variable ${quote(matchedText.replace('{', ''))} is not expanded. Use its value`,
+    ([matchedText = '']) =>
+      `The variable ${quoteUserValue(matchedText.replace('{', ''))} is not expanded. Use its value`,
   ],
   [
     buildLabelMatcherRegex(String.raw`([<>]=?)\s*("_*"|\d+)`),
     ([, label, operator, value = '']) =>
-      `Label values are strings and cannot be compared as numbers. Use a regular expression, such as ${quote(`${label}${STATUS_REGEX_BY_COMPARISON[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
+      `Label values are strings and cannot be compared as numbers. Use a regular expression, such as ${quoteUserValue(`${label}${STATUS_REGEX_BY_COMPARISON[`${operator}${value.replace(/\D/g, '')}`] ?? '=~"5.."'}`)}`,
   ],
   [buildLabelMatcherRegex('(?:==|:|~=?|<>|!==|!=~)\\s*"'), () => 'Label matchers use `=`, `!=`, `=~` or `!~`'],
   [
     buildLabelMatcherRegex(String.raw`(=~?|![=~])\s*([\w.*|-]+)\s*[,}]`),
-    ([, label, operator, value]) => `Label values need quotes, as in ${quote(`${label}${operator}"${value}"`)}`,
+    ([, label, operator, value]) =>
+      `Label values need quotes, as in ${quoteUserValue(`${label}${operator}"${value}"`)}`,
   ],
   [/"\s+(?:and\s+)?\w+\s*(?:=~?|![=~])\s*"/di, () => 'Separate matchers with commas'],
   [/\[\s*\d+\s*(?:secs?|seconds?|mins?|minutes?|hours?)\s*\]/d, () => 'Write a range as `[30s]`, `[5m]` or `[1h]`'],
@@ -87,7 +89,7 @@ export interface PromqlProblem {
 }
 
 const VALID_PLACEHOLDERS_TEXT = PLACEHOLDERS.map((name) => `\`{{${name}}}\``).join(' ');
-export const LONGEST_QUERY = 10_000;
+export const MAX_QUERY_LENGTH = 10_000;
 /** A selector longer than this is not quoted in an error message. */
 const MAX_SHOWN_SELECTOR_LENGTH = 200;
 
@@ -98,11 +100,11 @@ const MAX_SHOWN_SELECTOR_LENGTH = 200;
 export type PromqlUse = 'counter' | 'histogram' | 'expression';
 
 /** Checks a query's placeholders, syntax and result type, none of which needs a metrics provider. */
-export const promqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
+export const findPromqlProblems = (query: string, use: PromqlUse): readonly PromqlProblem[] => {
   if (query.trim() === '') return [{ offset: 0, message: 'The query is empty' }];
-  if (query.length > LONGEST_QUERY)
-    return [{ offset: 0, message: `The query is longer than ${LONGEST_QUERY} characters` }];
-  const { top, text: sampleQuery } = readable(query);
+  if (query.length > MAX_QUERY_LENGTH)
+    return [{ offset: 0, message: `The query is longer than ${MAX_QUERY_LENGTH} characters` }];
+  const { top, text: sampleQuery } = parseTreeWithPlaceholders(query);
   const isInQuery = ({ offset }: PromqlProblem): boolean => !isInComment(top, offset);
   const placeholderErrors = findPlaceholderProblems(query).filter(isInQuery);
   if (placeholderErrors.length > 0) return placeholderErrors;
@@ -143,18 +145,18 @@ const describeUnclosedPlaceholder = (rest: string): string => {
   const placeholder = HELM_ESCAPED_PLACEHOLDER.exec(rest)?.[1];
   return placeholder === undefined
     ? 'The placeholder has no closing `}}`'
-    : `Placeholders do not need Helm escaping here. Use ${quote(placeholder)}`;
+    : `Placeholders do not need Helm escaping here. Use ${quoteUserValue(placeholder)}`;
 };
 
 /** Captures the last name of a Go template field, such as `.Release.Namespace` in a Helm chart, or `.Interval`. */
 const GO_TEMPLATE_FIELD = /^\$?(?:\.\w+)*\.(\w+)$/;
 
 const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => [
-  ...unclosedPlaceholders(query).map((offset) => ({
+  ...findUnclosedPlaceholders(query).map((offset) => ({
     offset,
     message: describeUnclosedPlaceholder(query.slice(offset)),
   })),
-  ...placeholdersIn(query)
+  ...findPlaceholders(query)
     .filter((occurrence) => !isPlaceholder(occurrence.name))
     .map((occurrence) => {
       const name =
@@ -162,15 +164,19 @@ const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => [
       if (/hash$/i.test(name))
         return {
           offset: occurrence.from,
-          message: `Unknown placeholder ${quote(`{{${occurrence.name}}}`)}. Use \`pod=~"{{pods}}"\` to select each version's pods`,
+          message: `Unknown placeholder ${quoteUserValue(`{{${occurrence.name}}}`)}. Use \`pod=~"{{pods}}"\` to select each version's pods`,
         };
       const closestName =
-        (Object.hasOwn(FLAGGER_PLACEHOLDERS, name) ? FLAGGER_PLACEHOLDERS[name] : null) ?? nearest(name, PLACEHOLDERS);
+        (Object.hasOwn(FLAGGER_PLACEHOLDERS, name) ? FLAGGER_PLACEHOLDERS[name] : null) ??
+        findClosestName(name, PLACEHOLDERS);
       const hint =
         closestName === null
           ? `. Valid values: ${VALID_PLACEHOLDERS_TEXT}`
           : `. Did you mean \`{{${closestName}}}\`? Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
-      return { offset: occurrence.from, message: `Unknown placeholder ${quote(`{{${occurrence.name}}}`)}${hint}` };
+      return {
+        offset: occurrence.from,
+        message: `Unknown placeholder ${quoteUserValue(`{{${occurrence.name}}}`)}${hint}`,
+      };
     }),
 ];
 
@@ -194,7 +200,7 @@ const mayBePromqlExtension = ({ offset, isUnknownFunction }: PromqlProblem, quer
  */
 const describeDottedNameFix = (name: string, isLabel: boolean): string => {
   const form = isLabel ? `"${name}"` : `{"${name}", …}`;
-  return `Use the metric name as Prometheus stores it, usually with \`_\` for each \`.\`. If Prometheus 3 keeps the dots, use ${quote(form)}. For another query language, set \`store\``;
+  return `Use the metric name as Prometheus stores it, usually with \`_\` for each \`.\`. If Prometheus 3 keeps the dots, use ${quoteUserValue(form)}. For another query language, set \`store\``;
 };
 
 /**
@@ -205,7 +211,7 @@ const describeGrafanaVariable = (before: string): string =>
   `Grafana variables are not expanded. ${/\boffset\s*-?\s*$/i.test(before) ? 'Remove this `offset`' : 'Use `{{window}}` for the range'}`;
 
 const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: string): PromqlProblem | null => {
-  const errorNode = nodesOf(top).find((node) => node.type.isError);
+  const errorNode = listSyntaxNodes(top).find((node) => node.type.isError);
   if (errorNode === undefined) return null;
   const offset = errorNode.from;
   const rest = sampleQuery.slice(offset);
@@ -214,25 +220,25 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
   if (call !== null && rest.trimStart().startsWith('(')) {
     return {
       offset: call.index,
-      message: `Invalid PromQL: unknown function ${quote(call[1] ?? '')}`,
+      message: `Invalid PromQL: unknown function ${quoteUserValue(call[1] ?? '')}`,
       isUnknownFunction: true,
     };
   }
   if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: describeGrafanaVariable(sampleQuery.slice(0, offset)) };
-  const placeholder = placeholdersIn(query).find((occurrence) => occurrence.from <= offset && offset < occurrence.to);
+  const placeholder = findPlaceholders(query).find((occurrence) => occurrence.from <= offset && offset < occurrence.to);
   const token =
     placeholder === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${placeholder.name}}}`;
   const start = sampleQuery.slice(0, offset).search(/\b\w+$/);
   if (/^\.[A-Za-z_]/.test(rest) && start >= 0) {
     const isLabel = /(?:\{[^}]*|\b(?:by|without|on|ignoring)\s*\([^)]*)$/.test(sampleQuery.slice(0, start));
     const advice = describeDottedNameFix(sampleQuery.slice(start, offset) + token, isLabel);
-    return { offset, message: `Invalid PromQL: unexpected ${quote(token)}. ${advice}` };
+    return { offset, message: `Invalid PromQL: unexpected ${quoteUserValue(token)}. ${advice}` };
   }
   const hint =
     placeholder === undefined || placeholder.name === 'window'
       ? suggestPromqlSyntaxFix(query, sampleQuery)
       : '. Put the placeholder in quotes';
-  return { offset, message: `Invalid PromQL: unexpected ${quote(token)}${hint}` };
+  return { offset, message: `Invalid PromQL: unexpected ${quoteUserValue(token)}${hint}` };
 };
 
 /**
@@ -240,7 +246,7 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
  * is a regular expression, so it needs `=~` or `!~`.
  */
 const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly PromqlProblem[] =>
-  placeholdersIn(query).flatMap((occurrence) => {
+  findPlaceholders(query).flatMap((occurrence) => {
     const node = top.resolveInner(occurrence.from + 1, 0);
     const isQuoted = node.name === 'StringLiteral';
     const displayName = `\`{{${occurrence.name}}}\``;
@@ -259,7 +265,7 @@ const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly Pro
   });
 
 /** Returns the query's top-level expression node, skipping any leading comment. */
-export const expressionOf = (top: SyntaxNode): SyntaxNode | null => childrenOf(top)[0] ?? null;
+export const getRootExpressionNode = (top: SyntaxNode): SyntaxNode | null => listChildNodes(top)[0] ?? null;
 
 const WRAPPER_NODES = ['ParenExpr', 'OffsetExpr', 'StepInvariantExpr', 'UnaryExpr'];
 
@@ -274,8 +280,8 @@ const unwrapExpressionNode = (node: SyntaxNode | null): SyntaxNode | null => {
  * Returns the text of an expression's only selector. Returns null if there is not exactly one, or if it is unsuitable
  * for quoting in a message.
  */
-export const onlySelector = (expression: SyntaxNode, query: string): string | null => {
-  const [selector, ...others] = nodesOf(expression).filter((node) => node.name === 'VectorSelector');
+export const findSingleSelectorText = (expression: SyntaxNode, query: string): string | null => {
+  const [selector, ...others] = listSyntaxNodes(expression).filter((node) => node.name === 'VectorSelector');
   const text = selector === undefined || others.length > 0 ? '' : query.slice(selector.from, selector.to);
   return text === '' || text.length > MAX_SHOWN_SELECTOR_LENGTH || /[`\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text)
     ? null
@@ -283,12 +289,12 @@ export const onlySelector = (expression: SyntaxNode, query: string): string | nu
 };
 
 const findResultTypeProblems = (top: SyntaxNode, use: PromqlUse, query: string): readonly PromqlProblem[] => {
-  const expression = expressionOf(top);
+  const expression = getRootExpressionNode(top);
   if (expression === null) return [];
   if (use !== 'expression') {
     if (expression.name === 'VectorSelector') return [];
     const example = use === 'counter' ? 'http_requests_total' : 'http_request_duration_seconds_bucket';
-    const selectorText = onlySelector(expression, query);
+    const selectorText = findSingleSelectorText(expression, query);
     const suggestion = selectorText === null ? '' : `. Use \`${selectorText}\``;
     const message = `Expected a plain selector such as \`${example}{…}\`, without functions, operators, ranges or offsets. The action computes increases from the raw counters${suggestion}`;
     return [{ offset: expression.from, message }];
@@ -314,10 +320,13 @@ const listMatcherNodes = (
   top: SyntaxNode,
   text: string,
 ): readonly { readonly label: string; readonly node: SyntaxNode }[] =>
-  nodesOf(top)
+  listSyntaxNodes(top)
     .filter((node) => LABEL_NAME_NODES.includes(node.name) && node.nextSibling?.name === 'MatchOp')
     .map((node) => ({
-      label: node.name === 'LabelName' ? text.slice(node.from, node.to) : unquote(text.slice(node.from, node.to)),
+      label:
+        node.name === 'LabelName'
+          ? text.slice(node.from, node.to)
+          : unquotePromqlString(text.slice(node.from, node.to)),
       node,
     }));
 
@@ -333,11 +342,11 @@ const findBucketMatcherProblems = (top: SyntaxNode, text: string): readonly Prom
  * Returns the metric name of a valid selector. Returns null for any other expression, or if the selector does not name
  * one metric.
  */
-export const metricNameOf = (selector: string): string | null => {
-  const expression = parseQuery(selector);
+export const parseSelectorMetricName = (selector: string): string | null => {
+  const expression = parsePromql(selector);
   return expression?.kind === 'selector' ? expression.metric : null;
 };
 
 /** Returns true if a query has a placeholder that expands differently for canary and stable. */
-export const selectsByVersion = (query: string): boolean =>
-  placeholdersIn(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));
+export const hasPerVersionPlaceholder = (query: string): boolean =>
+  findPlaceholders(query).some(({ name }) => VERSION_PLACEHOLDERS.includes(name));

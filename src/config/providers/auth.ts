@@ -1,11 +1,11 @@
-import { atInput } from '../../findings/position.ts';
+import { getInputPosition } from '../../findings/position.ts';
 import type { AuthSpec, Cloud } from '../../rollout/model/auth-spec.ts';
-import { awsDomains } from '../../util/aws-partitions.ts';
+import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { isCredentialName } from '../text/credentials.ts';
-import { type Reading, scalarOf } from '../text/fields.ts';
-import { unquoted } from '../text/quotes.ts';
-import { linesOf, type Part, type Report, type ScalarTree } from '../text/tree.ts';
-import { listed, suggestion } from '../text/words.ts';
+import { type ConfigReader, getScalarInput } from '../text/fields.ts';
+import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { type ReportError, type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
+import { formatBacktickList, suggestClosestName } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 
 /** The authentication settings implied by a managed provider's host name. */
@@ -56,7 +56,7 @@ const detectCloudFromHost = ({ protocol, host }: URL): CloudHost | null => {
   if (resource !== undefined) return { cloud: 'azure', resource: `https://${resource}` };
   for (const [service, pattern] of AWS_SERVICE_HOSTS) {
     const [, region = '', domain = ''] = pattern.exec(host) ?? [];
-    if (awsDomains(region).includes(domain)) return { cloud: 'aws', service, region };
+    if (getAwsEndpointDomains(region).includes(domain)) return { cloud: 'aws', service, region };
   }
   return null;
 };
@@ -142,8 +142,8 @@ const SETTING_ALIASES: ReadonlyMap<string, string> = new Map([
 /**
  * Splits a login input into words. `name: value`, as copied from a cloud's login action, is normalised to `name=value`.
  */
-const tokeniseLoginInput = (tree: ScalarTree): readonly Part[] =>
-  linesOf(tree).flatMap(({ text, place }) =>
+const tokeniseLoginInput = (tree: ScalarTree): readonly TextPart[] =>
+  splitIntoLines(tree).flatMap(({ text, place }) =>
     text
       .replace(/^(aws|google|azure):(?=\s|$)/i, '$1')
       .replace(/(?<!\S)([\w-]+)(?::(?: +|$)| = )(\S*)/g, '$1=$2')
@@ -161,8 +161,8 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
   if (isCredentialName(name))
     return 'This input names an identity and must not contain keys. Pass keys as environment variables of the step';
   return name === ''
-    ? `Expected \`NAME=VALUE\` after \`${cloud}\`. Valid names: ${listed(validNames)}`
-    : `Unknown setting for \`${cloud}\`${suggestion(name, validNames)}`;
+    ? `Expected \`NAME=VALUE\` after \`${cloud}\`. Valid names: ${formatBacktickList(validNames)}`
+    : `Unknown setting for \`${cloud}\`${suggestClosestName(name, validNames)}`;
 };
 
 /**
@@ -172,7 +172,7 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
 const parseCloudAuthSettings = (
   tree: ScalarTree,
   impliedCloud: Cloud | null,
-  report: Report,
+  report: ReportError,
 ): CloudAuthSettings | null => {
   const words = tokeniseLoginInput(tree);
   const firstWord = words[0]?.text.toLowerCase() ?? '';
@@ -180,7 +180,7 @@ const parseCloudAuthSettings = (
   if (cloud === null) {
     report(
       tree.place,
-      `The value must start with a cloud provider${suggestion(firstWord, Object.keys(SETTING_FORMATS_BY_CLOUD))}`,
+      `The value must start with a cloud provider${suggestClosestName(firstWord, Object.keys(SETTING_FORMATS_BY_CLOUD))}`,
     );
     return null;
   }
@@ -190,8 +190,10 @@ const parseCloudAuthSettings = (
     const [, rawName = '', value = ''] = /^([\w-]+)=(.*)$/.exec(text) ?? [];
     const normalisedName = rawName.toLowerCase().replaceAll('_', '-');
     const name = SETTING_ALIASES.get(normalisedName) ?? normalisedName;
-    const error = values.has(name) ? `\`${name}\` is set twice` : findAuthSettingProblem(cloud, name, unquoted(value));
-    if (error === null) values.set(name, unquoted(value));
+    const error = values.has(name)
+      ? `\`${name}\` is set twice`
+      : findAuthSettingProblem(cloud, name, stripSurroundingQuotes(value));
+    if (error === null) values.set(name, stripSurroundingQuotes(value));
     else report(place, error);
   }
   return values.size === settings.length ? { cloud, values } : null;
@@ -220,8 +222,8 @@ const hasAuthorizationHeader = ({ headers = [] }: AuthTarget): boolean =>
  * Reads a login input such as `prometheus-login`. Returns null if no cloud authentication applies, or if the input is
  * invalid, which is reported.
  */
-export const readAuth = (reader: Reading, name: string, target: AuthTarget): AuthSpec | null => {
-  const tree = scalarOf(reader, name);
+export const readCloudAuth = (reader: ConfigReader, name: string, target: AuthTarget): AuthSpec | null => {
+  const tree = getScalarInput(reader, name);
   const host = detectCloudFromHost(new URL(target.url));
   const authSettings =
     tree === null
@@ -232,13 +234,13 @@ export const readAuth = (reader: Reading, name: string, target: AuthTarget): Aut
     ...listAuthTargetProblems(reader, authSettings, target, host),
     ...listAuthSettingConflicts(authSettings),
   ];
-  const place = tree?.place ?? reader.given(target.input)?.tree.place ?? atInput(name);
+  const place = tree?.place ?? reader.given(target.input)?.tree.place ?? getInputPosition(name);
   for (const message of problems) reader.report(place, message);
   return problems.length > 0 ? null : buildAuthSpec(name, authSettings, { ...target, ...host });
 };
 
 const resolveDefaultCloudAuth = (
-  reader: Reading,
+  reader: ConfigReader,
   name: string,
   target: AuthTarget,
   host: CloudHost | null,
@@ -256,7 +258,7 @@ const resolveDefaultCloudAuth = (
 };
 
 const listAuthTargetProblems = (
-  reader: Reading,
+  reader: ConfigReader,
   { cloud }: CloudAuthSettings,
   target: AuthTarget,
   host: CloudHost | null,

@@ -1,9 +1,9 @@
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
-import { percentDecoded } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent.ts';
 import { isCredentialName } from '../text/credentials.ts';
-import { isDnsLabel, isPort } from '../text/names.ts';
-import type { Report, ScalarTree } from '../text/tree.ts';
-import { nearest, quote } from '../text/words.ts';
+import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
+import type { ReportError, ScalarTree } from '../text/tree.ts';
+import { findClosestName, quoteUserValue } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 
 /**
@@ -131,7 +131,7 @@ const findUrlPathWarning = ({ pathname, search }: URL): string | null => {
  * Lists warnings about the parts of a metrics provider's URL that were inferred or removed. The URL is not quoted,
  * because it may hold a password.
  */
-export const addressWarnings = (text: string): readonly string[] => {
+export const listProviderUrlWarnings = (text: string): readonly string[] => {
   const url = URL.parse(addMissingScheme(text.trim()));
   const pathHint = url?.protocol.startsWith('http') === true ? findUrlPathWarning(url) : null;
   return [findUrlSchemeWarning(text.trim()), pathHint].filter((warning) => warning !== null);
@@ -157,7 +157,8 @@ const URL_FORMAT_HINT = 'Use `https://…`, `http://…` or `service://NAMESPACE
  * a password or token.
  */
 const SAFE_TO_QUOTE = /^[\w.:/-]+$/;
-const quoteUrlIfSafe = (text: string, fallback: string): string => (SAFE_TO_QUOTE.test(text) ? quote(text) : fallback);
+const quoteUrlIfSafe = (text: string, fallback: string): string =>
+  SAFE_TO_QUOTE.test(text) ? quoteUserValue(text) : fallback;
 
 /**
  * Parses the path of a `service://` URL. It is appended to the API server's proxy path, so a path that could escape the
@@ -180,10 +181,10 @@ const normaliseServiceUrl = (text: string): string => {
   return isDnsLabel(name) && isDnsLabel(namespace) ? `service://${namespace}/${name}:${port}${rest}` : text;
 };
 
-const readServiceAddress = (text: string, tree: ScalarTree, report: Report): ProviderAddress | null => {
+const readServiceAddress = (text: string, tree: ScalarTree, report: ReportError): ProviderAddress | null => {
   const [, namespace = '', scheme = '', name = '', port = '', pathAndQuery = ''] = SERVICE_URL.exec(text) ?? [];
   const path = parseServiceProxyPath(pathAndQuery);
-  if (isDnsLabel(namespace) && isDnsLabel(name) && isPort(port) && path !== null) {
+  if (isDnsLabel(namespace) && isDnsLabel(name) && isPortNumberOrName(port) && path !== null) {
     const schemeField = scheme.toLowerCase() === 'https:' ? ({ scheme: 'https' } as const) : {};
     return { kind: 'service', namespace, name, port, ...schemeField, ...(path === '' ? {} : { path }) };
   }
@@ -195,7 +196,7 @@ const readServiceAddress = (text: string, tree: ScalarTree, report: Report): Pro
   return null;
 };
 
-export interface AddressRead {
+export interface ParsedProviderAddress {
   readonly address: ProviderAddress;
   /** The Basic auth header made from the URL's `user:password@`, because HTTP clients reject credentials in URLs. */
   readonly authorization: Header | null;
@@ -207,7 +208,7 @@ const parseHttpUrl = (text: string): URL | null => {
 };
 
 /** Returns true if a URL contains `user:password@` or a token parameter, even if the URL is malformed. */
-export const holdsCredentials = (text: string): boolean => {
+export const hasUrlCredentials = (text: string): boolean => {
   const url = parseHttpUrl(text.trim());
   const query = url?.searchParams ?? new URLSearchParams(/\?(.*)$/s.exec(text)?.[1] ?? '');
   return text.includes('@') || [...query.keys()].some(isCredentialName);
@@ -215,14 +216,14 @@ export const holdsCredentials = (text: string): boolean => {
 
 const describeInvalidProviderUrl = (text: string, title: string): string => {
   const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
-  const closestScheme = scheme === undefined ? null : nearest(scheme, ['http', 'https', 'service']);
+  const closestScheme = scheme === undefined ? null : findClosestName(scheme, ['http', 'https', 'service']);
   const suggestedUrl =
     scheme === undefined
       ? guessIntendedUrl(text)
       : closestScheme === null || closestScheme === scheme
         ? null
         : `${closestScheme}://`;
-  const suggestion = suggestedUrl === null ? '' : `. Did you mean ${quote(suggestedUrl)}?`;
+  const suggestion = suggestedUrl === null ? '' : `. Did you mean ${quoteUserValue(suggestedUrl)}?`;
   return `${quoteUrlIfSafe(text, 'The value')} is not a valid ${title} URL. ${URL_FORMAT_HINT}${suggestion}`;
 };
 
@@ -233,7 +234,7 @@ const describeInvalidProviderUrl = (text: string, title: string): string => {
 const withEncodedUserinfo = (text: string): string => {
   const [, scheme = '', user = '', password = '', rest = ''] =
     /^(https?:\/\/)([^:@]*):([^@]*)@([^@]+)$/i.exec(text) ?? [];
-  const encodedParts = [user, password].map((part) => encodeURIComponent(percentDecoded(part)));
+  const encodedParts = [user, password].map((part) => encodeURIComponent(decodePercentEncoding(part)));
   return scheme === '' ? text : `${scheme}${encodedParts.join(':')}@${rest}`;
 };
 
@@ -247,7 +248,11 @@ const hasAtSignAfterHost = ({ pathname, search, hash }: URL): boolean => `${path
  * Parses a metrics provider's URL into a Service address or a base URL without a trailing slash. Credentials in the URL
  * become a header, and never appear in messages.
  */
-export const readAddress = (tree: ScalarTree, report: Report, title = 'Prometheus'): AddressRead | null => {
+export const readProviderAddress = (
+  tree: ScalarTree,
+  report: ReportError,
+  title = 'Prometheus',
+): ParsedProviderAddress | null => {
   const text = addMissingScheme(tree.text.trim());
   if (text.toLowerCase().startsWith('service:')) {
     const address = readServiceAddress(normaliseServiceUrl(text), tree, report);
@@ -269,7 +274,7 @@ export const readAddress = (tree: ScalarTree, report: Report, title = 'Prometheu
 
 const buildBasicAuthHeader = (url: URL): Header | null => {
   if (url.username === '' && url.password === '') return null;
-  const pair = `${percentDecoded(url.username)}:${percentDecoded(url.password)}`;
+  const pair = `${decodePercentEncoding(url.username)}:${decodePercentEncoding(url.password)}`;
   return ['Authorization', `Basic ${Buffer.from(pair, 'utf8').toString('base64')}`];
 };
 
@@ -279,7 +284,7 @@ const LOOPBACK_URL = /^http:\/\/(?:localhost|127\.|\[::1\])/i;
  * Returns true if credentials would be sent over plain HTTP to a remote host. A tenant ID does not count as a
  * credential.
  */
-export const goesInClear = (url: string, headers: readonly Header[]): boolean =>
+export const sendsCredentialsUnencrypted = (url: string, headers: readonly Header[]): boolean =>
   url.startsWith('http:') &&
   !LOOPBACK_URL.test(url) &&
   [...headers.map(([name]) => name), ...new URL(url).searchParams.keys()].some(isCredentialName);

@@ -1,6 +1,6 @@
 import { isCredentialName } from '../text/credentials.ts';
-import { unquoted } from '../text/quotes.ts';
-import type { Report, Tree } from '../text/tree.ts';
+import { stripSurroundingQuotes } from '../text/quotes.ts';
+import type { ReportError, Tree } from '../text/tree.ts';
 
 interface HeaderLine {
   /** The header as `Name: value`, or the original line if it could not be parsed as a header. */
@@ -42,7 +42,7 @@ const BARE_AUTH_VALUE = /^(?:bearer|basic)\s+\S+$/i;
  * followed by a token; and JSON. Masking and the HTTP client share this parser, so that nothing is sent without being
  * masked.
  */
-export const headerLines = (text: string): readonly HeaderLine[] => {
+export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
   const json = parseJsonHeaders(text.trim());
   if (json !== null) return json.map((header) => ({ text: header, line: 1 }));
   const lines = text.split('\n').map((rawLine, index) => ({ text: rawLine.trim(), line: index + 1 }));
@@ -51,12 +51,17 @@ export const headerLines = (text: string): readonly HeaderLine[] => {
     const [previousLine, nextLine] = [contentLines[index - 1]?.text ?? '', contentLines[index + 1]?.text ?? ''];
     const [user, password] = [USER_KEY.exec(headerLine.text)?.[1], PASSWORD_KEY.exec(nextLine)?.[1]];
     if (user !== undefined && password !== undefined)
-      return [{ ...headerLine, text: formatBasicAuthHeader(`${unquoted(user)}:${unquoted(password)}`) }];
+      return [
+        {
+          ...headerLine,
+          text: formatBasicAuthHeader(`${stripSurroundingQuotes(user)}:${stripSurroundingQuotes(password)}`),
+        },
+      ];
     if (PASSWORD_KEY.test(headerLine.text) && USER_KEY.test(previousLine)) return [];
     const value = NAME_KEY.test(headerLine.text) ? VALUE_KEY.exec(nextLine)?.[1] : undefined;
     if (value !== undefined) {
-      const name = unquoted(NAME_KEY.exec(headerLine.text)?.[1] ?? '');
-      return [{ ...headerLine, text: `${name}: ${unquoted(value)}` }];
+      const name = stripSurroundingQuotes(NAME_KEY.exec(headerLine.text)?.[1] ?? '');
+      return [{ ...headerLine, text: `${name}: ${stripSurroundingQuotes(value)}` }];
     }
     if (VALUE_KEY.test(headerLine.text) && NAME_KEY.test(previousLine)) return [];
     return parseHeadersInLine(headerLine.text.replace(/^-\s+/, '')).map((header) => ({ ...headerLine, text: header }));
@@ -77,7 +82,7 @@ const flattenParentKeys = (lines: readonly HeaderLine[]): readonly HeaderLine[] 
       return [
         {
           ...headerLine,
-          text: `Authorization: ${unquoted(findKeyValue(TYPE_KEY) ?? 'Bearer')} ${unquoted(credentials)}`,
+          text: `Authorization: ${stripSurroundingQuotes(findKeyValue(TYPE_KEY) ?? 'Bearer')} ${stripSurroundingQuotes(credentials)}`,
         },
       ];
     return TYPE_KEY.test(headerLine.text) || CREDENTIALS_KEY.test(headerLine.text) ? [] : [headerLine];
@@ -88,12 +93,12 @@ const formatBasicAuthHeader = (pair: string): string =>
   `Authorization: Basic ${Buffer.from(pair, 'utf8').toString('base64')}`;
 
 const parseHeadersInLine = (line: string): readonly string[] => {
-  const [, option, pair = option] = USER_PASSWORD_LINE.exec(unquoted(line)) ?? [];
+  const [, option, pair = option] = USER_PASSWORD_LINE.exec(stripSurroundingQuotes(line)) ?? [];
   if (pair !== undefined) return [formatBasicAuthHeader(pair)];
   const options = [...line.matchAll(CURL_HEADER_OPTION)].map(
     ([, doubleQuoted, singleQuoted, unquotedValue]) => doubleQuoted ?? singleQuoted ?? unquotedValue ?? '',
   );
-  if (options.length === 0) return splitHeaderAssignments(unquoted(line)).map(normaliseHeaderLine);
+  if (options.length === 0) return splitHeaderAssignments(stripSurroundingQuotes(line)).map(normaliseHeaderLine);
   const headers = options.map(normaliseHeaderLine);
   const login = CURL_USER_OPTION.exec(line.replace(CURL_HEADER_OPTION, ''))?.slice(1).find(Boolean);
   // An explicit `Authorization` header takes precedence over the header that `-u` would generate, as it does in curl:
@@ -112,14 +117,14 @@ const normaliseHeaderLine = (text: string): string => {
   if (BARE_AUTH_VALUE.test(text.trim())) return `Authorization: ${text.trim()}`;
   const [, name, value] = NAME_EQUALS_VALUE.exec(text.trim()) ?? NAME_COLON_VALUE.exec(text.trim()) ?? [];
   if (name === undefined || value === undefined) return text;
-  if (TOKEN_KEY.test(name)) return `Authorization: Bearer ${unquoted(value).replace(/^bearer\s+/i, '')}`;
+  if (TOKEN_KEY.test(name)) return `Authorization: Bearer ${stripSurroundingQuotes(value).replace(/^bearer\s+/i, '')}`;
   // Base64 never contains `:`, so Basic credentials with a `:` still have to be encoded.
   const unencodedCredentials = /^authorization$/i.test(name)
-    ? /^basic\s+(\S+:\S+)$/i.exec(unquoted(value))?.[1]
+    ? /^basic\s+(\S+:\S+)$/i.exec(stripSurroundingQuotes(value))?.[1]
     : undefined;
   // A duplicate `Bearer` is removed, which occurs when the secret already includes the scheme.
   return unencodedCredentials === undefined
-    ? `${name}: ${unquoted(value).replace(/^bearer\s+(?=bearer\s)/i, '')}`
+    ? `${name}: ${stripSurroundingQuotes(value).replace(/^bearer\s+(?=bearer\s)/i, '')}`
     : formatBasicAuthHeader(unencodedCredentials);
 };
 
@@ -176,9 +181,9 @@ const SHELL_VARIABLE = /^(?:\w+ +)?\$(?:[A-Z][A-Z_]+|\{\w+\}|\(.*\))$/;
  * Reads the HTTP headers of an input in any supported format. Error messages never quote any part of a line, not even
  * the name, because in a malformed line the secret could be anywhere.
  */
-export const readHeaders = (tree: Tree, report: Report): readonly Header[] | null => {
+export const readHeadersInput = (tree: Tree, report: ReportError): readonly Header[] | null => {
   if (tree.kind !== 'scalar') return [];
-  const lines = headerLines(tree.text);
+  const lines = parseHeaderLines(tree.text);
   const headers: Header[] = [];
   for (const headerLine of lines) {
     const place = tree.at(getLineStartOffset(tree.text, headerLine.line));
@@ -251,9 +256,9 @@ const extractHeaderName = (line: string): string =>
  * Lists warnings for header values that look like placeholders, and for lines that are valid headers but are
  * interpreted as another format.
  */
-export const headerWarnings = (text: string): readonly string[] => {
+export const listHeaderWarnings = (text: string): readonly string[] => {
   const rawLines = text.split('\n');
-  return headerLines(text).flatMap((headerLine) => {
+  return parseHeaderLines(text).flatMap((headerLine) => {
     const header = readHeaderLine(headerLine, () => undefined);
     if (header === null) return [];
     const name = extractHeaderName(rawLines[headerLine.line - 1] ?? '');

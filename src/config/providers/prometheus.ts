@@ -1,17 +1,17 @@
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
-import { CERTIFICATE } from '../text/credentials.ts';
-import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
-import type { Report, ScalarTree } from '../text/tree.ts';
-import { readAuth } from './auth.ts';
-import { goesInClear, readAddress } from './prometheus-address.ts';
-import { readHeaders } from './prometheus-headers.ts';
+import { PEM_CERTIFICATE } from '../text/credentials.ts';
+import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
+import type { ReportError, ScalarTree } from '../text/tree.ts';
+import { readCloudAuth } from './auth.ts';
+import { readProviderAddress, sendsCredentialsUnencrypted } from './prometheus-address.ts';
+import { readHeadersInput } from './prometheus-headers.ts';
 
 /**
  * Matches the headers that the API server's proxy consumes itself instead of forwarding to the Service. Sources:
  * kubernetes/kubernetes, staging/src/k8s.io/apiserver/pkg/endpoints/filters/authentication.go and impersonation, and
  * apimachinery/pkg/util/proxy/upgradeaware.go.
  */
-export const KEPT = /^(?:authorization$|impersonate-|x-remote-)/i;
+export const API_SERVER_CONSUMED_HEADER = /^(?:authorization$|impersonate-|x-remote-)/i;
 
 /**
  * Decodes a base64-encoded PEM, the form in which kubeconfigs and many secrets store certificates. Any other text is
@@ -23,13 +23,13 @@ const decodeBase64Pem = (text: string): string => {
 };
 
 /** Reads one or more PEM certificates. Only the format is checked here, and the TLS client validates their content. */
-export const readCertificates = (tree: ScalarTree, report: Report): string | null => {
+export const readCaCertificates = (tree: ScalarTree, report: ReportError): string | null => {
   const text = decodeBase64Pem(tree.text.trim());
   if (text.includes('PRIVATE KEY')) {
     report(tree.place, 'The value contains a private key. Pass only certificates');
     return null;
   }
-  const rest = text.replace(CERTIFICATE, '').replace(/^\s*#.*$/gm, '');
+  const rest = text.replace(PEM_CERTIFICATE, '').replace(/^\s*#.*$/gm, '');
   if (text !== '' && text !== rest.trim() && !rest.includes('-----')) return `${text}\n`;
   report(
     tree.place,
@@ -40,13 +40,13 @@ export const readCertificates = (tree: ScalarTree, report: Report): string | nul
 
 const LOGIN_INPUT = 'prometheus-login';
 
-const withCloudAuth = (reader: Reading, spec: PrometheusSpec): PrometheusSpec => {
+const withCloudAuth = (reader: ConfigReader, spec: PrometheusSpec): PrometheusSpec => {
   const { address, headers } = spec;
   if (address.kind === 'url') {
-    const login = readAuth(reader, LOGIN_INPUT, { input: 'prometheus', url: address.url, headers });
+    const login = readCloudAuth(reader, LOGIN_INPUT, { input: 'prometheus', url: address.url, headers });
     return login === null ? spec : { ...spec, login };
   }
-  const tree = scalarOf(reader, LOGIN_INPUT);
+  const tree = getScalarInput(reader, LOGIN_INPUT);
   if (tree !== null)
     reader.report(
       tree.place,
@@ -59,17 +59,17 @@ const withCloudAuth = (reader: Reading, spec: PrometheusSpec): PrometheusSpec =>
  * Reads the `prometheus` input with its headers, CA and login, and reports every error. Returns null if the URL is
  * unset or invalid.
  */
-export const prometheusOf = (reader: Reading): PrometheusSpec | null => {
+export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null => {
   const { report } = reader;
   const urlInput = reader.given('prometheus');
-  const addressTree = scalarOf(reader, 'prometheus');
-  const headersTree = soundOf(reader, 'prometheus-headers');
-  const caTree = scalarOf(reader, 'prometheus-ca');
-  const parsedAddress = urlInput === null || addressTree === null ? null : readAddress(addressTree, report);
-  const headers = headersTree === null ? [] : (readHeaders(headersTree, report) ?? []);
-  const ca = caTree === null ? null : readCertificates(caTree, report);
+  const addressTree = getScalarInput(reader, 'prometheus');
+  const headersTree = getValidInput(reader, 'prometheus-headers');
+  const caTree = getScalarInput(reader, 'prometheus-ca');
+  const parsedAddress = urlInput === null || addressTree === null ? null : readProviderAddress(addressTree, report);
+  const headers = headersTree === null ? [] : (readHeadersInput(headersTree, report) ?? []);
+  const ca = caTree === null ? null : readCaCertificates(caTree, report);
   if (parsedAddress === null) {
-    const dependentInputs = [headersTree, caTree, scalarOf(reader, LOGIN_INPUT)].filter((tree) => tree !== null);
+    const dependentInputs = [headersTree, caTree, getScalarInput(reader, LOGIN_INPUT)].filter((tree) => tree !== null);
     if (urlInput === null && !reader.unread('prometheus'))
       for (const tree of dependentInputs) report(tree.place, 'This input requires `prometheus`');
     return null;
@@ -78,7 +78,7 @@ export const prometheusOf = (reader: Reading): PrometheusSpec | null => {
   if (address.kind === 'service') {
     if (caTree !== null)
       report(caTree.place, 'A custom CA does not work with `service://`, because the API server makes the connection');
-    if (headersTree !== null && headers.some(([name]) => KEPT.test(name)))
+    if (headersTree !== null && headers.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name)))
       report(
         headersTree.place,
         "The API server proxies `service://` requests and drops `Authorization` and user identity headers. Others, such as `X-Scope-OrgID`, are forwarded. Use the provider's `https://…` URL",
@@ -89,7 +89,7 @@ export const prometheusOf = (reader: Reading): PrometheusSpec | null => {
   if (hasDuplicateCredentials && headersTree !== null)
     report(headersTree.place, 'Both the `prometheus` URL and its headers contain credentials. Remove one set');
   const requestHeaders = authorization === null ? headers : [...headers, authorization];
-  if (address.kind === 'url' && goesInClear(address.url, requestHeaders)) {
+  if (address.kind === 'url' && sendsCredentialsUnencrypted(address.url, requestHeaders)) {
     reader.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
   // Sending headers to a URL from the config file is an error for other providers. For Prometheus it is only a warning,

@@ -1,9 +1,9 @@
 import type { RouterScrapeSpec, ScrapeSpec } from '../../rollout/model/providers-spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { isDnsLabel, isPort } from '../text/names.ts';
-import { nearest, quote } from '../text/words.ts';
+import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
+import { findClosestName, quoteUserValue } from '../text/words.ts';
 
-export const OFF = 'off';
+export const SCRAPE_OFF = 'off';
 const SCRAPE_AUTO = 'auto';
 const DEFAULT_METRICS_PATH = '/metrics';
 const MAX_PATH_LENGTH = 250;
@@ -19,7 +19,7 @@ const normaliseScrapeEndpoint = (text: string): string =>
   /^(?:https?:\/\/[^/:]*)?:?(\d+(?:\/.*)?)$/is.exec(text)?.[1]?.replace(/^/, ':') ?? text;
 
 /** Parses the `scrape` input, such as `:9102/metrics`, `:http-metrics` or `auto`. The value is null for `off`. */
-export const parseScrape = (input: string): Result<ScrapeSpec | null, string> => {
+export const parseScrapeInput = (input: string): Result<ScrapeSpec | null, string> => {
   const text = normaliseScrapeEndpoint(input);
   if (/^(?:off|false|no)$/i.test(text)) return ok(null);
   if (/^(?:auto|true|yes)$/i.test(text)) return ok({ kind: 'auto' });
@@ -28,22 +28,26 @@ export const parseScrape = (input: string): Result<ScrapeSpec | null, string> =>
   const error = findPortProblem(port) ?? findMetricsPathProblem(path);
   return error === null
     ? ok({ kind: 'port', port, path })
-    : problem(`Invalid metrics endpoint ${quote(text)}. ${error}. Use ${SCRAPE_FORMAT_HINT}`);
+    : problem(`Invalid metrics endpoint ${quoteUserValue(text)}. ${error}. Use ${SCRAPE_FORMAT_HINT}`);
 };
 
 const describeInvalidScrapeEndpoint = (text: string): string => {
-  const formatDidYouMean = (form: string): string => `Did you mean ${quote(form)}?`;
+  const formatDidYouMean = (form: string): string => `Did you mean ${quoteUserValue(form)}?`;
   if (/^\d+(?:\/.*)?$/s.test(text))
-    return `${quote(text)} needs a \`:\` before the port. ${formatDidYouMean(`:${text}`)}`;
+    return `${quoteUserValue(text)} needs a \`:\` before the port. ${formatDidYouMean(`:${text}`)}`;
   const [, address] = /^(?:[a-z]+:\/\/)?[^/:]*(:\d+(?:\/.*)?)$/is.exec(text) ?? [];
   if (address !== undefined)
-    return `${quote(text)} includes a host, but each pod is scraped at its own IP. ${formatDidYouMean(address)}`;
-  if (/^[a-z][a-z-]{0,14}$/.test(text) && isPort(text) && nearest(text, [SCRAPE_AUTO, OFF]) === null)
-    return `${quote(text)} is not a metrics endpoint. For a named port, use ${quote(`:${text}`)}`;
-  const closestKeyword = nearest(text, [SCRAPE_AUTO, OFF]);
-  if (closestKeyword !== null) return `Unknown value ${quote(text)}. ${formatDidYouMean(closestKeyword)}`;
+    return `${quoteUserValue(text)} includes a host, but each pod is scraped at its own IP. ${formatDidYouMean(address)}`;
+  if (
+    /^[a-z][a-z-]{0,14}$/.test(text) &&
+    isPortNumberOrName(text) &&
+    findClosestName(text, [SCRAPE_AUTO, SCRAPE_OFF]) === null
+  )
+    return `${quoteUserValue(text)} is not a metrics endpoint. For a named port, use ${quoteUserValue(`:${text}`)}`;
+  const closestKeyword = findClosestName(text, [SCRAPE_AUTO, SCRAPE_OFF]);
+  if (closestKeyword !== null) return `Unknown value ${quoteUserValue(text)}. ${formatDidYouMean(closestKeyword)}`;
   const reason = text.startsWith('/') ? ' has no port' : ' is not a metrics endpoint';
-  return `${quote(text)}${reason}. Use ${SCRAPE_FORMAT_HINT}, \`${SCRAPE_AUTO}\` or \`${OFF}\``;
+  return `${quoteUserValue(text)}${reason}. Use ${SCRAPE_FORMAT_HINT}, \`${SCRAPE_AUTO}\` or \`${SCRAPE_OFF}\``;
 };
 
 /** Matches a URL with a Service's in-cluster DNS name, such as `http://traefik.traefik.svc:9100/metrics`. */
@@ -53,33 +57,33 @@ const SERVICE_DNS_URL =
 /**
  * Parses a router's metrics endpoint, such as `service://traefik/traefik:9100/metrics`. The value is null for `off`.
  */
-export const parseRouterScrape = (input: string): Result<RouterScrapeSpec | null, string> => {
-  if (input === OFF) return ok(null);
+export const parseRouterScrapeInput = (input: string): Result<RouterScrapeSpec | null, string> => {
+  if (input === SCRAPE_OFF) return ok(null);
   const text = input.replace(SERVICE_DNS_URL, 'service://$2/$1$3');
   const [, namespace, service, port, path = DEFAULT_METRICS_PATH] =
     /^service:\/\/([^/:?#]*)\/([^/:?#]*)(?::([^/?#]*))?([/?#].*)?$/s.exec(text) ?? [];
   if (namespace === undefined || service === undefined) {
     return problem(
-      nearest(text, [OFF]) === null
-        ? `${quote(text)} is not a router metrics endpoint. Use ${ROUTER_SCRAPE_FORMAT_HINT}, or \`${OFF}\``
-        : `Unknown value ${quote(text)}. Did you mean \`${OFF}\`?`,
+      findClosestName(text, [SCRAPE_OFF]) === null
+        ? `${quoteUserValue(text)} is not a router metrics endpoint. Use ${ROUTER_SCRAPE_FORMAT_HINT}, or \`${SCRAPE_OFF}\``
+        : `Unknown value ${quoteUserValue(text)}. Did you mean \`${SCRAPE_OFF}\`?`,
     );
   }
   const error =
     findServiceRefProblem(namespace, service) ?? findPortProblem(port ?? '') ?? findMetricsPathProblem(path);
   return error === null
     ? ok({ namespace, service, port: port ?? '', path })
-    : problem(`Invalid metrics endpoint ${quote(text)}. ${error}. Use ${ROUTER_SCRAPE_FORMAT_HINT}`);
+    : problem(`Invalid metrics endpoint ${quoteUserValue(text)}. ${error}. Use ${ROUTER_SCRAPE_FORMAT_HINT}`);
 };
 
 const findServiceRefProblem = (namespace: string, service: string): string | null => {
-  if (!isDnsLabel(namespace)) return `${quote(namespace)} is not a valid namespace name`;
-  return isDnsLabel(service) ? null : `${quote(service)} is not a valid Service name`;
+  if (!isDnsLabel(namespace)) return `${quoteUserValue(namespace)} is not a valid namespace name`;
+  return isDnsLabel(service) ? null : `${quoteUserValue(service)} is not a valid Service name`;
 };
 
 const findPortProblem = (port: string): string | null => {
   if (port === '') return 'The port is missing';
-  return isPort(port) ? null : `${quote(port)} is not a port number (1 to 65535) or a port name`;
+  return isPortNumberOrName(port) ? null : `${quoteUserValue(port)} is not a port number (1 to 65535) or a port name`;
 };
 
 /**
@@ -97,7 +101,7 @@ const findMetricsPathProblem = (path: string): string | null => {
 };
 
 /** Warns if `scrape` has a remote host or an `https` scheme, because only its port and path are used. */
-export const scrapeWarnings = (text: string): readonly string[] => {
+export const listScrapeWarnings = (text: string): readonly string[] => {
   const [, scheme = '', host = ''] = /^(https?):\/\/([^/:]*):\d/i.exec(text.trim()) ?? [];
   const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/i.test(host);
   return isLocal && scheme.toLowerCase() !== 'https'

@@ -1,24 +1,24 @@
 // Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and rejects the inputs that conflict with them.
 import type { ApplicationSpec } from '../../rollout/model/application.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { type Reading, releasedKind, soundOf, textOf } from '../text/fields.ts';
-import { piecesOf } from '../text/tree.ts';
+import { type ConfigReader, getValidInput, readNonDeploymentKind, readTextInput } from '../text/fields.ts';
+import { splitOnCommasAndLines } from '../text/tree.ts';
 
 const APPLICATION_INPUTS = ['helm', 'apply', 'followers', 'migrations'] as const;
 
-const readStringListInput = (reader: Reading, name: string): readonly string[] => {
-  const tree = soundOf(reader, name);
-  return tree === null ? [] : piecesOf(tree).map(({ text }) => text);
+const readStringListInput = (reader: ConfigReader, name: string): readonly string[] => {
+  const tree = getValidInput(reader, name);
+  return tree === null ? [] : splitOnCommasAndLines(tree).map(({ text }) => text);
 };
 
 /** Returns `followers` as one string. It is split later, because a label selector in it may contain commas. */
-const readFollowersInput = (reader: Reading): string | null =>
-  soundOf(reader, 'followers')?.kind === 'list'
+const readFollowersInput = (reader: ConfigReader): string | null =>
+  getValidInput(reader, 'followers')?.kind === 'list'
     ? readStringListInput(reader, 'followers').join(',')
-    : textOf(reader, 'followers');
+    : readTextInput(reader, 'followers');
 
-export const readApplication = (
-  reader: Reading,
+export const readApplicationSpec = (
+  reader: ConfigReader,
   images: Spec['images'] | null,
 ): { readonly application?: ApplicationSpec } =>
   APPLICATION_INPUTS.every((name) => reader.given(name) === null)
@@ -27,21 +27,21 @@ export const readApplication = (
         application: {
           // `helm` is never taken from the config file, because a pull request can change that file and Helm can run
           // other programs.
-          helm: reader.given('helm')?.source === 'input' ? textOf(reader, 'helm') : null,
+          helm: reader.given('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
           apply: readStringListInput(reader, 'apply'),
           images: (images ?? []).map(({ image }) => image),
           followers: readFollowersInput(reader),
           migrations: readStringListInput(reader, 'migrations'),
-          prune: textOf(reader, 'prune'),
+          prune: readTextInput(reader, 'prune'),
           ...(reader.given('namespace') !== null && { isNamespaceGiven: true }),
         },
       };
 
 /** Returns true if a Helm chart or applied manifests define the new version, so that `image` is not needed. */
-export const hasOwnVersion = (reader: Reading): boolean =>
+export const usesHelmOrApply = (reader: ConfigReader): boolean =>
   reader.given('helm') !== null || reader.given('apply') !== null;
 
-export const reportApplicationConflicts = (reader: Reading, { until }: Spec['conduct']): void => {
+export const reportApplicationConflicts = (reader: ConfigReader, { until }: Spec['conduct']): void => {
   const rejectInput = (name: string, message: string): void => {
     const input = reader.given(name);
     if (input !== null) reader.report(input.tree.place, message);
@@ -53,7 +53,7 @@ export const reportApplicationConflicts = (reader: Reading, { until }: Spec['con
   const reportConflict = (name: string, advice: string): void =>
     rejectInput(name, `This input cannot be combined with \`${usedInput}\`. ${advice}`);
   if (usedInput === 'helm') reportConflict('apply', 'Choose one of them');
-  if (hasOwnVersion(reader)) {
+  if (usesHelmOrApply(reader)) {
     const imageLocation = usedInput === 'helm' ? 'with `--set` in `helm`' : 'in the manifests';
     reportConflict('image', `Set the image ${imageLocation}`);
     reportConflict('followers', `\`${usedInput}\` already releases all its workloads`);
@@ -62,6 +62,6 @@ export const reportApplicationConflicts = (reader: Reading, { until }: Spec['con
   reportConflict('canary-deployment', 'Remove it, and the action creates the canary');
   if (until?.kind === 'promotion')
     rejectInput('until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
-  if (reader.follows === true || releasedKind(reader)?.workload !== undefined)
+  if (reader.follows === true || readNonDeploymentKind(reader)?.workload !== undefined)
     rejectInput(usedInput, 'This input needs a Deployment that no other controller releases');
 };

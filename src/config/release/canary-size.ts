@@ -1,25 +1,25 @@
 // Reads `canary-replicas` and `min-canary-replicas`, which set the number of canary pods independently of the weight.
-import { atInput } from '../../findings/position.ts';
+import { getInputPosition } from '../../findings/position.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { countOf } from '../metrics/analysis.ts';
-import { type Reading, releasedKind } from '../text/fields.ts';
+import { readCountInput } from '../metrics/analysis.ts';
+import { type ConfigReader, readNonDeploymentKind } from '../text/fields.ts';
 
-export const readCanarySize = (reader: Reading, splitBy: 'router' | 'replicas'): Pick<Spec, 'canarySize'> => {
+export const readCanarySize = (reader: ConfigReader, splitBy: 'router' | 'replicas'): Pick<Spec, 'canarySize'> => {
   const [fixedReplicas, minReplicas] = [
-    countOf(reader, 'canary-replicas', 0),
-    countOf(reader, 'min-canary-replicas', 0),
+    readCountInput(reader, 'canary-replicas', 0),
+    readCountInput(reader, 'min-canary-replicas', 0),
   ];
   if (fixedReplicas === 0 && minReplicas === 0) return {};
   const name = fixedReplicas > 0 ? 'canary-replicas' : 'min-canary-replicas';
   const reportConflict = (message: string): void =>
-    reader.report(reader.given(name)?.tree.place ?? atInput(name), message, 'conflicting-inputs');
+    reader.report(reader.given(name)?.tree.place ?? getInputPosition(name), message, 'conflicting-inputs');
   if (fixedReplicas > 0 && minReplicas > 0)
     reportConflict('`canary-replicas` and `min-canary-replicas` cannot be combined. Remove one');
   if (splitBy === 'replicas')
     reportConflict(
       `With \`route: replicas\`, the weight sets the number of canary pods. Remove \`${name}\`, or change \`weights\``,
     );
-  const workloadKind = releasedKind(reader);
+  const workloadKind = readNonDeploymentKind(reader);
   if (workloadKind?.workload !== undefined)
     reportConflict(`A ${workloadKind.title} scales its revisions itself. Remove \`${name}\``);
   return { canarySize: { replicas: Math.max(fixedReplicas, minReplicas), isFixed: fixedReplicas > 0 } };

@@ -1,18 +1,18 @@
 import { JOB_PLACEHOLDERS, type JobCheck, type SmokeCheck, type WorkflowCheck } from '../../rollout/model/checks.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { isPodPath } from '../../util/pod-path.ts';
-import { fieldsOf, listOf } from '../../util/shape.ts';
+import { isSafePodProxyPath } from '../../util/pod-path.ts';
+import { asArray, asRecord } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import { CHECK_KEYS } from '../inputs/config-file-shape.ts';
-import { isMisspelt } from '../metrics/metric-fields.ts';
-import { reportKeys } from '../metrics/metrics.ts';
+import { hasMisspeltKey } from '../metrics/metric-fields.ts';
+import { reportUnknownKeys } from '../metrics/metrics.ts';
 import { parseDuration } from '../text/durations.ts';
-import { type Reading, soundOf } from '../text/fields.ts';
-import { isPort } from '../text/names.ts';
-import { pathProblem, variableIn } from '../text/path.ts';
-import { entryOf, inputTree, type MapTree, type Place, type ScalarTree } from '../text/tree.ts';
-import { nearest, quote } from '../text/words.ts';
-import { readDocuments } from './manifest-documents.ts';
+import { type ConfigReader, getValidInput } from '../text/fields.ts';
+import { isPortNumberOrName } from '../text/names.ts';
+import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
+import { createInputTree, findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
+import { findClosestName, quoteUserValue } from '../text/words.ts';
+import { parseManifestObjects } from './manifest-documents.ts';
 
 const MS_PER_MINUTE: Ms = 60_000;
 const DEFAULT_TEST_TIMEOUT_MS: Ms = 10 * MS_PER_MINUTE;
@@ -20,45 +20,46 @@ const DEFAULT_TEST_TIMEOUT_MS: Ms = 10 * MS_PER_MINUTE;
 const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
 
 /** Reads the entries of `checks` that run a GitHub workflow to test the canary. */
-const readWorkflowChecks = (trees: readonly MapTree[], reader: Reading): readonly WorkflowCheck[] =>
+const readWorkflowChecks = (trees: readonly MapTree[], reader: ConfigReader): readonly WorkflowCheck[] =>
   readWorkflowOrJobChecks(trees, reader, { key: 'workflow', shortestMs: MS_PER_MINUTE, fileOf: readWorkflowFileName });
 
 interface TestKind {
   readonly key: string;
   readonly shortestMs: Ms;
-  readonly fileOf: (text: string, place: Place, reader: Reading) => string;
+  readonly fileOf: (text: string, place: SourcePosition, reader: ConfigReader) => string;
 }
 
 /** Reads the fields that workflow checks and Job checks have in common: the file, `within` and `at`. */
 const readWorkflowOrJobChecks = (
   trees: readonly MapTree[],
-  reader: Reading,
+  reader: ConfigReader,
   kind: TestKind,
 ): readonly WorkflowCheck[] => {
   const seenFiles = new Set<string>();
   return trees.map((tree) => {
     const getScalar = (key: string): ScalarTree | null => {
-      const value = entryOf(tree, key)?.value;
+      const value = findMapEntry(tree, key)?.value;
       return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
     };
     const fileNode = getScalar(kind.key);
     const file = fileNode === null ? '' : kind.fileOf(fileNode.text.trim(), fileNode.place, reader);
     if (fileNode !== null && seenFiles.has(file))
-      reader.report(fileNode.place, `Workflow ${quote(file)} is listed twice. Remove one entry`);
+      reader.report(fileNode.place, `Workflow ${quoteUserValue(file)} is listed twice. Remove one entry`);
     seenFiles.add(file);
     return {
       file,
-      withinMs: withinOf(getScalar('within'), kind.shortestMs, MAX_TEST_TIMEOUT_MS, reader) ?? DEFAULT_TEST_TIMEOUT_MS,
+      withinMs:
+        readCheckTimeout(getScalar('within'), kind.shortestMs, MAX_TEST_TIMEOUT_MS, reader) ?? DEFAULT_TEST_TIMEOUT_MS,
       at: getScalar('at') === null ? 'weights' : 'start',
     };
   });
 };
 
 /** Reads a workflow's file name, such as `smoke-test.yml`. A leading `.github/workflows/` is accepted and removed. */
-const readWorkflowFileName = (text: string, place: Place, { report }: Reading): string => {
+const readWorkflowFileName = (text: string, place: SourcePosition, { report }: ConfigReader): string => {
   const file = text.replace(/^(?:\.?\/)?\.github\/workflows\//, '');
   if (!/^[^/\\\p{C}]{1,200}\.ya?ml$/u.test(file))
-    report(place, `${quote(text)} is not a workflow${suggestWorkflowFileFix(text)}`);
+    report(place, `${quoteUserValue(text)} is not a workflow${suggestWorkflowFileFix(text)}`);
   return file;
 };
 
@@ -84,8 +85,8 @@ const KEYS_BY_CHECK_KIND: Readonly<Record<CheckKind, readonly string[]>> = {
 };
 
 /** Parses the `checks` input into the HTTP requests, workflows and Jobs that test the canary. */
-export const readChecks = (reader: Reading): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
-  const tree = soundOf(reader, 'checks');
+export const readChecksInput = (reader: ConfigReader): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
+  const tree = getValidInput(reader, 'checks');
   if (tree?.kind !== 'list') return { smoke: [] };
   if (tree.items.length > MAX_CHECKS)
     reader.report(tree.place, `Too many checks (${tree.items.length}). The maximum is ${MAX_CHECKS}`);
@@ -100,29 +101,29 @@ export const readChecks = (reader: Reading): Pick<Spec, 'smoke' | 'workflows' | 
 };
 
 const listCheckKinds = (tree: MapTree): readonly CheckKind[] =>
-  CHECK_KINDS.filter((kind) => entryOf(tree, kind) !== null);
+  CHECK_KINDS.filter((kind) => findMapEntry(tree, kind) !== null);
 
-const reportInvalidCheckKeys = (tree: MapTree, { report }: Reading): void => {
-  reportKeys(tree, 'check', CHECK_KEYS, report);
+const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void => {
+  reportUnknownKeys(tree, 'check', CHECK_KEYS, report);
   const presentKinds = listCheckKinds(tree);
   const checkKind = presentKinds.at(-1) ?? 'path';
-  if (presentKinds.length === 0 && !isMisspelt(tree, CHECK_KINDS, CHECK_KEYS))
+  if (presentKinds.length === 0 && !hasMisspeltKey(tree, CHECK_KINDS, CHECK_KEYS))
     report(tree.place, 'A check needs `path`, `workflow` or `job`');
   if (presentKinds.length > 1)
-    report(tree.place, `${presentKinds.map(quote).join(' and ')} cannot be combined. Use one per check`);
+    report(tree.place, `${presentKinds.map(quoteUserValue).join(' and ')} cannot be combined. Use one per check`);
   for (const { key, place } of tree.entries) {
     const acceptingKinds = CHECK_KINDS.filter((kind) => KEYS_BY_CHECK_KIND[kind].includes(key));
     if (acceptingKinds.length > 0 && !acceptingKinds.includes(checkKind))
       report(
         place,
-        `\`${key}\` is only valid with ${acceptingKinds.map(quote).join(' or ')}. This check has \`${checkKind}\``,
+        `\`${key}\` is only valid with ${acceptingKinds.map(quoteUserValue).join(' or ')}. This check has \`${checkKind}\``,
       );
   }
 };
 
-const readHttpCheck = (tree: MapTree, reader: Reading): SmokeCheck => {
+const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
   const getScalar = (key: string): ScalarTree | null => {
-    const value = entryOf(tree, key)?.value;
+    const value = findMapEntry(tree, key)?.value;
     return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
   };
   if (tree.warning !== undefined) reader.warn('check-head-as-get', tree.warning);
@@ -132,15 +133,17 @@ const readHttpCheck = (tree: MapTree, reader: Reading): SmokeCheck => {
     reader.report(body.place, `\`body\` must be 1 to ${MAX_BODY_LENGTH} characters long`);
   return {
     path: path === null ? '/' : readHttpCheckPath(path.text.trim(), path.place, reader),
-    ...portOf(getScalar('port'), reader),
-    status: statusOf(getScalar('status'), reader),
+    ...readPortAndScheme(getScalar('port'), reader),
+    status: readExpectedStatusCode(getScalar('status'), reader),
     body: body?.text ?? null,
-    withinMs: withinOf(getScalar('within'), MS_PER_SECOND, MAX_HTTP_TIMEOUT_MS, reader) ?? DEFAULT_HTTP_TIMEOUT_MS,
+    withinMs:
+      readCheckTimeout(getScalar('within'), MS_PER_SECOND, MAX_HTTP_TIMEOUT_MS, reader) ?? DEFAULT_HTTP_TIMEOUT_MS,
   };
 };
 
-const readHttpCheckPath = (path: string, place: Place, { report }: Reading): string => {
-  if (!isPodPath(path)) report(place, `${quote(path)} is not an HTTP path${suggestCheckPathFix(path)}`);
+const readHttpCheckPath = (path: string, place: SourcePosition, { report }: ConfigReader): string => {
+  if (!isSafePodProxyPath(path))
+    report(place, `${quoteUserValue(path)} is not an HTTP path${suggestCheckPathFix(path)}`);
   return path;
 };
 
@@ -148,32 +151,40 @@ const suggestCheckPathFix = (path: string): string => {
   if (/^[^/]+\.ya?ml$/.test(path)) return `. For a workflow, use \`workflow: ${path.slice(0, 80)}\``;
   if (/^[\w./-]{1,80}\.ya?ml$/.test(path) && !path.includes('workflows/')) return `. For a Job, use \`job: ${path}\``;
   const [, urlPath = '/'] = /^https?:\/\/[^/]+(\/.*)?$/i.exec(path) ?? [];
-  if (/^https?:/i.test(path)) return `. Checks go directly to the canary pods, so use ${quote(urlPath)}`;
-  return isPodPath(`/${path}`) ? `. Did you mean ${quote(`/${path}`)}?` : ', such as `/healthz`';
+  if (/^https?:/i.test(path)) return `. Checks go directly to the canary pods, so use ${quoteUserValue(urlPath)}`;
+  return isSafePodProxyPath(`/${path}`) ? `. Did you mean ${quoteUserValue(`/${path}`)}?` : ', such as `/healthz`';
 };
 
 /**
  * Reads a port number or name, such as `8080` or `http`. It may have a scheme prefix as in kubectl, such as
  * `https:8443`.
  */
-export const portOf = (node: ScalarTree | null, { report }: Reading): Pick<SmokeCheck, 'port' | 'scheme'> => {
+export const readPortAndScheme = (
+  node: ScalarTree | null,
+  { report }: ConfigReader,
+): Pick<SmokeCheck, 'port' | 'scheme'> => {
   if (node === null) return { port: null, scheme: null };
   const [, scheme, port = ''] = /^(?:(https?):)?(.*)$/s.exec(node.text.trim()) ?? [];
-  if (!isPort(port))
+  if (!isPortNumberOrName(port))
     report(
       node.place,
-      `${quote(node.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
+      `${quoteUserValue(node.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
     );
   return { port, scheme: scheme === 'https' ? 'https' : scheme === 'http' ? 'http' : null };
 };
 
-export const statusOf = (node: ScalarTree | null, { report }: Reading): number | null => {
+export const readExpectedStatusCode = (node: ScalarTree | null, { report }: ConfigReader): number | null => {
   if (typeof node?.value !== 'number') return null;
-  if (node.value > 599) report(node.place, `${quote(node.text)} is not an HTTP status code (100 to 599)`);
+  if (node.value > 599) report(node.place, `${quoteUserValue(node.text)} is not an HTTP status code (100 to 599)`);
   return node.value;
 };
 
-export const withinOf = (node: ScalarTree | null, minMs: Ms, maxMs: Ms, { report }: Reading): Ms | null => {
+export const readCheckTimeout = (
+  node: ScalarTree | null,
+  minMs: Ms,
+  maxMs: Ms,
+  { report }: ConfigReader,
+): Ms | null => {
   if (node === null) return null;
   const timeout = parseDuration(node.text.trim(), minMs, maxMs);
   if (!timeout.ok) report(node.place, timeout.problem);
@@ -185,9 +196,9 @@ const MAX_JOB_PATH_LENGTH = 200;
 const KNOWN_PLACEHOLDERS: readonly string[] = JOB_PLACEHOLDERS;
 
 /** Reads the entries of `checks` that run a Kubernetes Job to test the canary, and loads each Job's manifest. */
-const readJobChecks = (trees: readonly MapTree[], reader: Reading): readonly JobCheck[] => {
+const readJobChecks = (trees: readonly MapTree[], reader: ConfigReader): readonly JobCheck[] => {
   const manifests = new Map<string, Json>();
-  const loadJobFile = (path: string, place: Place): string => {
+  const loadJobFile = (path: string, place: SourcePosition): string => {
     const relativePath = path.replace(/^(?:\.\/)+/, '');
     const file = relativePath.includes('/') ? relativePath : `./${relativePath}`;
     const text = manifests.has(file) ? null : readJobManifestText(path, place, reader);
@@ -202,15 +213,19 @@ const readJobChecks = (trees: readonly MapTree[], reader: Reading): readonly Job
   return tests.map((test) => ({ ...test, manifest: manifests.get(test.file) ?? null }));
 };
 
-const readJobManifestText = (path: string, place: Place, { workspaceFile, report }: Reading): string | null => {
+const readJobManifestText = (
+  path: string,
+  place: SourcePosition,
+  { workspaceFile, report }: ConfigReader,
+): string | null => {
   const pathError =
     path.length > MAX_JOB_PATH_LENGTH || /\p{C}/u.test(path)
       ? `\`job\` must be a file path of at most ${MAX_JOB_PATH_LENGTH} characters, such as \`k8s/smoke-test.yaml\``
-      : pathProblem(path, 'the Job manifest');
+      : findWorkspacePathProblem(path, 'the Job manifest');
   const result = pathError === null ? workspaceFile(path) : ({ kind: 'refused', why: pathError } as const);
   if (result.kind === 'read') return result.text;
-  const missingMessage = `The Job manifest ${quote(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
-  report(place, result.kind === 'missing' ? (variableIn(path) ?? missingMessage) : result.why);
+  const missingMessage = `The Job manifest ${quoteUserValue(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
+  report(place, result.kind === 'missing' ? (findPathVariableProblem(path) ?? missingMessage) : result.why);
   return null;
 };
 
@@ -218,32 +233,32 @@ const readJobManifestText = (path: string, place: Place, { workspaceFile, report
  * Replaces the braces of known placeholders before parsing, because YAML would read `image: {{image}}` as a map. Other
  * braces are kept, since a test script may have its own templates.
  */
-const escapeJobPlaceholders = (path: string, text: string, { warn }: Reading): string =>
+const escapeJobPlaceholders = (path: string, text: string, { warn }: ConfigReader): string =>
   text.replace(/\{\{ *((?:args\.)?[\w-]+) *\}\}/g, (placeholder, name: string, offset: number) => {
     if (KNOWN_PLACEHOLDERS.includes(name)) return `⟦⟦${placeholder.slice(2, -2)}⟧⟧`;
-    const closestName = nearest(name, KNOWN_PLACEHOLDERS);
-    const { line } = inputTree(path, text).at(offset);
+    const closestName = findClosestName(name, KNOWN_PLACEHOLDERS);
+    const { line } = createInputTree(path, text).at(offset);
     if (closestName !== null)
       warn(
         'job-placeholder-unknown',
-        `${path}:${line ?? 1}: Unknown placeholder ${quote(placeholder)}. Did you mean \`{{${closestName}}}\`?`,
+        `${path}:${line ?? 1}: Unknown placeholder ${quoteUserValue(placeholder)}. Did you mean \`{{${closestName}}}\`?`,
       );
     else if (name.startsWith('args.'))
       warn(
         'job-placeholder-unknown',
-        `${path}:${line ?? 1}: The Argo Rollouts placeholder ${quote(placeholder)} is not substituted. Use its value, or one of ${KNOWN_PLACEHOLDERS.map((knownName) => `\`{{${knownName}}}\``).join(', ')}`,
+        `${path}:${line ?? 1}: The Argo Rollouts placeholder ${quoteUserValue(placeholder)} is not substituted. Use its value, or one of ${KNOWN_PLACEHOLDERS.map((knownName) => `\`{{${knownName}}}\``).join(', ')}`,
       );
     return placeholder;
   });
 
-const parseJobManifest = (path: string, text: string, reader: Reading): Json => {
+const parseJobManifest = (path: string, text: string, reader: ConfigReader): Json => {
   const { report } = reader;
-  const { objects, issues } = readDocuments(path, escapeJobPlaceholders(path, text, reader), reader);
+  const { objects, issues } = parseManifestObjects(path, escapeJobPlaceholders(path, text, reader), reader);
   for (const { at, message, rule } of issues) report(at, message, rule);
   if (objects === null || issues.length > 0) return null;
   const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');
   if (job === undefined) {
-    const actualKind = objects[0] === undefined ? 'nothing' : `a ${quote(objects[0].kind)}`;
+    const actualKind = objects[0] === undefined ? 'nothing' : `a ${quoteUserValue(objects[0].kind)}`;
     report(
       { file: path, line: 1, column: 1, path: '' },
       `Expected a \`batch/v1\` Job, got ${actualKind}. Generate one with \`kubectl create job NAME --image=IMAGE --dry-run=client -o yaml\``,
@@ -253,10 +268,10 @@ const parseJobManifest = (path: string, text: string, reader: Reading): Json => 
   for (const extraObject of objects.filter((object) => object !== job))
     report(
       extraObject.at([]),
-      `A check creates exactly one Job, so this ${quote(extraObject.kind)} would be ignored. Move it to a separate file`,
+      `A check creates exactly one Job, so this ${quoteUserValue(extraObject.kind)} would be ignored. Move it to a separate file`,
     );
-  const { template, completions } = fieldsOf(job.content['spec']);
-  if (listOf(fieldsOf(fieldsOf(template)['spec'])['containers']).length === 0)
+  const { template, completions } = asRecord(job.content['spec']);
+  if (asArray(asRecord(asRecord(template)['spec'])['containers']).length === 0)
     report(job.at(['spec', 'template', 'spec']), 'The Job has no `spec.template.spec.containers`');
   if (completions === 0)
     report(job.at(['spec', 'completions']), 'With 0, the Job would succeed without running a test. Remove this field');

@@ -1,11 +1,11 @@
 // Reads `preview`, `match` and `mirror`, which send requests to the canary regardless of its weight.
-import { atInput } from '../../findings/position.ts';
-import { COHORT_NAME, COHORT_VALUE } from '../../rollout/model/cohort-text.ts';
-import type { Spec, Step } from '../../rollout/model/spec.ts';
+import { getInputPosition } from '../../findings/position.ts';
+import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../rollout/model/cohort-text.ts';
+import type { Spec, StepSpec } from '../../rollout/model/spec.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import type { BasisPoints } from '../../util/units.ts';
-import { durationOf, type Reading, soundOf } from '../text/fields.ts';
-import { quote } from '../text/words.ts';
+import { type ConfigReader, getValidInput, readDurationInput } from '../text/fields.ts';
+import { quoteUserValue } from '../text/words.ts';
 
 /** Matches `header x-canary=always`, and also the HTTP or YAML style `header: x-canary: always`. */
 const COHORT_SYNTAX = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
@@ -23,8 +23,8 @@ const RESERVED_HEADERS = ['authorization', 'connection', 'content-length', 'host
 const AUTOMATIC_HEADERS = ['accept', 'content-type', 'origin'];
 
 /** Parses `preview` or `match`. Returns null if the input is unset, or is invalid and was reported. */
-const readHeaderOrCookieMatch = (reader: Reading, input: 'preview' | 'match'): Cohort | null => {
-  const tree = soundOf(reader, input);
+const readHeaderOrCookieMatch = (reader: ConfigReader, input: 'preview' | 'match'): Cohort | null => {
+  const tree = getValidInput(reader, input);
   if (tree?.kind !== 'scalar') return null;
   const text = tree.text.trim();
   const reportInvalid = (message: string): null => {
@@ -33,24 +33,24 @@ const readHeaderOrCookieMatch = (reader: Reading, input: 'preview' | 'match'): C
   };
   const [, kindWord, name = '', value = DEFAULT_COHORT_VALUE] = COHORT_SYNTAX.exec(text) ?? [];
   if (kindWord === undefined)
-    return reportInvalid(`${quote(text)} is not a header or cookie match. ${COHORT_FORMAT_HINT}`);
+    return reportInvalid(`${quoteUserValue(text)} is not a header or cookie match. ${COHORT_FORMAT_HINT}`);
   const kind = kindWord.toLowerCase() === 'cookie' ? 'cookie' : 'header';
-  if (!COHORT_NAME.test(name))
-    return reportInvalid(`${quote(name)} is not a valid ${kind} name. ${COHORT_FORMAT_HINT}`);
+  if (!COHORT_NAME_PATTERN.test(name))
+    return reportInvalid(`${quoteUserValue(name)} is not a valid ${kind} name. ${COHORT_FORMAT_HINT}`);
   if (kind === 'header' && name.toLowerCase() === 'cookie')
     return reportInvalid(
       `To match a cookie, use \`cookie ${value === DEFAULT_COHORT_VALUE ? 'canary' : value}=always\``,
     );
   if (kind === 'header' && RESERVED_HEADERS.includes(name.toLowerCase()))
-    return reportInvalid(`The header ${quote(name)} is reserved. Use a dedicated one, such as \`x-canary\``);
-  if (!COHORT_VALUE.test(value))
+    return reportInvalid(`The header ${quoteUserValue(name)} is reserved. Use a dedicated one, such as \`x-canary\``);
+  if (!COHORT_VALUE_PATTERN.test(value))
     return reportInvalid(
-      `The value ${quote(value)} may only contain letters, digits, \`-\` and \`_\`. ${COHORT_FORMAT_HINT}`,
+      `The value ${quoteUserValue(value)} may only contain letters, digits, \`-\` and \`_\`. ${COHORT_FORMAT_HINT}`,
     );
   if (kind === 'header' && AUTOMATIC_HEADERS.includes(name.toLowerCase()))
     reader.warn(
       'header-sent-by-clients',
-      `Clients send the header ${quote(name)} automatically, so \`${input}\` may select more requests than intended. Use a dedicated one, such as \`x-canary\``,
+      `Clients send the header ${quoteUserValue(name)} automatically, so \`${input}\` may select more requests than intended. Use a dedicated one, such as \`x-canary\``,
     );
   return { kind, name, value };
 };
@@ -59,11 +59,11 @@ const readHeaderOrCookieMatch = (reader: Reading, input: 'preview' | 'match'): C
  * Reads which requests reach the canary first: those of testers (`preview`) or of selected users (`match`). Both use
  * the same route rule, so only one may be set.
  */
-export const readCohorts = (reader: Reading): Pick<Spec, 'preview' | 'match'> => {
+export const readPreviewAndMatchInputs = (reader: ConfigReader): Pick<Spec, 'preview' | 'match'> => {
   const [preview, match] = [readHeaderOrCookieMatch(reader, 'preview'), readHeaderOrCookieMatch(reader, 'match')];
   if (preview !== null && match !== null)
     reader.report(
-      reader.given('match')?.tree.place ?? atInput('match'),
+      reader.given('match')?.tree.place ?? getInputPosition('match'),
       '`match` and `preview` cannot be combined. Remove `preview`, and have testers send the header or cookie in `match`',
     );
   return match !== null ? { match } : preview !== null ? { preview } : {};
@@ -73,10 +73,10 @@ export const readCohorts = (reader: Reading): Pick<Spec, 'preview' | 'match'> =>
  * With `match`, the first step has weight 0, so that only matching users reach the canary. That step lasts `match-for`,
  * and is added if the user's steps lack it.
  */
-export const withCohortStep = (steps: readonly Step[], reader: Reading): readonly Step[] => {
+export const withZeroWeightMatchStep = (steps: readonly StepSpec[], reader: ConfigReader): readonly StepSpec[] => {
   const [firstStep] = steps;
   const matchForInput = reader.given('match-for');
-  const intervalMs = durationOf(reader, 'match-for', firstStep?.intervalMs ?? 0, 1_000);
+  const intervalMs = readDurationInput(reader, 'match-for', firstStep?.intervalMs ?? 0, 1_000);
   if (reader.given('match') === null) {
     if (matchForInput !== null)
       reader.report(
@@ -96,15 +96,15 @@ const WHOLE_PERCENTAGE = /^(\d{1,3})\s*%?$/;
  * Reads `mirror`, which must be a whole percentage because routers accept no fractions. Returns basis points, or null
  * if it is unset or invalid.
  */
-export const readMirror = (reader: Reading): BasisPoints | null => {
-  const tree = soundOf(reader, 'mirror');
+export const readMirrorPercentage = (reader: ConfigReader): BasisPoints | null => {
+  const tree = getValidInput(reader, 'mirror');
   if (tree?.kind !== 'scalar') return null;
   const text = tree.text.trim();
   const percent = Number(WHOLE_PERCENTAGE.exec(text)?.[1] ?? Number.NaN);
   if (percent >= 1 && percent <= 100) return percent * 100;
   reader.report(
     tree.place,
-    `Invalid mirror percentage ${quote(text)}. Use a whole percentage from 1 to 100, such as \`20%\``,
+    `Invalid mirror percentage ${quoteUserValue(text)}. Use a whole percentage from 1 to 100, such as \`20%\``,
   );
   return null;
 };

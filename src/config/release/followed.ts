@@ -1,9 +1,9 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
-import { finding } from '../../findings/finding.ts';
-import { findingAt, renderFinding } from '../../findings/position.ts';
+import { createFinding } from '../../findings/finding.ts';
+import { createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { choiceOf, isRolloutNamed, type Reading } from '../text/fields.ts';
+import { type ConfigReader, namesArgoRollout, readChoiceInput } from '../text/fields.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
 const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly string[]])[] = [
@@ -31,21 +31,24 @@ const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readon
   ],
 ];
 
-export const readEngine = (reader: Reading): Pick<Spec, 'engine'> =>
-  choiceOf(reader, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
+export const readEngineInput = (reader: ConfigReader): Pick<Spec, 'engine'> =>
+  readChoiceInput(reader, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
 
 /** Reads the settings that only apply if Flagger or Argo Rollouts manages the workload. */
-export const readFollowed = (reader: Reading, manifest: Spec['manifest']): Pick<Spec, 'followed'> => {
+export const readExternalControllerSettings = (
+  reader: ConfigReader,
+  manifest: Spec['manifest'],
+): Pick<Spec, 'followed'> => {
   if (reader.follows !== true) return {};
   const foreign = CONTROLLER_OWNED_INPUTS.flatMap(([advice, names]) =>
     names.flatMap((name) => {
       const place = reader.given(name)?.tree.place;
       return place === undefined
         ? []
-        : [findingAt('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
+        : [createConfigFinding('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
     }),
   );
-  const isKindNamed = isRolloutNamed(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
+  const isKindNamed = namesArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
   return { followed: { foreign, isKindNamed, otherwise: [] } };
 };
 
@@ -53,17 +56,17 @@ export const readFollowed = (reader: Reading, manifest: Spec['manifest']): Pick<
  * The warning for a release without `metrics`. It does not apply under Flagger or Argo Rollouts, which run their own
  * analysis.
  */
-export const NO_METRICS_WARNING = finding(
+export const NO_METRICS_WARNING = createFinding(
   'metrics-not-configured',
   'metrics',
   'No `metrics` are configured, so canary analysis only checks pod readiness',
 );
-export const NO_METRICS = renderFinding(NO_METRICS_WARNING);
+export const NO_METRICS_WARNING_TEXT = formatFindingWithPosition(NO_METRICS_WARNING);
 
-export const followedControl = (
-  reader: Reading,
+export const buildExternalControlSpec = (
+  reader: ConfigReader,
   { engine, timeoutMs }: Pick<Spec, 'engine' | 'timeoutMs'>,
 ): FollowedControlSpec => ({
   ...(engine === undefined ? {} : { engine }),
-  ...(reader.follows === true ? { followed: { isKindNamed: isRolloutNamed(reader), timeoutMs } } : {}),
+  ...(reader.follows === true ? { followed: { isKindNamed: namesArgoRollout(reader), timeoutMs } } : {}),
 });

@@ -1,10 +1,16 @@
-import { repositoryOf, wholeName } from '../../kube/objects/image-name.ts';
+import { getImageRepository, normalizeImageName } from '../../kube/objects/image-name.ts';
 import type { ImageChange } from '../../rollout/model/spec.ts';
-import { imageProblem, imageWarning, isReference, LIST_AS_TEXT, withLowerCase } from '../hints/image.ts';
-import { isDnsLabel, nameProblem } from '../text/names.ts';
-import { unquoted } from '../text/quotes.ts';
-import { type Part, piecesOf, type Reports, type Tree } from '../text/tree.ts';
-import { quote } from '../text/words.ts';
+import {
+  findImageProblem,
+  findImageWarning,
+  isImageReference,
+  lowerCaseImageRepository,
+  STRINGIFIED_ARRAY_OR_OBJECT,
+} from '../hints/image.ts';
+import { findObjectNameProblem, isDnsLabel } from '../text/names.ts';
+import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { type ConfigReporter, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
+import { quoteUserValue } from '../text/words.ts';
 
 /** Matches the URL schemes that skopeo, Helm, pod status and the ECR login put before an image. */
 const IMAGE_SCHEME_PREFIX = /^(?:https?|docker|docker-pullable|oci):\/\/(?=[^/])/;
@@ -15,7 +21,7 @@ const IMAGE_SCHEME_PREFIX = /^(?:https?|docker|docker-pullable|oci):\/\/(?=[^/])
  * https://github.com/docker/build-push-action/issues/461
  */
 const fixDigestSyntax = (image: string): string =>
-  isReference(image) ? image : image.replace(/(?:@|[:@](?:sha256:)+)([0-9a-f]{64})$/, '@sha256:$1');
+  isImageReference(image) ? image : image.replace(/(?:@|[:@](?:sha256:)+)([0-9a-f]{64})$/, '@sha256:$1');
 
 /**
  * Matches a JSON object, which is how builders such as Skaffold print the images that they built:
@@ -25,7 +31,7 @@ const JSON_OBJECT = /^\s*\{\s*"[^"\n]*"\s*:\s*[[{]/;
 const JSON_OBJECT_MESSAGE =
   'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` in an earlier step';
 
-type ReportError = Reports['report'];
+type ReportError = ConfigReporter['report'];
 
 /**
  * Explains why the text before `=` is not a container name. Users often paste `kubectl set image` arguments, such as
@@ -35,25 +41,27 @@ const describeInvalidContainerName = (container: string, image: string): string 
   // Kustomize's image syntax has the old image before `=`, where a container name is expected here:
   // https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/images/
   if (/^[\w.:-]+(?:\/[\w.:-]+)+$/.test(container) && !/^deploy(?:ments?)?(?:\.apps)?\//i.test(container))
-    return `${quote(container)} is not a container name. Unlike in Kustomize, the part before \`=\` names a container, not the old image. Use just ${quote(image)}`;
+    return `${quoteUserValue(container)} is not a container name. Unlike in Kustomize, the part before \`=\` names a container, not the old image. Use just ${quoteUserValue(image)}`;
   const lastWord = container.split(/\s+/).at(-1) ?? '';
   return /\b(?:deploy(?:ments?)?|image)\b.*\s/i.test(container) && isDnsLabel(lastWord)
-    ? `${quote(`${container}=${image}`)} includes \`kubectl\` arguments. Use ${quote(`${lastWord}=${image}`)}`
-    : `Invalid container name. ${nameProblem(container, 'label')}`;
+    ? `${quoteUserValue(`${container}=${image}`)} includes \`kubectl\` arguments. Use ${quoteUserValue(`${lastWord}=${image}`)}`
+    : `Invalid container name. ${findObjectNameProblem(container, 'label')}`;
 };
 
-const readImageEntry = (part: Part, report: ReportError): ImageChange | null => {
+const readImageEntry = (part: TextPart, report: ReportError): ImageChange | null => {
   const equalsIndex = part.text.indexOf('=');
   const prefix = equalsIndex < 0 ? '' : part.text.slice(0, equalsIndex).trim();
   // kubectl's `*=IMAGE` for all containers is treated like a bare image, so the container is detected automatically.
   const container = equalsIndex < 0 || prefix === '*' ? null : prefix;
-  const rawImage = unquoted(part.text.slice(equalsIndex + 1))
+  const rawImage = stripSurroundingQuotes(part.text.slice(equalsIndex + 1))
     .trim()
     .replace(IMAGE_SCHEME_PREFIX, '');
-  const image = LIST_AS_TEXT.test(rawImage) ? rawImage : withLowerCase(fixDigestSyntax(rawImage));
+  const image = STRINGIFIED_ARRAY_OR_OBJECT.test(rawImage)
+    ? rawImage
+    : lowerCaseImageRepository(fixDigestSyntax(rawImage));
   const containerError =
     container === null || isDnsLabel(container) ? null : describeInvalidContainerName(container, image);
-  const imageError = imageProblem(image);
+  const imageError = findImageProblem(image);
   if (containerError !== null) report(part.place, containerError);
   if (imageError !== null) report(part.place, imageError);
   return containerError === null && imageError === null ? { container, image } : null;
@@ -63,7 +71,7 @@ const readImageEntry = (part: Part, report: ReportError): ImageChange | null => 
  * Rewrites the map style `web: ghcr.io/acme/web:1` as `web=ghcr.io/acme/web:1`. A registry's port does not match,
  * because no space follows its colon.
  */
-const toContainerAssignment = ({ text, place }: Part): Part => ({
+const toContainerAssignment = ({ text, place }: TextPart): TextPart => ({
   text: text.replace(/^([a-z0-9-]+):\s+(?=\S+$)/, '$1='),
   place,
 });
@@ -72,12 +80,12 @@ const toContainerAssignment = ({ text, place }: Part): Part => ({
  * Splits several images on one line, such as kubectl's `web=IMAGE proxy=IMAGE` or space-separated tags. The line is
  * split only if every piece is a complete image reference.
  */
-const splitSpaceSeparatedImages = (part: Part): readonly Part[] => {
+const splitSpaceSeparatedImages = (part: TextPart): readonly TextPart[] => {
   const pieces = part.text.split(/\s+/);
   const hasContainerNames = pieces.every((piece) => piece.includes('='));
   const isCompleteImage = (piece: string): boolean =>
     piece.includes(hasContainerNames ? '=' : '/') &&
-    isReference(piece.replace(/^[a-z0-9-]+=/, hasContainerNames ? '' : '='));
+    isImageReference(piece.replace(/^[a-z0-9-]+=/, hasContainerNames ? '' : '='));
   return pieces.length > 1 && pieces.every(isCompleteImage) ? pieces.map((text) => ({ ...part, text })) : [part];
 };
 
@@ -85,22 +93,23 @@ const splitSpaceSeparatedImages = (part: Part): readonly Part[] => {
  * Parses the `image` input, which is one image, several tags of one image, or a `container=image` on each line. Reports
  * every error, and returns null if there is any.
  */
-export const readImages = (
+export const readImageInput = (
   tree: Tree,
-  { report, warn }: Pick<Reports, 'report' | 'warn'>,
+  { report, warn }: Pick<ConfigReporter, 'report' | 'warn'>,
 ): readonly ImageChange[] | null => {
   if (tree.kind === 'scalar' && JSON_OBJECT.test(tree.text)) {
     report(tree.place, JSON_OBJECT_MESSAGE);
     return null;
   }
-  const parts = piecesOf(tree).map(toContainerAssignment).flatMap(splitSpaceSeparatedImages);
+  const parts = splitOnCommasAndLines(tree).map(toContainerAssignment).flatMap(splitSpaceSeparatedImages);
   if (parts.length === 0) {
     report(tree.place, 'The image is empty');
     return null;
   }
   const entries = parts.map((part) => ({ part, image: readImageEntry(part, report) }));
   const images = entries.flatMap(({ image }) => image ?? []);
-  for (const warning of images.flatMap(({ image }) => imageWarning(image) ?? [])) warn('image-name-suspect', warning);
+  for (const warning of images.flatMap(({ image }) => findImageWarning(image) ?? []))
+    warn('image-name-suspect', warning);
   if (images.length !== parts.length) {
     // Missing container names are only reported if some line has one, because lines without any may be tags of one
     // image.
@@ -120,7 +129,7 @@ export const readImages = (
  * may have pushed that same tag.
  */
 const describeTruncatedTag = (image: string): string =>
-  `The tag of ${quote(image)} ends with ${quote(image.slice(-1))}. Check whether a variable after it is empty`;
+  `The tag of ${quoteUserValue(image)} ends with ${quoteUserValue(image.slice(-1))}. Check whether a variable after it is empty`;
 
 const reportConflictingDigests = (tree: Tree, report: ReportError): null => {
   report(tree.place, '`image` lists two digests for one image. Keep only the one to release');
@@ -131,15 +140,18 @@ const reportConflictingDigests = (tree: Tree, report: ReportError): null => {
  * Keeps one image for each repository. If several repositories remain, they are later matched against the Deployment's
  * current images.
  */
-const selectOneTagPerRepository = (images: readonly string[], warn: Reports['warn']): readonly ImageChange[] | null => {
-  const groups = Map.groupBy(images, repositoryOf);
+const selectOneTagPerRepository = (
+  images: readonly string[],
+  warn: ConfigReporter['warn'],
+): readonly ImageChange[] | null => {
+  const groups = Map.groupBy(images, getImageRepository);
   if (![...groups.values()].every(areTagsOfOneImage)) return null;
   const selectedImages = [...groups.values()].map((tags) => {
     const image = selectMostImmutableTag(tags);
     if (tags.length > 1)
       warn(
         'image-several-tags',
-        `\`image\` lists ${tags.length} tags of one image. Releasing ${quote(image)}, which stable will also use. To choose another tag, list only that one`,
+        `\`image\` lists ${tags.length} tags of one image. Releasing ${quoteUserValue(image)}, which stable will also use. To choose another tag, list only that one`,
       );
     return image;
   });
@@ -151,18 +163,18 @@ const selectOneTagPerRepository = (images: readonly string[], warn: Reports['war
  * Images with the same last path segment are treated as copies in different registries. Warns if their tags differ,
  * because they may then be different builds.
  */
-const warnOfSameNamedImages = (images: readonly string[], warn: Reports['warn']): void => {
-  const getTagOrDigest = (image: string): string => wholeName(image).slice(repositoryOf(image).length);
-  for (const sameNamedImages of Map.groupBy(images, (image) => repositoryOf(image).split('/').at(-1)).values())
+const warnOfSameNamedImages = (images: readonly string[], warn: ConfigReporter['warn']): void => {
+  const getTagOrDigest = (image: string): string => normalizeImageName(image).slice(getImageRepository(image).length);
+  for (const sameNamedImages of Map.groupBy(images, (image) => getImageRepository(image).split('/').at(-1)).values())
     if (new Set(sameNamedImages.map(getTagOrDigest)).size > 1)
       warn(
         'image-same-name',
-        `${sameNamedImages.map(quote).join(' and ')} have the same name but different versions. Only images from a repository that a container already uses are released. Use \`container=image\` to choose`,
+        `${sameNamedImages.map(quoteUserValue).join(' and ')} have the same name but different versions. Only images from a repository that a container already uses are released. Use \`container=image\` to choose`,
       );
 };
 
 interface ImageEntry {
-  readonly part: Part;
+  readonly part: TextPart;
   readonly image: ImageChange | null;
 }
 
@@ -178,10 +190,10 @@ const reportAmbiguousContainers = (entries: readonly ImageEntry[], report: Repor
     if (container === null && entries.length > 1)
       report(
         part.place,
-        `${quote(part.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
+        `${quoteUserValue(part.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
       );
     const isDuplicate = container !== null && seenContainers.has(container);
-    if (isDuplicate) report(part.place, `Container ${quote(container)} has two images`);
+    if (isDuplicate) report(part.place, `Container ${quoteUserValue(container)} has two images`);
     if (container !== null) seenContainers.add(container);
     return isDuplicate || (container === null && entries.length > 1);
   });
@@ -197,7 +209,7 @@ const getImageTag = (image: string): string => /:([^/:]*)$/.exec(image.replace(/
  */
 const areTagsOfOneImage = (images: readonly string[]): boolean => {
   const digests = images.flatMap((image) => getImageDigest(image) ?? []);
-  return new Set(images.map(repositoryOf)).size === 1 && new Set(digests).size <= 1;
+  return new Set(images.map(getImageRepository)).size === 1 && new Set(digests).size <= 1;
 };
 
 /**

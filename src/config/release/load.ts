@@ -1,36 +1,36 @@
 // Parses the inputs for generated load: `load`, `load-headers` and `load-url`.
 import {
-  isSafeMethod,
+  isSafeHttpMethod,
   LOAD_METHODS,
   type LoadMethod,
   type LoadRequest,
   type LoadSpec,
-  MOST_LOAD_RATE,
-  MOST_LOAD_REQUESTS,
-  totalRate,
+  MAX_LOAD_RATE,
+  MAX_LOAD_REQUESTS,
+  sumRequestRates,
 } from '../../rollout/model/load.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { isPodPath } from '../../util/pod-path.ts';
+import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { LOAD_KEYS } from '../inputs/config-file-shape.ts';
-import { isMisspelt } from '../metrics/metric-fields.ts';
-import { reportKeys } from '../metrics/metrics.ts';
-import { KEPT } from '../providers/prometheus.ts';
-import { goesInClear } from '../providers/prometheus-address.ts';
-import { readHeaders } from '../providers/prometheus-headers.ts';
-import { SECOND } from '../text/durations.ts';
-import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
-import { entryOf, type MapTree, type ScalarTree } from '../text/tree.ts';
-import { quote, suggestion } from '../text/words.ts';
-import { portOf, statusOf, withinOf } from './checks.ts';
+import { hasMisspeltKey } from '../metrics/metric-fields.ts';
+import { reportUnknownKeys } from '../metrics/metrics.ts';
+import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
+import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
+import { readHeadersInput } from '../providers/prometheus-headers.ts';
+import { MS_PER_SECOND } from '../text/durations.ts';
+import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
+import { findMapEntry, type MapTree, type ScalarTree } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
+import { readCheckTimeout, readExpectedStatusCode, readPortAndScheme } from './checks.ts';
 
 /** The requests per second that are divided among the `load` entries without a `rate`. */
 const DEFAULT_TOTAL_RATE = 5;
 
-const readLoadMethod = (node: ScalarTree | null, { report }: Reading): LoadMethod => {
+const readLoadMethod = (node: ScalarTree | null, { report }: ConfigReader): LoadMethod => {
   const text = node?.text.trim().toUpperCase() ?? 'GET';
   const method = LOAD_METHODS.find((candidate) => candidate === text);
   if (node !== null && method === undefined)
-    report(node.place, `Unsupported method ${quote(node.text)}${suggestion(text, LOAD_METHODS)}`);
+    report(node.place, `Unsupported method ${quoteUserValue(node.text)}${suggestClosestName(text, LOAD_METHODS)}`);
   return method ?? 'POST';
 };
 
@@ -41,44 +41,44 @@ const readLoadMethod = (node: ScalarTree | null, { report }: Reading): LoadMetho
 const findLoadPathProblem = (path: string): string | null => {
   if (/^https?:/i.test(path))
     return '`path` cannot be a URL. Use only its path, and set `load-url` to send it to that host';
-  return isPodPath(path)
+  return isSafePodProxyPath(path)
     ? null
     : '`path` is not an HTTP path such as `/api/orders?limit=1`. Percent-encode special characters';
 };
 
-const readLoadRequest = (tree: MapTree, defaultRate: number, reader: Reading): LoadRequest => {
+const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReader): LoadRequest => {
   const { report } = reader;
   const getScalar = (key: string): ScalarTree | null => {
-    const value = entryOf(tree, key)?.value;
+    const value = findMapEntry(tree, key)?.value;
     return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
   };
   const getNumber = (key: string): number | null => {
     const value = getScalar(key)?.value;
     return typeof value === 'number' ? value : null;
   };
-  reportKeys(tree, 'load', LOAD_KEYS, report);
+  reportUnknownKeys(tree, 'load', LOAD_KEYS, report);
   const [path, body, method] = [getScalar('path'), getScalar('body'), readLoadMethod(getScalar('method'), reader)];
-  if (entryOf(tree, 'path') === null && !isMisspelt(tree, ['path'], LOAD_KEYS))
+  if (findMapEntry(tree, 'path') === null && !hasMisspeltKey(tree, ['path'], LOAD_KEYS))
     report(tree.place, 'A request needs `path`');
   const problem = path === null ? null : findLoadPathProblem(path.text.trim());
   if (path !== null && problem !== null) report(path.place, problem);
-  if (body !== null && isSafeMethod(method))
+  if (body !== null && isSafeHttpMethod(method))
     report(body.place, `\`body\` is the request body, which ${method} does not have. Remove it, or set \`method\``);
   return {
     method,
     path: path?.text.trim() ?? '/',
-    ...portOf(getScalar('port'), reader),
+    ...readPortAndScheme(getScalar('port'), reader),
     body: body?.text ?? null,
     rate: getNumber('rate') ?? defaultRate,
-    status: statusOf(getScalar('status'), reader),
-    withinMs: withinOf(getScalar('within'), SECOND, 30 * SECOND, reader) ?? 5 * SECOND,
+    status: readExpectedStatusCode(getScalar('status'), reader),
+    withinMs: readCheckTimeout(getScalar('within'), MS_PER_SECOND, 30 * MS_PER_SECOND, reader) ?? 5 * MS_PER_SECOND,
     minSize: getNumber('min-size'),
     comparesLatency: getScalar('latency')?.value !== false,
   };
 };
 
 /** Reads `load-url`. Error messages never quote the URL, which may hold credentials. */
-const readLoadUrl = (node: ScalarTree, reader: Reading): string => {
+const readLoadUrl = (node: ScalarTree, reader: ConfigReader): string => {
   const url = node.text.trim().replace(/\/+$/, '');
   if (!/^https?:\/\/[^/@?#\s]+(?:\/[^?#\s]*)?$/i.test(url) || !URL.canParse(url)) {
     reader.report(
@@ -95,35 +95,39 @@ const readLoadUrl = (node: ScalarTree, reader: Reading): string => {
   return url;
 };
 
-const readLoadHeaders = (reader: Reading, url: string | null): LoadSpec['headers'] => {
-  const node = scalarOf(reader, 'load-headers');
-  const headers = node === null ? [] : (readHeaders(node, reader.report) ?? []);
-  if (node !== null && url === null && headers.some(([name]) => KEPT.test(name) || /^host$/i.test(name)))
+const readLoadHeaders = (reader: ConfigReader, url: string | null): LoadSpec['headers'] => {
+  const node = getScalarInput(reader, 'load-headers');
+  const headers = node === null ? [] : (readHeadersInput(node, reader.report) ?? []);
+  if (
+    node !== null &&
+    url === null &&
+    headers.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name) || /^host$/i.test(name))
+  )
     reader.report(
       node.place,
       'The API server does not forward `Authorization`, `Host` or impersonation headers to pods. Use another header, or set `load-url`',
     );
-  if (url !== null && goesInClear(url, headers))
+  if (url !== null && sendsCredentialsUnencrypted(url, headers))
     reader.warn('credentials-over-http', 'Credentials are sent to `load-url` unencrypted, over `http://`');
   return headers;
 };
 
-export const readLoad = (reader: Reading): Pick<Spec, 'load'> => {
+export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   const { report } = reader;
-  const [tree, address] = [soundOf(reader, 'load'), scalarOf(reader, 'load-url')];
+  const [tree, address] = [getValidInput(reader, 'load'), getScalarInput(reader, 'load-url')];
   if (reader.given('load') === null && !reader.unread('load'))
-    for (const node of [address, scalarOf(reader, 'load-headers')])
+    for (const node of [address, getScalarInput(reader, 'load-headers')])
       if (node !== null) report(node.place, 'This input requires `load`. Add the requests to send, such as `load: /`');
   if (tree?.kind !== 'list') return {};
   const entries = tree.items.filter((item) => item.kind === 'map');
-  if (entries.length > MOST_LOAD_REQUESTS)
-    report(tree.place, `Too many requests (${entries.length}). The maximum is ${MOST_LOAD_REQUESTS}`);
-  const entriesWithoutRate = entries.filter((entry) => entryOf(entry, 'rate') === null).length;
+  if (entries.length > MAX_LOAD_REQUESTS)
+    report(tree.place, `Too many requests (${entries.length}). The maximum is ${MAX_LOAD_REQUESTS}`);
+  const entriesWithoutRate = entries.filter((entry) => findMapEntry(entry, 'rate') === null).length;
   // An entry with an invalid `rate` also falls back to the default rate.
   const defaultRate = entriesWithoutRate === 0 ? 1 : Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / entriesWithoutRate));
   const requests = entries.map((entry) => readLoadRequest(entry, defaultRate, reader));
   const url = address === null ? null : readLoadUrl(address, reader);
-  const [rate, maxRate] = [totalRate(requests), MOST_LOAD_RATE[url === null ? 'proxy' : 'url']];
+  const [rate, maxRate] = [sumRequestRates(requests), MAX_LOAD_RATE[url === null ? 'proxy' : 'url']];
   if (rate > maxRate)
     report(
       tree.place,

@@ -1,19 +1,19 @@
 // Parses the Kubernetes objects in `manifest` and in Job files, with the position of each field and with advice for
 // common mistakes.
-import { type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { listObjects, type Path } from '../../kube/manifests/lists.ts';
+import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { type DocumentPath, listDocumentObjects } from '../../kube/manifests/lists.ts';
 import {
   type Conversions,
   type Location,
   type ManifestDocument,
-  type Refusal,
-  readManifest,
+  type ManifestParseError,
+  readManifestDocuments,
 } from '../../kube/manifests/read.ts';
-import { type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { Reading } from '../text/fields.ts';
-import { explainHtmlPage, type Place } from '../text/tree.ts';
-import { below, quote } from '../text/words.ts';
+import type { ConfigReader } from '../text/fields.ts';
+import { explainHtmlPage, type SourcePosition } from '../text/tree.ts';
+import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 
 /** The size limit for a manifest file. Even the `kustomize build` output of a large application is far smaller. */
 const MAX_TEXT_BYTES = 1024 * 1024;
@@ -25,29 +25,29 @@ const MAX_EXPANDED_BYTES = 4 * MAX_TEXT_BYTES;
 const RENDER_HINT = '. The file contains `{{ }}`. Render the template first, for example with `helm template`';
 
 /** One Kubernetes object from a manifest file, with the source positions of its fields. */
-export interface Found {
-  readonly content: Fields;
+export interface LocatedManifestObject {
+  readonly content: UnknownRecord;
   readonly kind: string;
   readonly name: string;
   readonly namespace: string | null;
   /** Returns the position of a field, or of its nearest existing ancestor if the field is missing. */
-  readonly at: (path: readonly (string | number)[]) => Place;
+  readonly at: (path: readonly (string | number)[]) => SourcePosition;
 }
 
-export interface ManifestText {
+export interface ParsedManifestFile {
   /** The objects in the file, or null if the file could not be parsed. */
-  readonly objects: readonly Found[] | null;
+  readonly objects: readonly LocatedManifestObject[] | null;
   readonly issues: readonly ConfigFinding[];
 }
 
-type ManifestParseHelpers = Pick<Reading, 'warn' | 'findConversions'>;
-type DocumentsResult = Result<readonly ManifestDocument[], Refusal>;
+type ManifestParseHelpers = Pick<ConfigReader, 'warn' | 'findConversions'>;
+type DocumentsResult = Result<readonly ManifestDocument[], ManifestParseError>;
 
 /** Returns the Kubernetes objects in all of a file's YAML documents, including the items of Lists. Never throws. */
-export const readDocuments = (file: string, text: string, helpers: ManifestParseHelpers): ManifestText => {
-  const reject = (message: string, { line, column }: Location = { line: 1, column: 1 }): ManifestText => ({
+export const parseManifestObjects = (file: string, text: string, helpers: ManifestParseHelpers): ParsedManifestFile => {
+  const reject = (message: string, { line, column }: Location = { line: 1, column: 1 }): ParsedManifestFile => ({
     objects: null,
-    issues: [findingAt('invalid-yaml', { file, line, column, path: '' }, message)],
+    issues: [createConfigFinding('invalid-yaml', { file, line, column, path: '' }, message)],
   });
   if (text.length > MAX_TEXT_BYTES) return reject('The file is larger than 1 MiB');
   if (/^STATUS: /m.test(text) && /^MANIFEST:/m.test(text))
@@ -67,7 +67,7 @@ export const readDocuments = (file: string, text: string, helpers: ManifestParse
 
 const parseYamlDocuments = (text: string, conversions?: Conversions): DocumentsResult => {
   const documents: ManifestDocument[] = [];
-  for (const document of readManifest(text, { maxBytes: MAX_EXPANDED_BYTES, conversions })) {
+  for (const document of readManifestDocuments(text, { maxBytes: MAX_EXPANDED_BYTES, conversions })) {
     if (!document.ok) return document;
     documents.push(document.value);
   }
@@ -91,12 +91,12 @@ const parseManifestWithFallbacks = (
     return convertedResult;
   warn(
     'manifest-non-breaking-spaces',
-    `${quote(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
+    `${quoteUserValue(file)} has non-breaking spaces (U+00A0); all are read as spaces, in values too. Replace them in the file`,
   );
   return parseYamlDocuments(text.replaceAll('\u00a0', ' '));
 };
 
-const describeManifestParseError = ({ kind, message }: Refusal, text: string): string => {
+const describeManifestParseError = ({ kind, message }: ManifestParseError, text: string): string => {
   if (kind === 'unsupported') return `Cannot read the YAML: ${message}`;
   const isTemplate = text.includes('{{') && text.includes('}}') && !message.includes('{{');
   return explainHtmlPage(text) ?? `Invalid YAML: ${message}${isTemplate ? RENDER_HINT : ''}`;
@@ -108,7 +108,7 @@ const describeManifestParseError = ({ kind, message }: Refusal, text: string): s
  * installs them.
  */
 const findHarmfulDuplicateKeys = ({ value, duplicateKeys }: ManifestDocument): ManifestDocument['duplicateKeys'] => {
-  const isWorkload = /^(?:Deployment|Rollout|Job|\w*List)$/.test(textOf(fieldsOf(value)['kind']) ?? '');
+  const isWorkload = /^(?:Deployment|Rollout|Job|\w*List)$/.test(asString(asRecord(value)['kind']) ?? '');
   const isTwoObjects = duplicateKeys.some(({ key, within }) => key === 'kind' && within === 'root');
   return isWorkload || isTwoObjects
     ? duplicateKeys.filter(({ isConflict }) => isConflict).sort((a, b) => a.offset - b.offset)
@@ -119,16 +119,16 @@ const findHarmfulDuplicateKeys = ({ value, duplicateKeys }: ManifestDocument): M
  * Detects the `Pulled` and `Digest` lines that `helm template oci://…` prints before the chart:
  * https://github.com/alchemy-run/alchemy/pull/1042
  */
-const isHelmPullNotice = (content: unknown): boolean => Object.keys(fieldsOf(content)).join() === 'Pulled,Digest';
+const isHelmPullNotice = (content: unknown): boolean => Object.keys(asRecord(content)).join() === 'Pulled,Digest';
 
-const collectManifestObjects = (file: string, documents: readonly ManifestDocument[]): ManifestText => {
-  const objects: Found[] = [];
+const collectManifestObjects = (file: string, documents: readonly ManifestDocument[]): ParsedManifestFile => {
+  const objects: LocatedManifestObject[] = [];
   const issues: ConfigFinding[] = [];
   for (const { value, locate } of documents) {
-    for (const { content, path } of isHelmPullNotice(value) ? [] : listObjects(value)) {
-      const at = (innerPath: Path): Place => {
+    for (const { content, path } of isHelmPullNotice(value) ? [] : listDocumentObjects(value)) {
+      const at = (innerPath: DocumentPath): SourcePosition => {
         const fullPath = [...path, ...innerPath];
-        return { file, ...locate(fullPath), path: fullPath.reduce<string>(below, '') };
+        return { file, ...locate(fullPath), path: fullPath.reduce<string>(appendKeyPath, '') };
       };
       const object = identifyManifestObject(content, at, path.length === 0);
       if (object.ok) objects.push(object.value);
@@ -164,33 +164,36 @@ const NON_MANIFEST_FILES: readonly { readonly keys: readonly string[]; readonly 
   },
 ];
 
-const describeWrongFileType = (fields: Fields): string => {
+const describeWrongFileType = (fields: UnknownRecord): string => {
   const advice = NON_MANIFEST_FILES.find(({ keys }) => keys.some((key) => key in fields))?.advice;
   return advice === undefined ? '' : `. ${advice}`;
 };
 
 const identifyManifestObject = (
   content: unknown,
-  at: Found['at'],
+  at: LocatedManifestObject['at'],
   isWholeDocument: boolean,
-): Result<Found, ConfigFinding> => {
-  const reject = (path: Path, message: string) => problem(findingAt('invalid-yaml', at(path), message));
-  const fields = fieldsOf(content);
-  const kind = textOf(fields['kind']);
-  if (kind === null || textOf(fields['apiVersion']) === null) {
+): Result<LocatedManifestObject, ConfigFinding> => {
+  const reject = (path: DocumentPath, message: string) =>
+    problem(createConfigFinding('invalid-yaml', at(path), message));
+  const fields = asRecord(content);
+  const kind = asString(fields['kind']);
+  if (kind === null || asString(fields['apiVersion']) === null) {
     const fallbackHint =
-      kind === null ? '. Remove any other content from the file' : `. This ${quote(kind)} has no \`apiVersion\``;
+      kind === null
+        ? '. Remove any other content from the file'
+        : `. This ${quoteUserValue(kind)} has no \`apiVersion\``;
     const hint = (isWholeDocument ? describeWrongFileType(fields) : '') || fallbackHint;
     return reject([], `Expected a Kubernetes object with \`apiVersion\`, \`kind\` and \`metadata\`${hint}`);
   }
-  const metadata = fieldsOf(fields['metadata']);
-  const name = textOf(metadata['name']) ?? textOf(metadata['generateName']);
+  const metadata = asRecord(fields['metadata']);
+  const name = asString(metadata['name']) ?? asString(metadata['generateName']);
   if (name === null) {
     const hint = kind === 'Kustomization' ? describeWrongFileType({ resources: [] }) : '';
-    return reject(['metadata'], `The ${quote(kind)} has no \`metadata.name\`${hint}`);
+    return reject(['metadata'], `The ${quoteUserValue(kind)} has no \`metadata.name\`${hint}`);
   }
   // A namespace that is a map is rejected, because ignoring it would send the release to the default namespace.
-  if (kind === 'Deployment' && isFields(metadata['namespace']))
+  if (kind === 'Deployment' && isRecord(metadata['namespace']))
     return reject(['metadata', 'namespace'], 'The namespace is not a string');
-  return ok({ content: fields, kind, name, namespace: textOf(metadata['namespace']), at });
+  return ok({ content: fields, kind, name, namespace: asString(metadata['namespace']), at });
 };

@@ -1,22 +1,27 @@
-import { type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { repositoryOf } from '../../kube/objects/image-name.ts';
-import { HOMES, OF_CONTAINER, OF_METADATA, OF_POD } from '../../kube/objects/pod-fields.ts';
+import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { getImageRepository } from '../../kube/objects/image-name.ts';
+import {
+  CONTAINER_FIELDS,
+  POD_FIELDS_BY_PARENT,
+  POD_METADATA_FIELDS,
+  POD_SPEC_FIELDS,
+} from '../../kube/objects/pod-fields.ts';
 import type { ImageChange } from '../../rollout/model/spec.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { imageProblem } from '../hints/image.ts';
-import type { Place } from '../text/tree.ts';
-import { quote, suggestion } from '../text/words.ts';
-import type { Found } from './manifest-documents.ts';
+import { findImageProblem } from '../hints/image.ts';
+import type { SourcePosition } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
+import type { LocatedManifestObject } from './manifest-documents.ts';
 
 /** Copies a value as plain JSON data. `undefined` becomes null. */
-export const jsonOf = (value: unknown): Json => {
+export const copyAsJson = (value: unknown): Json => {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
-  if (Array.isArray(value)) return value.map(jsonOf);
-  if (!isFields(value) || Object.getPrototypeOf(value) !== Object.prototype) return String(value);
-  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, jsonOf(member)]));
+  if (Array.isArray(value)) return value.map(copyAsJson);
+  if (!isRecord(value) || Object.getPrototypeOf(value) !== Object.prototype) return String(value);
+  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, copyAsJson(member)]));
 };
 
 const CONTAINER_LIST_KEYS = ['containers', 'initContainers'] as const;
@@ -25,46 +30,50 @@ type ReportAtPath = (path: readonly (string | number)[], message: string) => voi
 
 interface ImageOverrides {
   readonly images: readonly ImageChange[];
-  readonly imagePlace: Place;
+  readonly imagePlace: SourcePosition;
 }
 
 /**
  * Applies the `image` input to the containers of a manifest's Deployment, like `kustomize edit set image`. Also returns
  * the errors that can be found without a cluster.
  */
-export const templateIssues = (
-  { content, at }: Found,
+export const applyImagesAndCheckTemplate = (
+  { content, at }: LocatedManifestObject,
   { images, imagePlace }: ImageOverrides,
 ): { readonly deployment: { readonly [member: string]: Json }; readonly issues: readonly ConfigFinding[] } => {
   const issues: ConfigFinding[] = [];
-  const report: ReportAtPath = (path, message) => void issues.push(findingAt('invalid-manifest', at(path), message));
+  const report: ReportAtPath = (path, message) =>
+    void issues.push(createConfigFinding('invalid-manifest', at(path), message));
   if (content['kind'] === 'Deployment' && content['apiVersion'] !== 'apps/v1')
-    report(['apiVersion'], `Kubernetes no longer serves ${quote(String(content['apiVersion']))}. Use \`apps/v1\``);
-  const spec = fieldsOf(content['spec']);
-  const template = fieldsOf(spec['template']);
-  const podSpec = fieldsOf(template['spec']);
+    report(
+      ['apiVersion'],
+      `Kubernetes no longer serves ${quoteUserValue(String(content['apiVersion']))}. Use \`apps/v1\``,
+    );
+  const spec = asRecord(content['spec']);
+  const template = asRecord(spec['template']);
+  const podSpec = asRecord(template['spec']);
   reportSelectorMismatch(spec, template, report);
   reportNonStringLabelsAndAnnotations(template, report);
   reportPodTemplateFieldErrors(template, report);
   const names = listContainerNames(podSpec);
-  if (names.main.length === 0 && Object.keys(fieldsOf(podSpec['containers'])).length === 0)
+  if (names.main.length === 0 && Object.keys(asRecord(podSpec['containers'])).length === 0)
     report(['spec', 'template', 'spec', 'containers'], 'The pod template has no containers');
   const imageByContainer = mapContainersToImages(
     assignImagesByRepository(images, podSpec),
     names,
-    (message) => void issues.push(findingAt('invalid-image', imagePlace, message)),
+    (message) => void issues.push(createConfigFinding('invalid-image', imagePlace, message)),
   );
   const lists = CONTAINER_LIST_KEYS.filter((list) => podSpec[list] != null).map((list) => [
     list,
-    listOf(podSpec[list]).map((container, index) =>
-      applyImageToContainer(fieldsOf(container), ['spec', 'template', 'spec', list, index], imageByContainer, report),
+    asArray(podSpec[list]).map((container, index) =>
+      applyImageToContainer(asRecord(container), ['spec', 'template', 'spec', list, index], imageByContainer, report),
     ),
   ]);
   const deployment = {
     ...content,
     spec: { ...spec, template: { ...template, spec: { ...podSpec, ...Object.fromEntries(lists) } } },
   };
-  return { deployment: fieldsOf(jsonOf(deployment)) as { readonly [member: string]: Json }, issues };
+  return { deployment: asRecord(copyAsJson(deployment)) as { readonly [member: string]: Json }, issues };
 };
 
 interface ContainerNames {
@@ -72,9 +81,9 @@ interface ContainerNames {
   readonly all: readonly string[];
 }
 
-const listContainerNames = (podSpec: Fields): ContainerNames => {
+const listContainerNames = (podSpec: UnknownRecord): ContainerNames => {
   const listNames = (list: string): readonly string[] =>
-    listOf(podSpec[list]).flatMap((container) => textOf(fieldsOf(container)['name']) ?? []);
+    asArray(podSpec[list]).flatMap((container) => asString(asRecord(container)['name']) ?? []);
   const main = listNames('containers');
   return { main, all: [...main, ...listNames('initContainers')] };
 };
@@ -83,15 +92,15 @@ const listContainerNames = (podSpec: Fields): ContainerNames => {
  * Assigns each unnamed image to the only container that uses its repository, as is done without a manifest. A copy of
  * an assigned image in another registry is dropped.
  */
-const assignImagesByRepository = (images: readonly ImageChange[], podSpec: Fields): readonly ImageChange[] => {
-  const containers = listOf(podSpec['containers']).map(fieldsOf);
+const assignImagesByRepository = (images: readonly ImageChange[], podSpec: UnknownRecord): readonly ImageChange[] => {
+  const containers = asArray(podSpec['containers']).map(asRecord);
   const assignedImages = images.map(({ container, image }) => {
     const [firstMatch, ...otherMatches] = containers.filter(
-      (candidate) => repositoryOf(textOf(candidate['image']) ?? '') === repositoryOf(image),
+      (candidate) => getImageRepository(asString(candidate['image']) ?? '') === getImageRepository(image),
     );
-    return { container: container ?? (otherMatches.length === 0 ? textOf(firstMatch?.['name']) : null), image };
+    return { container: container ?? (otherMatches.length === 0 ? asString(firstMatch?.['name']) : null), image };
   });
-  const getLastPathSegment = ({ image }: ImageChange): string => repositoryOf(image).split('/').at(-1) ?? '';
+  const getLastPathSegment = ({ image }: ImageChange): string => getImageRepository(image).split('/').at(-1) ?? '';
   const assignedNames = assignedImages.filter(({ container }) => container !== null).map(getLastPathSegment);
   return assignedImages.filter(
     (change) => change.container !== null || !assignedNames.includes(getLastPathSegment(change)),
@@ -115,7 +124,7 @@ const mapContainersToImages = (
         `The manifest has ${main.length} containers, so the image needs a container name, such as \`${main[0]}=${image}\``,
       );
     else if (name !== null && !all.includes(name))
-      report(`The manifest has no container ${quote(name)}${suggestion(name, all)}`);
+      report(`The manifest has no container ${quoteUserValue(name)}${suggestClosestName(name, all)}`);
     else if (name !== null) imageByContainer.set(name, image);
   }
   return imageByContainer;
@@ -125,12 +134,12 @@ const mapContainersToImages = (
 const IMAGE_PLACEHOLDER = /\$[{(]|\{\{|[<>%]|^[A-Z_]+$/;
 
 const applyImageToContainer = (
-  container: Fields,
+  container: UnknownRecord,
   path: readonly (string | number)[],
   imageByContainer: ReadonlyMap<string, string>,
   report: ReportAtPath,
-): Fields => {
-  const name = textOf(container['name']) ?? '';
+): UnknownRecord => {
+  const name = asString(container['name']) ?? '';
   reportNonStringEnvValues(container['env'], [...path, 'env'], report);
   const imageOverride = imageByContainer.get(name);
   if (imageOverride !== undefined) return { ...container, image: imageOverride };
@@ -140,28 +149,28 @@ const applyImageToContainer = (
   const advice =
     overriddenContainer === undefined
       ? 'Set `image`, or substitute it in an earlier step'
-      : `\`image\` only covers ${quote(overriddenContainer)}. Add the line ${quote(`${name}=IMAGE`)}`;
+      : `\`image\` only covers ${quoteUserValue(overriddenContainer)}. Add the line ${quoteUserValue(`${name}=IMAGE`)}`;
   // Kustomize merges containers by name, so a patch with a wrong name adds a container without an image:
   // https://github.com/kubernetes-sigs/kustomize/issues/5118
   const patchHint =
     overriddenContainer === undefined
       ? ''
-      : `. If a patch added this container by mistake, rename it to ${quote(overriddenContainer)} in the patch`;
+      : `. If a patch added this container by mistake, rename it to ${quoteUserValue(overriddenContainer)} in the patch`;
   if (image === undefined || image === null)
-    report(imagePath, `Container ${quote(name)} has no image. ${advice}${patchHint}`);
+    report(imagePath, `Container ${quoteUserValue(name)} has no image. ${advice}${patchHint}`);
   else if (typeof image !== 'string')
     report(
       imagePath,
-      `The image of container ${quote(name)} is not a string. Render the template first, or put the value in quotes`,
+      `The image of container ${quoteUserValue(name)} is not a string. Render the template first, or put the value in quotes`,
     );
   else if (IMAGE_PLACEHOLDER.test(image))
     report(
       imagePath,
-      `The image ${quote(image)} of container ${quote(name)} is an unsubstituted placeholder. ${advice}`,
+      `The image ${quoteUserValue(image)} of container ${quoteUserValue(name)} is an unsubstituted placeholder. ${advice}`,
     );
   else {
-    const imageError = imageProblem(image);
-    if (imageError !== null) report(imagePath, `Container ${quote(name)}: ${imageError}`);
+    const imageError = findImageProblem(image);
+    if (imageError !== null) report(imagePath, `Container ${quoteUserValue(name)}: ${imageError}`);
   }
   return container;
 };
@@ -171,10 +180,13 @@ const applyImageToContainer = (
  * the value, which may be a secret.
  */
 const reportNonStringEnvValues = (env: unknown, path: readonly (string | number)[], report: ReportAtPath): void => {
-  listOf(env).forEach((entry, index) => {
-    const { name, value } = fieldsOf(entry);
+  asArray(env).forEach((entry, index) => {
+    const { name, value } = asRecord(entry);
     if (value != null && typeof value !== 'string')
-      report([...path, index, 'value'], `The value of ${quote(String(name))} must be a string. Put it in quotes`);
+      report(
+        [...path, index, 'value'],
+        `The value of ${quoteUserValue(String(name))} must be a string. Put it in quotes`,
+      );
   });
 };
 
@@ -182,29 +194,32 @@ const reportNonStringEnvValues = (env: unknown, path: readonly (string | number)
  * Reports label and annotation values that are not strings. Null is allowed, because charts render empty values that
  * way and the API server accepts them.
  */
-const reportNonStringLabelsAndAnnotations = (template: Fields, report: ReportAtPath): void => {
-  const metadata = fieldsOf(template['metadata']);
+const reportNonStringLabelsAndAnnotations = (template: UnknownRecord, report: ReportAtPath): void => {
+  const metadata = asRecord(template['metadata']);
   for (const member of ['labels', 'annotations'])
-    for (const [key, value] of Object.entries(fieldsOf(metadata[member])))
+    for (const [key, value] of Object.entries(asRecord(metadata[member])))
       if (value !== null && typeof value !== 'string')
-        report(['spec', 'template', 'metadata', member, key], `${quote(key)} must be a string. Put it in quotes`);
+        report(
+          ['spec', 'template', 'metadata', member, key],
+          `${quoteUserValue(key)} must be a string. Put it in quotes`,
+        );
 };
 
 /**
  * Reports `matchLabels` that the pod template's labels do not satisfy. The API server would reject this too, but only
  * after all other checks. `matchExpressions` are left to the API server.
  */
-const reportSelectorMismatch = (spec: Fields, template: Fields, report: ReportAtPath): void => {
-  const matchLabels = fieldsOf(fieldsOf(spec['selector'])['matchLabels']);
-  const labels = fieldsOf(fieldsOf(template['metadata'])['labels']);
-  if (!isFields(spec['selector'])) report(['spec', 'selector'], 'The Deployment has no `spec.selector`');
+const reportSelectorMismatch = (spec: UnknownRecord, template: UnknownRecord, report: ReportAtPath): void => {
+  const matchLabels = asRecord(asRecord(spec['selector'])['matchLabels']);
+  const labels = asRecord(asRecord(template['metadata'])['labels']);
+  if (!isRecord(spec['selector'])) report(['spec', 'selector'], 'The Deployment has no `spec.selector`');
   for (const [key, value] of Object.entries(matchLabels)) {
     if (labels[key] === value) continue;
     const actualLabelText =
-      labels[key] === undefined ? 'does not have that label' : `has ${quote(String(labels[key]))}`;
+      labels[key] === undefined ? 'does not have that label' : `has ${quoteUserValue(String(labels[key]))}`;
     report(
       ['spec', 'selector', 'matchLabels', key],
-      `The selector requires ${quote(`${key}: ${String(value)}`)}, but the pod template ${actualLabelText}. Make them match`,
+      `The selector requires ${quoteUserValue(`${key}: ${String(value)}`)}, but the pod template ${actualLabelText}. Make them match`,
     );
   }
 };
@@ -213,7 +228,7 @@ type FieldPath = readonly (string | number)[];
 
 /** Pod template fields that must be maps or lists, but that Helm chart values often hold as strings. */
 const MAP_OR_LIST_FIELDS = [
-  ...[...OF_METADATA, ...OF_POD, ...OF_CONTAINER].filter(
+  ...[...POD_METADATA_FIELDS, ...POD_SPEC_FIELDS, ...CONTAINER_FIELDS].filter(
     (key) => !['serviceAccountName', 'terminationGracePeriodSeconds', 'image'].includes(key),
   ),
   'resources',
@@ -234,21 +249,21 @@ const LIST_FIELDS = [
 ];
 
 const reportMisplacedOrMistypedFields = (
-  fields: Fields,
+  fields: UnknownRecord,
   path: FieldPath,
   validKeys: readonly string[],
   report: ReportAtPath,
 ): void => {
-  for (const [parentPath, keys] of HOMES)
+  for (const [parentPath, keys] of POD_FIELDS_BY_PARENT)
     for (const key of keys === validKeys ? [] : keys.filter((field) => fields[field] != null))
-      report([...path, key], `${quote(key)} is not a valid field here. Indent it under \`${parentPath}\``);
+      report([...path, key], `${quoteUserValue(key)} is not a valid field here. Indent it under \`${parentPath}\``);
   // An empty map in place of a list is left to the API server, because chart values often use `{}` to mean none.
-  for (const key of LIST_FIELDS.filter((field) => isFields(fields[field]) && Object.keys(fields[field]).length > 0))
-    report([...path, key], `${quote(key)} must be a list, but is a map. Start each entry with \`- \``);
+  for (const key of LIST_FIELDS.filter((field) => isRecord(fields[field]) && Object.keys(fields[field]).length > 0))
+    report([...path, key], `${quoteUserValue(key)} must be a list, but is a map. Start each entry with \`- \``);
   for (const key of MAP_OR_LIST_FIELDS.filter((field) => typeof fields[field] === 'string'))
     report(
       [...path, key],
-      `${quote(key)} must be a map or list, but is a string. Remove the \`|\` or quotes, or use \`toYaml\` in a Helm chart`,
+      `${quoteUserValue(key)} must be a map or list, but is a string. Remove the \`|\` or quotes, or use \`toYaml\` in a Helm chart`,
     );
 };
 
@@ -256,18 +271,19 @@ const reportMisplacedOrMistypedFields = (
  * Reports misindented or stringified pod template fields, and ports without a number. The API server rejects them
  * without naming the line or the fix.
  */
-const reportPodTemplateFieldErrors = (template: Fields, report: ReportAtPath): void => {
+const reportPodTemplateFieldErrors = (template: UnknownRecord, report: ReportAtPath): void => {
   const path = ['spec', 'template'];
-  const podSpec = fieldsOf(template['spec']);
+  const podSpec = asRecord(template['spec']);
   reportMisplacedOrMistypedFields(template, path, [], report);
-  reportMisplacedOrMistypedFields(fieldsOf(template['metadata']), [...path, 'metadata'], OF_METADATA, report);
-  reportMisplacedOrMistypedFields(podSpec, [...path, 'spec'], OF_POD, report);
+  reportMisplacedOrMistypedFields(asRecord(template['metadata']), [...path, 'metadata'], POD_METADATA_FIELDS, report);
+  reportMisplacedOrMistypedFields(podSpec, [...path, 'spec'], POD_SPEC_FIELDS, report);
   for (const list of ['containers', 'initContainers'])
-    for (const [index, container] of listOf(podSpec[list]).map(fieldsOf).entries()) {
+    for (const [index, container] of asArray(podSpec[list]).map(asRecord).entries()) {
       const containerPath = [...path, 'spec', list, index];
-      reportMisplacedOrMistypedFields(container, containerPath, OF_CONTAINER, report);
-      for (const [portIndex, { containerPort }] of listOf(container['ports']).map(fieldsOf).entries()) {
-        const stringHint = typeof containerPort === 'string' ? ` (got the string ${quote(containerPort)})` : '';
+      reportMisplacedOrMistypedFields(container, containerPath, CONTAINER_FIELDS, report);
+      for (const [portIndex, { containerPort }] of asArray(container['ports']).map(asRecord).entries()) {
+        const stringHint =
+          typeof containerPort === 'string' ? ` (got the string ${quoteUserValue(containerPort)})` : '';
         if (containerPort == null || stringHint !== '')
           report(
             [...containerPath, 'ports', portIndex],

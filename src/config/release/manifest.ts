@@ -1,22 +1,22 @@
 // Reads the `manifest` input, and warns if its pod template has placeholders or a suspect image.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { repositoryOf } from '../../kube/objects/image-name.ts';
-import { writtenTemplate } from '../../kube/objects/manifest.ts';
-import { groupOf } from '../../kube/objects/objects.ts';
-import { onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
+import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
+import { getImageRepository } from '../../kube/objects/image-name.ts';
+import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
+import { getApiGroup } from '../../kube/objects/objects.ts';
+import { findOtherWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
 import type { ImageChange, Manifest, ManifestObject } from '../../rollout/model/spec.ts';
-import { someOf } from '../../util/nearest.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { imageWarning } from '../hints/image.ts';
-import { type Reading, soundOf } from '../text/fields.ts';
+import { formatNameList } from '../../util/nearest.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { findImageWarning } from '../hints/image.ts';
+import { type ConfigReader, getValidInput } from '../text/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
-import { missingFile, pathProblem, textForPath } from '../text/path.ts';
-import type { Place, Report, Warning } from '../text/tree.ts';
-import { nearest, quote, unfilled } from '../text/words.ts';
-import { type Found, readDocuments } from './manifest-documents.ts';
-import { jsonOf, templateIssues } from './manifest-template.ts';
+import { describeMissingFile, findContentInsteadOfPathProblem, findWorkspacePathProblem } from '../text/path.ts';
+import type { ReportError, RuleWarning, SourcePosition } from '../text/tree.ts';
+import { describeUnexpandedVariable, findClosestName, quoteUserValue } from '../text/words.ts';
+import { type LocatedManifestObject, parseManifestObjects } from './manifest-documents.ts';
+import { applyImagesAndCheckTemplate, copyAsJson } from './manifest-template.ts';
 
 const MAX_FOLDER_FILES = 100;
 
@@ -35,22 +35,22 @@ const describeFolderAsManifest = (
   path: string,
   yamlFiles: readonly string[],
   fallbackMessage: string,
-  { workspaceFile }: Pick<Reading, 'workspaceFile'>,
+  { workspaceFile }: Pick<ConfigReader, 'workspaceFile'>,
 ): string => {
   if (yamlFiles.some((file) => CHART_FILE.test(file)))
-    return `${quote(path)} is a Helm chart. Render it in an earlier step with \`helm template\`, using the release's name and values, and pass the output file`;
+    return `${quoteUserValue(path)} is a Helm chart. Render it in an earlier step with \`helm template\`, using the release's name and values, and pass the output file`;
   const files = yamlFiles.slice(0, MAX_FOLDER_FILES).map((file) => {
     const result = workspaceFile(file);
     return { file, text: result.kind === 'read' ? result.text : null };
   });
   const deploymentFiles = files.filter(({ text }) => /^kind: *["']?Deployment\b/m.test(text ?? ''));
   if (deploymentFiles.length > 0)
-    return `${fallbackMessage}. Found a Deployment in ${someOf(deploymentFiles.map(({ file }) => quote(file)))}`;
+    return `${fallbackMessage}. Found a Deployment in ${formatNameList(deploymentFiles.map(({ file }) => quoteUserValue(file)))}`;
   const filesWithoutDeployment = files.filter(
     ({ file, text }) => text?.includes('Deployment') === false && !KUSTOMIZATION_FILE.test(file),
   );
   return yamlFiles.length > 0 && filesWithoutDeployment.length === yamlFiles.length
-    ? `${quote(path)} is a folder, and none of its top-level YAML files contains a Deployment. Pass the file that does, and apply other kinds with \`kubectl apply\``
+    ? `${quoteUserValue(path)} is a folder, and none of its top-level YAML files contains a Deployment. Pass the file that does, and apply other kinds with \`kubectl apply\``
     : fallbackMessage;
 };
 
@@ -60,10 +60,10 @@ const MAX_SHOWN_WARNINGS = 10;
  * Lists warnings about placeholders and suspect images in a pod template. `inputImages` are skipped, because the
  * `image` input has its own warnings. Environment variable values are never shown.
  */
-const listPodTemplateWarnings = (template: Fields, inputImages: readonly string[]): readonly Warning[] => {
-  const podSpec = fieldsOf(template['spec']);
-  const containers = [...listOf(podSpec['containers']), ...listOf(podSpec['initContainers'])].map(fieldsOf);
-  const toWarnings = (rule: RuleId, messages: readonly string[]): readonly Warning[] =>
+const listPodTemplateWarnings = (template: UnknownRecord, inputImages: readonly string[]): readonly RuleWarning[] => {
+  const podSpec = asRecord(template['spec']);
+  const containers = [...asArray(podSpec['containers']), ...asArray(podSpec['initContainers'])].map(asRecord);
+  const toWarnings = (rule: RuleId, messages: readonly string[]): readonly RuleWarning[] =>
     messages.map((message) => [rule, message]);
   const images = containers.flatMap(({ image }) =>
     typeof image !== 'string' || inputImages.includes(image) ? [] : image,
@@ -71,7 +71,7 @@ const listPodTemplateWarnings = (template: Fields, inputImages: readonly string[
   return [
     ...toWarnings(
       'image-name-suspect',
-      images.flatMap((image) => imageWarning(image) ?? []),
+      images.flatMap((image) => findImageWarning(image) ?? []),
     ),
     ...toWarnings('manifest-env-placeholder', findEnvPlaceholders(containers)),
     ...toWarnings('manifest-args-placeholder', containers.flatMap(findArgumentPlaceholders)),
@@ -90,11 +90,11 @@ const ENV_PLACEHOLDER =
  * Warns about `env` values that are placeholders, because Kubernetes only expands `$(NAME)`. They are not errors,
  * because the app may expand other forms itself.
  */
-const findEnvPlaceholders = (containers: readonly Fields[]): readonly string[] => {
+const findEnvPlaceholders = (containers: readonly UnknownRecord[]): readonly string[] => {
   const names = containers
-    .flatMap((container) => listOf(container['env']).map(fieldsOf))
-    .filter(({ value }) => ENV_PLACEHOLDER.test(textOf(value) ?? ''))
-    .map(({ name }) => quote(String(name)));
+    .flatMap((container) => asArray(container['env']).map(asRecord))
+    .filter(({ value }) => ENV_PLACEHOLDER.test(asString(value) ?? ''))
+    .map(({ name }) => quoteUserValue(String(name)));
   if (names.length === 0) return [];
   return [
     `The placeholder in ${names.slice(0, MAX_SHOWN_WARNINGS).join(', ')} is not substituted, so the pods would get it literally. Substitute it in an earlier step, or read the value from a Secret`,
@@ -108,12 +108,12 @@ const findEnvPlaceholders = (containers: readonly Fields[]): readonly string[] =
  * Warns about `${NAME}` in a container's command or arguments, which Kubernetes does not expand. A command with `-c` is
  * skipped, because it probably runs a shell that does.
  */
-const findArgumentPlaceholders = (container: Fields): readonly string[] => {
-  const words = [...listOf(container['command']), ...listOf(container['args'])].map(String);
+const findArgumentPlaceholders = (container: UnknownRecord): readonly string[] => {
+  const words = [...asArray(container['command']), ...asArray(container['args'])].map(String);
   const name = /\$\{([A-Z][A-Z0-9_]{0,62})\}/.exec(words.join(' '))?.[1];
   if (name === undefined || words.some((word) => /^-[a-z]*c[a-z]*$/.test(word))) return [];
   return [
-    `Kubernetes does not expand ${quote(`\${${name}}`)} in the arguments of container ${quote(String(container['name']))}. Use ${quote(`$(${name})`)} for a container environment variable, or substitute it in an earlier step`,
+    `Kubernetes does not expand ${quoteUserValue(`\${${name}}`)} in the arguments of container ${quoteUserValue(String(container['name']))}. Use ${quoteUserValue(`$(${name})`)} for a container environment variable, or substitute it in an earlier step`,
   ];
 };
 
@@ -127,11 +127,11 @@ const SERVICE_ENV_VARIABLE = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/;
  * Warns about `$(NAME)` references to variables that are undefined or defined later. Containers with `envFrom` are
  * skipped, because it may define any variable before `env`.
  */
-const findUnresolvedEnvReferences = (container: Fields): readonly string[] => {
-  const env = listOf(container['envFrom']).length > 0 ? [] : listOf(container['env']).map(fieldsOf);
+const findUnresolvedEnvReferences = (container: UnknownRecord): readonly string[] => {
+  const env = asArray(container['envFrom']).length > 0 ? [] : asArray(container['env']).map(asRecord);
   const firstIndexByName = new Map(env.map(({ name }, index) => [name, index] as const).toReversed());
   return env.flatMap(({ name, value }, index) => {
-    const referencedNames = [...(textOf(value) ?? '').matchAll(/(?<!\$)\$\(([A-Z][A-Z0-9_]*)\)/g)].map(
+    const referencedNames = [...(asString(value) ?? '').matchAll(/(?<!\$)\$\(([A-Z][A-Z0-9_]*)\)/g)].map(
       ([, variable = '']) => variable,
     );
     const unresolvedName = referencedNames.find(
@@ -140,19 +140,19 @@ const findUnresolvedEnvReferences = (container: Fields): readonly string[] => {
     );
     if (unresolvedName === undefined) return [];
     return firstIndexByName.has(unresolvedName)
-      ? `${quote(String(name))} refers to ${quote(unresolvedName)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
-      : `${quote(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it in an earlier step`;
+      ? `${quoteUserValue(String(name))} refers to ${quoteUserValue(unresolvedName)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
+      : `${quoteUserValue(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it in an earlier step`;
   });
 };
 
 /** The Deployment to select from the manifest, and the images to set in it. */
-export interface Wanted {
+export interface ManifestTarget {
   readonly deployment: string;
   /** The target namespace, or null if it is not known until the kubeconfig is loaded. */
   readonly namespace: string | null;
   readonly images: readonly ImageChange[];
   /** The position of the `image` input, for error messages. */
-  readonly imagePlace: Place;
+  readonly imagePlace: SourcePosition;
   /**
    * True if an external controller runs the release. An Argo Rollout with its own pod template is then accepted too.
    */
@@ -163,7 +163,7 @@ export interface Wanted {
  * Reads `manifest` and selects the target Deployment. Returns null if the input is unset, or if the file or Deployment
  * could not be found, which is reported.
  */
-export const readManifest = (reader: Reading, target: Wanted | null): Manifest | null => {
+export const readManifestInput = (reader: ConfigReader, target: ManifestTarget | null): Manifest | null => {
   const file = readManifestFileObjects(reader);
   if (file === null || target === null) return null;
   const manifest = buildManifestSpec(
@@ -175,18 +175,22 @@ export const readManifest = (reader: Reading, target: Wanted | null): Manifest |
   const inputImages = target.images.map(({ image }) => image);
   for (const [rule, message] of manifest === null
     ? []
-    : listPodTemplateWarnings(writtenTemplate(manifest), inputImages))
-    reader.warn(rule, `${quote(file.path)}: ${message}`);
+    : listPodTemplateWarnings(getManifestPodTemplate(manifest), inputImages))
+    reader.warn(rule, `${quoteUserValue(file.path)}: ${message}`);
   return manifest;
 };
 
-const withoutReporting = (reader: Reading): Reading => ({ ...reader, report: () => undefined, warn: () => undefined });
+const withoutReporting = (reader: ConfigReader): ConfigReader => ({
+  ...reader,
+  report: () => undefined,
+  warn: () => undefined,
+});
 
 /**
  * If `deployment` is unset, returns the name of the only Deployment in `manifest`. It reports nothing, because
  * `readManifestInput` reports the errors.
  */
-export const onlyDeployment = (reader: Reading, images: readonly ImageChange[]): string | null => {
+export const inferDeploymentFromManifest = (reader: ConfigReader, images: readonly ImageChange[]): string | null => {
   if (reader.given('deployment') !== null || reader.unread('deployment')) return null;
   const objects = readManifestFileObjects(withoutReporting(reader))?.objects ?? [];
   const [onlyMatch, ...otherDeployments] = objects.filter(({ kind }) => kind === 'Deployment');
@@ -199,12 +203,15 @@ export const onlyDeployment = (reader: Reading, images: readonly ImageChange[]):
  * Finds a workload of another kind that runs the released image while no Deployment does. If the app is a StatefulSet,
  * the only Deployment may be its database, which must not get the app's image.
  */
-const findOtherWorkloadRunningImage = (objects: readonly Found[], images: readonly ImageChange[]): Found | null => {
-  const repositories = images.map(({ image }) => repositoryOf(image));
+const findOtherWorkloadRunningImage = (
+  objects: readonly LocatedManifestObject[],
+  images: readonly ImageChange[],
+): LocatedManifestObject | null => {
+  const repositories = images.map(({ image }) => getImageRepository(image));
   const workloadsWithImage = objects.filter(({ content }) => {
-    const pod = fieldsOf(fieldsOf(fieldsOf(content['spec'])['template'])['spec']);
-    return listOf(pod['containers']).some((container) =>
-      repositories.includes(repositoryOf(textOf(fieldsOf(container)['image']) ?? '')),
+    const pod = asRecord(asRecord(asRecord(content['spec'])['template'])['spec']);
+    return asArray(pod['containers']).some((container) =>
+      repositories.includes(getImageRepository(asString(asRecord(container)['image']) ?? '')),
     );
   });
   // Jobs are ignored, because a Job with the app's image is usually its database migration.
@@ -214,7 +221,7 @@ const findOtherWorkloadRunningImage = (objects: readonly Found[], images: readon
 };
 
 /** Explains why `deployment` cannot be inferred from `manifest`. Returns null if the manifest could not be read. */
-export const deploymentsHint = (reader: Reading, images: readonly ImageChange[]): string | null => {
+export const explainUninferableDeployment = (reader: ConfigReader, images: readonly ImageChange[]): string | null => {
   const file = readManifestFileObjects(withoutReporting(reader));
   if (file === null) return null;
   const deployments = file.objects.filter(({ kind }) => kind === 'Deployment');
@@ -222,13 +229,16 @@ export const deploymentsHint = (reader: Reading, images: readonly ImageChange[])
   const reason =
     imageOwner === null
       ? describeManifestContents(file.objects, deployments)
-      : `\`image\` belongs to ${quote(imageOwner.name)}, not to the Deployment ${quote(deployments[0]?.name ?? '')}. ${describeUnsupportedWorkload(imageOwner)}`;
-  return `. It cannot be inferred from ${quote(file.path)}. ${reason}`;
+      : `\`image\` belongs to ${quoteUserValue(imageOwner.name)}, not to the Deployment ${quoteUserValue(deployments[0]?.name ?? '')}. ${describeUnsupportedWorkload(imageOwner)}`;
+  return `. It cannot be inferred from ${quoteUserValue(file.path)}. ${reason}`;
 };
 
-const describeManifestContents = (objects: readonly Found[], deployments: readonly Found[]): string => {
+const describeManifestContents = (
+  objects: readonly LocatedManifestObject[],
+  deployments: readonly LocatedManifestObject[],
+): string => {
   const formatNames = (names: readonly string[]): string =>
-    `${names.slice(0, MAX_LISTED_NAMES).map(quote).join(', ')}${names.length > MAX_LISTED_NAMES ? ', …' : ''}`;
+    `${names.slice(0, MAX_LISTED_NAMES).map(quoteUserValue).join(', ')}${names.length > MAX_LISTED_NAMES ? ', …' : ''}`;
   if (deployments.length > 0) return `Deployments in the manifest: ${formatNames(deployments.map(({ name }) => name))}`;
   const kinds = [...new Set(objects.map(({ kind }) => kind))];
   const otherKindsText =
@@ -237,25 +247,25 @@ const describeManifestContents = (objects: readonly Found[], deployments: readon
 };
 
 const readManifestFileObjects = (
-  reader: Reading,
-): { readonly path: string; readonly objects: readonly Found[] } | null => {
-  const tree = soundOf(reader, 'manifest');
+  reader: ConfigReader,
+): { readonly path: string; readonly objects: readonly LocatedManifestObject[] } | null => {
+  const tree = getValidInput(reader, 'manifest');
   if (tree?.kind !== 'scalar') return null;
   const path = tree.text.trim();
   const pathError = path.includes('\n')
-    ? (textForPath(path, 'the manifest') ??
+    ? (findContentInsteadOfPathProblem(path, 'the manifest') ??
       '`manifest` takes one file, but several paths are listed. Combine them first with `kustomize build`, or with `cat` if each starts with `---`')
     : /[*?]/.test(path)
-      ? `\`manifest\` takes one file, but ${quote(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
+      ? `\`manifest\` takes one file, but ${quoteUserValue(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
       : // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and must not be able to read files that other steps left on the runner.
         reader.given('manifest')?.source === 'input' && reader.isOfJob(path)
         ? null
-        : pathProblem(path, 'the manifest');
+        : findWorkspacePathProblem(path, 'the manifest');
   if (pathError !== null) reader.report(tree.place, pathError);
   if (pathError !== null) return null;
   const result = reader.workspaceFile(path);
   if (result.kind !== 'read') {
-    const missingMessage = missingFile(
+    const missingMessage = describeMissingFile(
       path,
       'Check that an earlier step checks out or generates it',
       reader.workspaceFile,
@@ -268,24 +278,24 @@ const readManifestFileObjects = (
     );
     return null;
   }
-  const { objects, issues } = readDocuments(path, result.text, reader);
+  const { objects, issues } = parseManifestObjects(path, result.text, reader);
   for (const { at, message, rule } of issues) reader.report(at, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };
 
 const buildManifestSpec = (
   file: string,
-  objects: readonly Found[],
-  target: Wanted,
-  report: Report,
+  objects: readonly LocatedManifestObject[],
+  target: ManifestTarget,
+  report: ReportError,
 ): Manifest | null => {
-  const start: Place = { file, line: 1, column: 1, path: '' };
+  const start: SourcePosition = { file, line: 1, column: 1, path: '' };
   const selected = selectTargetDeployment(objects, target, start);
   if (!('content' in selected)) {
     report(selected.at, selected.message, selected.rule);
     return null;
   }
-  const { deployment, issues } = templateIssues(selected, target);
+  const { deployment, issues } = applyImagesAndCheckTemplate(selected, target);
   for (const { at, message, rule } of issues) report(at, message, rule);
   const getLineAndColumn = (...path: readonly string[]) => {
     const { line, column } = selected.at(path);
@@ -309,23 +319,23 @@ const buildManifestSpec = (
  * Detects Helm test hooks, which `helm template` prints but only `helm test` creates:
  * https://helm.sh/docs/topics/chart_tests/
  */
-const isHelmTestHook = ({ content }: Found): boolean =>
+const isHelmTestHook = ({ content }: LocatedManifestObject): boolean =>
   /^test(?:-success|-failure)?$/.test(
-    textOf(fieldsOf(fieldsOf(content['metadata'])['annotations'])['helm.sh/hook']) ?? '',
+    asString(asRecord(asRecord(content['metadata'])['annotations'])['helm.sh/hook']) ?? '',
   );
 
-const isRolloutWithOwnTemplate = ({ kind, content }: Found): boolean =>
-  kind === 'Rollout' && fieldsOf(content['spec'])['workloadRef'] == null;
+const isRolloutWithOwnTemplate = ({ kind, content }: LocatedManifestObject): boolean =>
+  kind === 'Rollout' && asRecord(content['spec'])['workloadRef'] == null;
 
-const buildDeploymentNotFoundFinding = (at: Place, message: string): ConfigFinding =>
-  findingAt('manifest-deployment-not-found', at, message);
+const buildDeploymentNotFoundFinding = (at: SourcePosition, message: string): ConfigFinding =>
+  createConfigFinding('manifest-deployment-not-found', at, message);
 
 /** Returns the manifest's target Deployment, or a finding that explains why it was not found. */
 const selectTargetDeployment = (
-  objects: readonly Found[],
-  { deployment, namespace, follows }: Wanted,
-  start: Place,
-): Found | ConfigFinding => {
+  objects: readonly LocatedManifestObject[],
+  { deployment, namespace, follows }: ManifestTarget,
+  start: SourcePosition,
+): LocatedManifestObject | ConfigFinding => {
   const deployments = objects.filter(
     (object) => object.kind === 'Deployment' || (follows === true && isRolloutWithOwnTemplate(object)),
   );
@@ -341,54 +351,54 @@ const selectTargetDeployment = (
   if (inOtherNamespace !== undefined)
     return buildDeploymentNotFoundFinding(
       inOtherNamespace.at(['metadata', 'namespace']),
-      `Deployment ${quote(deployment)} is in namespace ${quote(inOtherNamespace.namespace ?? '')}, but the release targets ${quote(namespace ?? '')}. Change one of them`,
+      `Deployment ${quoteUserValue(deployment)} is in namespace ${quoteUserValue(inOtherNamespace.namespace ?? '')}, but the release targets ${quoteUserValue(namespace ?? '')}. Change one of them`,
     );
   return explainMissingDeployment(objects, deployments, deployment, start);
 };
 
-const describeDuplicateDeployment = (first: Found, second: Found): string => {
+const describeDuplicateDeployment = (first: LocatedManifestObject, second: LocatedManifestObject): string => {
   const { line } = first.at([]);
   const advice = first.namespace === second.namespace ? 'Remove one of them' : 'Set `namespace` to choose between them';
-  return `Deployment ${quote(second.name)} is already defined on line ${line}. ${advice}`;
+  return `Deployment ${quoteUserValue(second.name)} is already defined on line ${line}. ${advice}`;
 };
 
 const explainMissingDeployment = (
-  objects: readonly Found[],
-  deployments: readonly Found[],
+  objects: readonly LocatedManifestObject[],
+  deployments: readonly LocatedManifestObject[],
   deployment: string,
-  start: Place,
+  start: SourcePosition,
 ): ConfigFinding => {
   const sameName = objects.find(
     ({ kind, name, content }) =>
-      name === deployment && isFields(fieldsOf(content['spec'])['template']) && kind !== 'Deployment',
+      name === deployment && isRecord(asRecord(content['spec'])['template']) && kind !== 'Deployment',
   );
   if (sameName !== undefined)
     return buildDeploymentNotFoundFinding(sameName.at(['kind']), describeUnsupportedWorkload(sameName));
   const names = deployments.map(({ name }) => name);
-  const closestName = nearest(deployment, names);
+  const closestName = findClosestName(deployment, names);
   const closestDeployment = deployments.find(({ name }) => name === closestName);
   if (closestDeployment !== undefined)
     return buildDeploymentNotFoundFinding(
       closestDeployment.at(['metadata', 'name']),
-      `The manifest has no Deployment ${quote(deployment)}. Did you mean ${quote(closestDeployment.name)}?`,
+      `The manifest has no Deployment ${quoteUserValue(deployment)}. Did you mean ${quoteUserValue(closestDeployment.name)}?`,
     );
   const contents = describeManifestContents(objects, deployments);
-  const isTemplate = names.some((name) => unfilled(name) !== null);
+  const isTemplate = names.some((name) => describeUnexpandedVariable(name) !== null);
   const placeholderHint = isTemplate
     ? '. A name contains an unsubstituted placeholder. Run `envsubst` on the file first'
     : '';
   return buildDeploymentNotFoundFinding(
     start,
-    `The manifest has no Deployment ${quote(deployment)}. ${contents}${placeholderHint}`,
+    `The manifest has no Deployment ${quoteUserValue(deployment)}. ${contents}${placeholderHint}`,
   );
 };
 
-const describeUnsupportedWorkload = ({ name, kind, content }: Found): string => {
-  const group = groupOf({ apiVersion: textOf(content['apiVersion']) ?? '' });
-  const workloadKind = otherWorkload(`${kind}.${group}`);
+const describeUnsupportedWorkload = ({ name, kind, content }: LocatedManifestObject): string => {
+  const group = getApiGroup({ apiVersion: asString(content['apiVersion']) ?? '' });
+  const workloadKind = findOtherWorkloadKind(`${kind}.${group}`);
   return workloadKind === null
-    ? `${quote(name)} is a ${kind}. Only Deployments support canary releases from a manifest`
-    : `${onlyDeployments(quote(name), workloadKind)}. ${workloadKind.advice}`;
+    ? `${quoteUserValue(name)} is a ${kind}. Only Deployments support canary releases from a manifest`
+    : `${formatNotDeploymentMessage(quoteUserValue(name), workloadKind)}. ${workloadKind.advice}`;
 };
 
 const MAX_LISTED_NAMES = 10;
@@ -408,8 +418,8 @@ const COMPARED_FIELDS_BY_KIND: Readonly<Record<string, readonly string[]>> = {
   'gateway.networking.k8s.io/v1 HTTPRoute': ['spec'],
 };
 
-const toSavedManifestObject = ({ content, kind, name, namespace, at }: Found): ManifestObject => {
-  const apiVersion = textOf(content['apiVersion']) ?? '';
+const toSavedManifestObject = ({ content, kind, name, namespace, at }: LocatedManifestObject): ManifestObject => {
+  const apiVersion = asString(content['apiVersion']) ?? '';
   const members = COMPARED_FIELDS_BY_KIND[`${apiVersion} ${kind}`];
   const presentMembers = members?.filter((member) => content[member] != null);
   return {
@@ -421,6 +431,6 @@ const toSavedManifestObject = ({ content, kind, name, namespace, at }: Found): M
     content:
       presentMembers === undefined
         ? null
-        : Object.fromEntries(presentMembers.map((member) => [member, jsonOf(content[member])])),
+        : Object.fromEntries(presentMembers.map((member) => [member, copyAsJson(content[member])])),
   };
 };

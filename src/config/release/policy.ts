@@ -1,51 +1,65 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
-import type { RolloutPolicy, Spec, Step, Until } from '../../rollout/model/spec.ts';
+import type { RolloutPolicy, Spec, StepSpec, Until } from '../../rollout/model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
-import { formatDuration, HOUR, SECOND } from '../text/durations.ts';
-import { choiceOf, durationOf, flagOf, type Reading, soundOf } from '../text/fields.ts';
-import { type Part, type Place, piecesOf, type Report, type Tree } from '../text/tree.ts';
-import { listed, nearest, quote } from '../text/words.ts';
-import { formatPercent, parseWeight } from './steps.ts';
+import { formatDurationInput, MS_PER_HOUR, MS_PER_SECOND } from '../text/durations.ts';
+import {
+  type ConfigReader,
+  getValidInput,
+  readChoiceInput,
+  readDurationInput,
+  readFlagDefaultingToTrue,
+} from '../text/fields.ts';
+import {
+  type ReportError,
+  type SourcePosition,
+  splitOnCommasAndLines,
+  type TextPart,
+  type Tree,
+} from '../text/tree.ts';
+import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
+import { formatWeightInput, parseWeightInput } from './steps.ts';
 
-const MAX_HOLD_MS: Ms = 24 * HOUR;
+const MAX_HOLD_MS: Ms = 24 * MS_PER_HOUR;
 
 /** Parses the inputs for approvals, pauses, cancellation and recovery. */
-export const readRolloutPolicy = (reader: Reading): RolloutPolicy => {
-  const until = soundOf(reader, 'until');
-  const approvers = soundOf(reader, 'approvers');
+export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {
+  const until = getValidInput(reader, 'until');
+  const approvers = getValidInput(reader, 'approvers');
   return {
     until: until === null ? null : readUntilInput(until, reader.report),
-    holdMs: durationOf(reader, 'hold', HOUR, SECOND, MAX_HOLD_MS),
-    onCancel: choiceOf(reader, 'on-cancel', ['rollback', 'keep'], 'rollback'),
-    ...(choiceOf(reader, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && { onFailure: 'hold' as const }),
+    holdMs: readDurationInput(reader, 'hold', MS_PER_HOUR, MS_PER_SECOND, MAX_HOLD_MS),
+    onCancel: readChoiceInput(reader, 'on-cancel', ['rollback', 'keep'], 'rollback'),
+    ...(readChoiceInput(reader, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && {
+      onFailure: 'hold' as const,
+    }),
     approval: {
       approvers: approvers === null ? [] : readApproverUsernames(approvers, reader.report),
-      selfApproval: flagOf(reader, 'self-approval'),
-      timeoutMs: durationOf(reader, 'approval-timeout', HOUR, SECOND),
+      selfApproval: readFlagDefaultingToTrue(reader, 'self-approval'),
+      timeoutMs: readDurationInput(reader, 'approval-timeout', MS_PER_HOUR, MS_PER_SECOND),
     },
   };
 };
 
 /** Reads `lock-wait` and `on-expired`, which decide how to handle another rollout of the same Deployment. */
-export const readOthers = (reader: Reading): Pick<Spec, 'lockWaitMs' | 'onExpired'> => ({
-  lockWaitMs: durationOf(reader, 'lock-wait', 0, 0),
-  onExpired: choiceOf(reader, 'on-expired', ['resume', 'rollback'], 'resume'),
+export const readLockInputs = (reader: ConfigReader): Pick<Spec, 'lockWaitMs' | 'onExpired'> => ({
+  lockWaitMs: readDurationInput(reader, 'lock-wait', 0, 0),
+  onExpired: readChoiceInput(reader, 'on-expired', ['resume', 'rollback'], 'resume'),
 });
 
 /**
  * Warns if `approval-timeout` is not shorter than `timeout`, because the rollout would time out first and report a
  * misleading reason.
  */
-export const warnOfLateApproval = (
-  steps: readonly Step[],
+export const warnOfApprovalExceedingTimeout = (
+  steps: readonly StepSpec[],
   approvalMs: Ms,
   timeoutMs: Ms,
-  warn: Reading['warn'],
+  warn: ConfigReader['warn'],
 ): void => {
   if (!steps.some(({ approval }) => approval) || approvalMs < timeoutMs) return;
   warn(
     'approval-exceeds-timeout',
-    `\`approval-timeout\` is \`${formatDuration(approvalMs)}\`, but \`timeout\` ends the rollout earlier, after \`${formatDuration(timeoutMs)}\``,
+    `\`approval-timeout\` is \`${formatDurationInput(approvalMs)}\`, but \`timeout\` ends the rollout earlier, after \`${formatDurationInput(timeoutMs)}\``,
   );
 };
 
@@ -58,14 +72,14 @@ const findUsernameProblem = (rawText: string, login: string): string | null => {
   if (GITHUB_USERNAME.test(login)) return null;
   if (login === '')
     return rawText === '' ? 'A username is missing between two commas' : 'A username is missing after `@`';
-  if (login.includes('/')) return `${quote(rawText)} is a team. List its members' usernames instead`;
-  if (login.endsWith('[bot]')) return `${quote(rawText)} is a GitHub App. Only users can approve`;
+  if (login.includes('/')) return `${quoteUserValue(rawText)} is a team. List its members' usernames instead`;
+  if (login.endsWith('[bot]')) return `${quoteUserValue(rawText)} is a GitHub App. Only users can approve`;
   if (/^[a-z0-9_-]+(?:\s+@?[a-z0-9_-]+)+$/.test(login))
-    return `${quote(rawText)} contains spaces. Separate usernames with commas or newlines`;
-  return `${quote(rawText)} is not a GitHub username. Use the form \`octocat\``;
+    return `${quoteUserValue(rawText)} contains spaces. Separate usernames with commas or newlines`;
+  return `${quoteUserValue(rawText)} is not a GitHub username. Use the form \`octocat\``;
 };
 
-const readApproverUsername = (part: Part, report: Report): string | null => {
+const readApproverUsername = (part: TextPart, report: ReportError): string | null => {
   const login = part.text.replace(/^@/, '').toLowerCase();
   const error = findUsernameProblem(part.text, login);
   if (error !== null) report(part.place, error);
@@ -73,8 +87,8 @@ const readApproverUsername = (part: Part, report: Report): string | null => {
 };
 
 /** Reads `approvers` as unique lowercase usernames. Invalid names are reported and omitted. */
-const readApproverUsernames = (tree: Tree, report: Report): readonly string[] => {
-  const parts = piecesOf(tree);
+const readApproverUsernames = (tree: Tree, report: ReportError): readonly string[] => {
+  const parts = splitOnCommasAndLines(tree);
   if (parts.length === 0)
     report(tree.place, '`approvers` is empty. Remove it to let anyone who may send commands approve');
   const logins = parts.flatMap((part) => readApproverUsername(part, report) ?? []);
@@ -84,11 +98,11 @@ const readApproverUsernames = (tree: Tree, report: Report): readonly string[] =>
 const PROMOTION = 'promotion';
 
 /** Parses `until`, which is a weight or `promotion`. Reports an invalid value, and returns null for it. */
-const readUntilInput = (tree: Tree, report: Report): Until | null => {
+const readUntilInput = (tree: Tree, report: ReportError): Until | null => {
   if (tree.kind !== 'scalar') return null;
   const text = tree.text.trim();
   if (text === PROMOTION) return { kind: 'promotion' };
-  const weight = parseWeight(text);
+  const weight = parseWeightInput(text);
   if (weight.ok) return { kind: 'weight', weight: weight.value };
   const isWord = !/^[-\d]/.test(text);
   report(tree.place, isWord ? describeInvalidUntil(text) : weight.problem);
@@ -96,24 +110,24 @@ const readUntilInput = (tree: Tree, report: Report): Until | null => {
 };
 
 const describeInvalidUntil = (text: string): string => {
-  const hint = nearest(text, [PROMOTION]) === null ? '' : '. Did you mean `promotion`?';
+  const hint = findClosestName(text, [PROMOTION]) === null ? '' : '. Did you mean `promotion`?';
   return text === ''
     ? '`until` is empty. Use one of the weights, or `promotion`'
-    : `${quote(text)} is neither a weight nor \`promotion\`${hint}`;
+    : `${quoteUserValue(text)} is neither a weight nor \`promotion\`${hint}`;
 };
 
 /** Reports an `until` weight that no step has, because the rollout would never pause there. */
-export const reportUnreachable = (
+export const reportUnreachableUntilWeight = (
   until: Until,
-  steps: readonly Step[],
-  target: { readonly place: Place; readonly report: Report },
+  steps: readonly StepSpec[],
+  target: { readonly place: SourcePosition; readonly report: ReportError },
 ): void => {
   const weights = steps.map(({ weight }) => weight);
-  const validWeights = listed(weights.map(formatPercent));
+  const validWeights = formatBacktickList(weights.map(formatWeightInput));
   if (until.kind === 'promotion' || weights.includes(until.weight)) return;
   target.report(
     target.place,
-    `No step has weight \`${formatPercent(until.weight)}\`. Did you mean \`${formatPercent(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, or \`promotion\``,
+    `No step has weight \`${formatWeightInput(until.weight)}\`. Did you mean \`${formatWeightInput(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, or \`promotion\``,
   );
 };
 

@@ -2,15 +2,15 @@ import { CROSS_NAMESPACE_GROUPS } from '../../kube/objects/cross-namespace.ts';
 import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
 import type { RouteChoice } from '../../rollout/model/spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { nameProblem } from '../text/names.ts';
-import { type Part, piecesOf, type Report, type Tree } from '../text/tree.ts';
-import { listed, nearest, quote } from '../text/words.ts';
+import { findObjectNameProblem } from '../text/names.ts';
+import { type ReportError, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
+import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
 
 /** The route kinds, presets and metrics providers that the adapters support, as needed to validate the inputs. */
-export interface Catalogue {
+export interface AdapterCatalog {
   readonly routeKinds: readonly RouteKind[];
   /** Unsupported values that users write in `route`, each with advice that names the alternative. */
-  readonly wordsInstead: readonly WordInstead[];
+  readonly wordsInstead: readonly UnsupportedRouteAdvice[];
   /** The values of `preset`, other than `auto`. */
   readonly presets: readonly string[];
   /** The metrics providers that the `store` input accepts. If this is unset, it accepts none. */
@@ -32,7 +32,7 @@ export interface RouteKind {
   readonly router: string;
 }
 
-export interface WordInstead {
+export interface UnsupportedRouteAdvice {
   readonly words: readonly string[];
   /** The advice as a sentence fragment without a full stop, to be embedded in the error message. */
   readonly advice: string;
@@ -52,7 +52,7 @@ const KIND_SHORT_NAMES: Readonly<Record<string, string>> = { ing: 'ingress', vs:
  * Finds the route kinds that match a router's alias, or a name in kubectl's format, such as
  * `virtualservice.networking.istio.io` or `virtualservice.v1.networking.istio.io`.
  */
-const findRouteKindsByName = (rawKind: string, { routeKinds }: Catalogue): readonly RouteKind[] => {
+const findRouteKindsByName = (rawKind: string, { routeKinds }: AdapterCatalog): readonly RouteKind[] => {
   const word = KIND_SHORT_NAMES[rawKind] ?? rawKind.replace(/^([a-z]+)\.v\d+(?:(?:alpha|beta)\d+)?\./, '$1.');
   const aliasMatches = routeKinds.filter(({ aliases }) => aliases.includes(word));
   if (aliasMatches.length > 0) return aliasMatches;
@@ -69,16 +69,16 @@ const parseReplicasOrSelectorRoute = (word: string | undefined): (typeof NAMELES
 
 const getPrimaryKindAlias = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
 
-const resemblesRouteKind = (word: string, { routeKinds, wordsInstead }: Catalogue): boolean =>
+const resemblesRouteKind = (word: string, { routeKinds, wordsInstead }: AdapterCatalog): boolean =>
   wordsInstead.some(({ words }) => words.includes(word)) ||
-  nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]) !== null ||
+  findClosestName(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]) !== null ||
   findRouteKindsByName(word, { routeKinds, wordsInstead, presets: [] }).length > 0;
 
-const describeUnknownRouteKind = (word: string, { routeKinds }: Catalogue): string => {
+const describeUnknownRouteKind = (word: string, { routeKinds }: AdapterCatalog): string => {
   const words = [...routeKinds.map(getPrimaryKindAlias), ...NAMELESS_ROUTERS];
-  const closestKind = nearest(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]);
+  const closestKind = findClosestName(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]);
   const hint = closestKind === null ? '. Valid values:' : `. Did you mean \`${closestKind}\`? Valid values:`;
-  return `Unknown route kind ${quote(word)}${hint} ${listed(words)}`;
+  return `Unknown route kind ${quoteUserValue(word)}${hint} ${formatBacktickList(words)}`;
 };
 
 /**
@@ -88,18 +88,22 @@ const describeAmbiguousRouteKind = (word: string, name: string | undefined, kind
   const words = kinds.map((kind) =>
     name === undefined ? getPrimaryKindAlias(kind) : `${getPrimaryKindAlias(kind)}/${name}`,
   );
-  return `${quote(word)} is ambiguous. Use the name of its controller, one of ${words.map(quote).join(', ')}`;
+  return `${quoteUserValue(word)} is ambiguous. Use the name of its controller, one of ${words.map(quoteUserValue).join(', ')}`;
 };
 
 /** Resolves the kind part of a `route` entry, or returns an error message. */
-const resolveRouteKind = (word: string, name: string | undefined, catalog: Catalogue): Result<RouteKind, string> => {
+const resolveRouteKind = (
+  word: string,
+  name: string | undefined,
+  catalog: AdapterCatalog,
+): Result<RouteKind, string> => {
   const unsupportedRoute = catalog.wordsInstead.find(({ words }) => words.includes(word));
   const kinds = findRouteKindsByName(word, catalog);
   const [kind, ...otherKinds] = kinds;
   // A Kubernetes kind takes precedence over a router's alias, so `service` means the core Service and not Knative's.
   const isExplicitKind = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
   if (unsupportedRoute !== undefined && !isExplicitKind)
-    return problem(`${quote(word)} is not a supported route: ${unsupportedRoute.advice}`);
+    return problem(`${quoteUserValue(word)} is not a supported route: ${unsupportedRoute.advice}`);
   if (kind === undefined) return problem(describeUnknownRouteKind(word, catalog));
   if (otherKinds.length === 0) return ok(kind);
   // If several routers use this kind, the router is determined later from the class of the object in the cluster.
@@ -110,51 +114,51 @@ const resolveRouteKind = (word: string, name: string | undefined, catalog: Catal
 };
 
 /** Rewrites kubectl's `httproute web` and the YAML style `httproute: web` as `httproute/web`. */
-const normaliseKindNameSeparator = (text: string, catalog: Catalogue): string => {
+const normaliseKindNameSeparator = (text: string, catalog: AdapterCatalog): string => {
   const [, kind = '', name = ''] = /^([\w.]+)(?::\s*|\s+)([^\s:/]+)$/.exec(text) ?? [];
   return findRouteKindsByName(kind.toLowerCase(), catalog).length > 0 ? `${kind}/${name}` : text;
 };
 
 /** Builds the error for a `route` that names only a kind or a router, and shows the expected `KIND/NAME` form. */
-const describeMissingRouteName = (word: string, { routeKinds }: Catalogue): string => {
+const describeMissingRouteName = (word: string, { routeKinds }: AdapterCatalog): string => {
   const routerKinds = routeKinds.filter(({ router }) => router === word);
   const forms = (routerKinds.length > 0 ? routerKinds : routeKinds.filter(({ aliases }) => aliases.includes(word))).map(
     (kind) => `${getPrimaryKindAlias(kind)}/NAME`,
   );
   const explanation =
     routerKinds.length > 0 ? 'names a router, but not the object that splits traffic' : "is missing the object's name";
-  return `${quote(word)} ${explanation}. Use ${listed(forms)}, or remove \`route\` to discover it from the Service`;
+  return `${quoteUserValue(word)} ${explanation}. Use ${formatBacktickList(forms)}, or remove \`route\` to discover it from the Service`;
 };
 
 /** Reads a route in another namespace, written as `KIND/NAMESPACE/NAME`. */
 const readCrossNamespaceRoute = (
-  part: Part,
+  part: TextPart,
   kind: Result<RouteKind, string>,
   path: readonly string[],
-  report: Report,
+  report: ReportError,
 ): ParsedRoute | null => {
   const [namespace = '', name = '', ...extraSegments] = path;
   const error =
     extraSegments.length > 0
-      ? `Invalid route ${quote(part.text)}. Use \`KIND/NAME\` or \`KIND/NAMESPACE/NAME\``
+      ? `Invalid route ${quoteUserValue(part.text)}. Use \`KIND/NAME\` or \`KIND/NAMESPACE/NAME\``
       : !kind.ok
         ? kind.problem
         : CROSS_NAMESPACE_GROUPS.includes(kind.value.group)
-          ? (nameProblem(namespace, 'label') ?? nameProblem(name, 'subdomain'))
-          : `Invalid route ${quote(part.text)}. Use \`KIND/NAME\`. Only Gateway API routes and Istio VirtualServices can be in another namespace than the Deployment`;
+          ? (findObjectNameProblem(namespace, 'label') ?? findObjectNameProblem(name, 'subdomain'))
+          : `Invalid route ${quoteUserValue(part.text)}. Use \`KIND/NAME\`. Only Gateway API routes and Istio VirtualServices can be in another namespace than the Deployment`;
   if (error !== null) report(part.place, error);
   return error !== null || !kind.ok
     ? null
     : { kind: getPrimaryKindAlias(kind.value), name, namespace, router: kind.value.router };
 };
 
-const readRouteEntry = (part: Part, catalog: Catalogue, report: Report): ParsedRoute | null => {
+const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportError): ParsedRoute | null => {
   const [kindText = '', name, ...extraSegments] = normaliseKindNameSeparator(part.text, catalog)
     .split('/')
     .map((piece) => piece.trim());
   const word = kindText.toLowerCase();
   if (parseReplicasOrSelectorRoute(word) !== undefined) {
-    report(part.place, `${quote(word)} takes no name and cannot be combined with other routes`);
+    report(part.place, `${quoteUserValue(word)} takes no name and cannot be combined with other routes`);
     return null;
   }
   const kind = resolveRouteKind(word, name, catalog);
@@ -165,18 +169,19 @@ const readRouteEntry = (part: Part, catalog: Catalogue, report: Report): ParsedR
   }
   if (name === undefined) {
     // A word that does not resemble any route kind is assumed to be the route's name.
-    const isName = !kind.ok && nameProblem(part.text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
+    const isName =
+      !kind.ok && findObjectNameProblem(part.text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
     const explanation = isName
-      ? `${quote(part.text)} is missing the kind before the name`
+      ? `${quoteUserValue(part.text)} is missing the kind before the name`
       : kind.ok
         ? ''
         : kind.problem;
-    const example = quote(`httproute/${isName ? part.text : 'checkout'}`);
+    const example = quoteUserValue(`httproute/${isName ? part.text : 'checkout'}`);
     report(part.place, `${explanation}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``);
     return null;
   }
   if (extraSegments.length > 0) return readCrossNamespaceRoute(part, kind, [name, ...extraSegments], report);
-  const nameError = nameProblem(name, 'subdomain');
+  const nameError = findObjectNameProblem(name, 'subdomain');
   if (!kind.ok) report(part.place, kind.problem);
   if (nameError !== null) report(part.place, nameError);
   return !kind.ok || nameError !== null
@@ -188,8 +193,8 @@ const readRouteEntry = (part: Part, catalog: Catalogue, report: Report): ParsedR
  * Parses the `route` input, which is `replicas`, `selector`, or a list of `KIND/NAME` that all use the same router.
  * Reports every error, and returns null if there is any.
  */
-export const readRoute = (tree: Tree, catalog: Catalogue, report: Report): RouteChoice | null => {
-  const parts = piecesOf(tree);
+export const readRouteChoice = (tree: Tree, catalog: AdapterCatalog, report: ReportError): RouteChoice | null => {
+  const parts = splitOnCommasAndLines(tree);
   const kind = parts.length === 1 ? parseReplicasOrSelectorRoute(parts[0]?.text.toLowerCase()) : undefined;
   if (kind !== undefined) return { kind };
   if (parts.length === 0) {
@@ -205,11 +210,11 @@ export const readRoute = (tree: Tree, catalog: Catalogue, report: Report): Route
       (other) => other.kind === route.kind && other.name === route.name && other.namespace === route.namespace,
     );
     const usesOtherRouter = firstRoute !== undefined && firstRoute.router !== route.router;
-    if (isDuplicate) report(part.place, `Route ${quote(part.text)} is listed twice`);
+    if (isDuplicate) report(part.place, `Route ${quoteUserValue(part.text)} is listed twice`);
     else if (usesOtherRouter)
       report(
         part.place,
-        `${quote(part.text)} uses \`${route.router}\`, but an earlier route uses \`${firstRoute.router}\`. All routes in a rollout must use the same router`,
+        `${quoteUserValue(part.text)} uses \`${route.router}\`, but an earlier route uses \`${firstRoute.router}\`. All routes in a rollout must use the same router`,
       );
     else routes.push(route);
   }

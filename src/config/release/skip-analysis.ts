@@ -1,8 +1,8 @@
 // Implements `skip-analysis`, which shifts traffic to the new version in one step as soon as its pods are ready.
-import type { Step } from '../../rollout/model/spec.ts';
+import type { StepSpec } from '../../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
-import { SECOND } from '../text/durations.ts';
-import { choiceOf, type Reading, textOf } from '../text/fields.ts';
+import { MS_PER_SECOND } from '../text/durations.ts';
+import { type ConfigReader, readChoiceInput, readTextInput } from '../text/fields.ts';
 
 /**
  * With `skip-analysis`, these inputs are ignored and not rejected, so that one workflow or config file serves both
@@ -14,19 +14,19 @@ const SKIPPED_INPUTS: readonly string[] = [
   ...['checks', 'load', 'mirror', 'preview', 'match', 'match-for', 'sticky'],
 ];
 
-const isIgnoredBySkipAnalysis = (reader: Reading, name: string): boolean =>
+const isIgnoredBySkipAnalysis = (reader: ConfigReader, name: string): boolean =>
   SKIPPED_INPUTS.some(
     (skippedName) =>
       name === skippedName ||
       (['prometheus', 'store', 'load'].includes(skippedName) && name.startsWith(`${skippedName}-`)),
   ) ||
-  (name === 'until' && textOf(reader, name) !== 'promotion');
+  (name === 'until' && readTextInput(reader, name) !== 'promotion');
 
-export const skipsAnalysis = (reader: Reading): boolean =>
-  choiceOf(reader, 'skip-analysis', ['true', 'false'], 'false') === 'true';
+export const readSkipAnalysisInput = (reader: ConfigReader): boolean =>
+  readChoiceInput(reader, 'skip-analysis', ['true', 'false'], 'false') === 'true';
 
 /** Returns a config reader that treats the inputs for steps and analysis as unset. */
-export const withoutAnalysis = (reader: Reading): Reading => ({
+export const withoutAnalysisInputs = (reader: ConfigReader): ConfigReader => ({
   ...reader,
   given: (name) => (isIgnoredBySkipAnalysis(reader, name) ? null : reader.given(name)),
   warn: (rule, message) => (rule === 'metrics-not-configured' ? undefined : reader.warn(rule, message)),
@@ -36,8 +36,8 @@ export const withoutAnalysis = (reader: Reading): Reading => ({
  * Builds the only step for `skip-analysis`. Its weight is 100%, or 50% if stable is updated in place, because stable
  * then serves traffic during its own rolling update.
  */
-export const onlyStep = (isInPlace: boolean): Step => ({
+export const buildSkipAnalysisStep = (isInPlace: boolean): StepSpec => ({
   weight: isInPlace ? ALL_TRAFFIC / 2 : ALL_TRAFFIC,
-  intervalMs: SECOND,
+  intervalMs: MS_PER_SECOND,
   approval: false,
 });

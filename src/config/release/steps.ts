@@ -1,33 +1,43 @@
-import type { RouteChoice, Spec, Step } from '../../rollout/model/spec.ts';
+import type { RouteChoice, Spec, StepSpec } from '../../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
-import { reportKeys } from '../metrics/metrics.ts';
-import { formatDuration, parseDuration, SECOND } from '../text/durations.ts';
-import { choiceOf, durationOf, type Given, type Reading } from '../text/fields.ts';
-import { entryOf, type MapTree, type Part, type Place, piecesOf, type Report } from '../text/tree.ts';
-import { quote } from '../text/words.ts';
-import { withCohortStep } from './cohort.ts';
+import { reportUnknownKeys } from '../metrics/metrics.ts';
+import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
+import { type ConfigReader, type InputValue, readChoiceInput, readDurationInput } from '../text/fields.ts';
+import {
+  findMapEntry,
+  type MapTree,
+  type ReportError,
+  type SourcePosition,
+  splitOnCommasAndLines,
+  type TextPart,
+} from '../text/tree.ts';
+import { quoteUserValue } from '../text/words.ts';
+import { withZeroWeightMatchStep } from './cohort.ts';
 
 const WEIGHT_SYNTAX = /^(\d{1,6})(?:\.(\d+))?\s*%?$/;
 const WEIGHTS_WITHOUT_COMMAS = /^[\d.]+%?(?:(?: +|\s*(?:;|->|→)\s*)[\d.]+%?)+$/;
 
 /** Formats a weight in basis points as users write it in the inputs, such as `5` or `12.5`. */
-export const formatPercent = (weight: BasisPoints): string => String(weight / 100);
+export const formatWeightInput = (weight: BasisPoints): string => String(weight / 100);
 
 /**
  * Parses a weight from 0 to 100 with at most one decimal and an optional `%`. Weight 0 is allowed for a step in which
  * only testers reach the canary.
  */
-export const parseWeight = (text: string): Result<BasisPoints, string> => {
+export const parseWeightInput = (text: string): Result<BasisPoints, string> => {
   if (text === '') return problem('A weight is missing between two commas');
   const match = WEIGHT_SYNTAX.exec(text);
-  if (/^-\d/.test(text)) return problem(`Weight ${quote(text)} must be above 0 and at most 100`);
-  if (match === null) return problem(`Invalid weight ${quote(text)}. Use percentages such as \`5, 10, 20, 50, 80\``);
+  if (/^-\d/.test(text)) return problem(`Weight ${quoteUserValue(text)} must be above 0 and at most 100`);
+  if (match === null)
+    return problem(`Invalid weight ${quoteUserValue(text)}. Use percentages such as \`5, 10, 20, 50, 80\``);
   const decimals = (match[2] ?? '').replace(/0+$/, '');
   const weight = Math.round(Number.parseFloat(text) * 100);
   if (decimals.length > 1)
-    return problem(`Weight ${quote(text)} has more than one decimal place${suggestPercentageForRatio(weight)}`);
-  if (weight > ALL_TRAFFIC) return problem(`Weight ${quote(text)} must be above 0 and at most 100`);
+    return problem(
+      `Weight ${quoteUserValue(text)} has more than one decimal place${suggestPercentageForRatio(weight)}`,
+    );
+  if (weight > ALL_TRAFFIC) return problem(`Weight ${quoteUserValue(text)} must be above 0 and at most 100`);
   return ok(weight);
 };
 
@@ -39,16 +49,16 @@ const suggestPercentageForRatio = (weight: BasisPoints): string =>
 const findWeightOrderProblem = (weights: readonly BasisPoints[]): string | null => {
   const isIncreasing = weights.every((weight, index) => weight > (weights[index - 1] ?? -1));
   if (isIncreasing) return null;
-  const weightsText = weights.map(formatPercent).join(', ');
+  const weightsText = weights.map(formatWeightInput).join(', ');
   const sorted = [...new Set(weights)].sort((a, b) => a - b);
-  return `Weights must increase, but are ${quote(weightsText)}. Did you mean ${quote(sorted.map(formatPercent).join(', '))}?`;
+  return `Weights must increase, but are ${quoteUserValue(weightsText)}. Did you mean ${quoteUserValue(sorted.map(formatWeightInput).join(', '))}?`;
 };
 
 /**
  * Splits weights that are separated by spaces, semicolons or arrows, such as `5 20 50`. This only applies if the list
  * has no commas.
  */
-const splitWeightsWithoutCommas = (parts: readonly Part[]): readonly Part[] => {
+const splitWeightsWithoutCommas = (parts: readonly TextPart[]): readonly TextPart[] => {
   const [firstPart, ...otherParts] = parts;
   if (firstPart === undefined || otherParts.length > 0 || !WEIGHTS_WITHOUT_COMMAS.test(firstPart.text)) return parts;
   return firstPart.text.split(/\s*(?:;|->|→)\s*| +/).map((text) => ({ text, place: firstPart.place }));
@@ -56,9 +66,9 @@ const splitWeightsWithoutCommas = (parts: readonly Part[]): readonly Part[] => {
 
 /** Parses a list of weights. Reports every error, and returns null if there is any. */
 const readWeightList = (
-  rawParts: readonly Part[],
-  place: Part['place'],
-  report: Report,
+  rawParts: readonly TextPart[],
+  place: TextPart['place'],
+  report: ReportError,
 ): readonly BasisPoints[] | null => {
   const parts = splitWeightsWithoutCommas(rawParts);
   if (parts.length === 0) {
@@ -67,7 +77,7 @@ const readWeightList = (
   }
   const weights: BasisPoints[] = [];
   for (const part of parts) {
-    const weight = parseWeight(part.text);
+    const weight = parseWeightInput(part.text);
     if (weight.ok) weights.push(weight.value);
     else report(part.place, weight.problem);
   }
@@ -76,8 +86,8 @@ const readWeightList = (
   return orderError === null && weights.length === parts.length ? weights : null;
 };
 
-const DEFAULT_INTERVAL_MS = 60 * SECOND;
-const SHORT_INTERVAL_MS = 10 * SECOND;
+const DEFAULT_INTERVAL_MS = 60 * MS_PER_SECOND;
+const SHORT_INTERVAL_MS = 10 * MS_PER_SECOND;
 const DEFAULT_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000];
 /** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
 const DEFAULT_REPLICAS_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000];
@@ -87,7 +97,7 @@ const MAX_STEPS = 100;
  * Blue-green starts with a 5% step by default, because at 100% there is no stable traffic to compare the canary with.
  */
 const DEFAULT_BLUE_GREEN_WEIGHTS: readonly BasisPoints[] = [500];
-const DEFAULT_KEEP_STABLE_MS = 600 * SECOND;
+const DEFAULT_KEEP_STABLE_MS = 600 * MS_PER_SECOND;
 
 type SplitBy = 'router' | 'replicas' | 'selector';
 
@@ -95,13 +105,13 @@ type SplitBy = 'router' | 'replicas' | 'selector';
  * Reads the rollout's steps from `steps`, or from `weights` and `interval`. Reports every error, and returns null if
  * the steps cannot be parsed.
  */
-export const readSteps = (reader: Reading, splitBy: SplitBy): readonly Step[] | null => {
+export const readRolloutSteps = (reader: ConfigReader, splitBy: SplitBy): readonly StepSpec[] | null => {
   const stepsInput = reader.given('steps');
   const configuredSteps =
     stepsInput === null ? buildStepsFromWeights(reader, splitBy) : readStepsInput(stepsInput, reader);
   if (stepsInput !== null) reportInputsConflictingWithSteps(reader, stepsInput);
   if (configuredSteps === null) return null;
-  const steps = withCohortStep(configuredSteps, reader);
+  const steps = withZeroWeightMatchStep(configuredSteps, reader);
   const place = getStepsPosition(reader);
   if (steps.length > MAX_STEPS) reader.report(place, `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
   if (splitBy === 'replicas' && steps.some((step) => step.weight >= ALL_TRAFFIC)) {
@@ -118,13 +128,13 @@ export const readSteps = (reader: Reading, splitBy: SplitBy): readonly Step[] | 
 };
 
 /** `route: selector` only supports the weights 0 and 100, because a Service selects either stable or the canary. */
-const reportPartialWeightsWithSelector = (steps: readonly Step[], reader: Reading): void => {
-  const weights = steps.map(({ weight }) => formatPercent(weight)).join(', ');
+const reportPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: ConfigReader): void => {
+  const weights = steps.map(({ weight }) => formatWeightInput(weight)).join(', ');
   if (weights === '0, 100') return;
   const advice = reader.given('steps') === null ? 'Remove `weights`' : 'Use one step for each';
   reader.report(
     getStepsPosition(reader),
-    `\`route: selector\` switches all traffic at once, so the weights must be \`0, 100\`, not ${quote(weights)}. ${advice}`,
+    `\`route: selector\` switches all traffic at once, so the weights must be \`0, 100\`, not ${quoteUserValue(weights)}. ${advice}`,
   );
 };
 
@@ -132,10 +142,10 @@ const reportPartialWeightsWithSelector = (steps: readonly Step[], reader: Readin
  * Decides whether a blue-green rollout may switch the Service selector if no route is found. Custom weights, `match`,
  * `preview` and `mirror` rule that out, because they need a router.
  */
-export const readSelectorFallback = (
-  reader: Reading,
+export const resolveSelectorSwitchFallback = (
+  reader: ConfigReader,
   route: RouteChoice | null,
-  steps: readonly Step[] | null,
+  steps: readonly StepSpec[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
   const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.given(name) !== null);
   // With default weights, a last weight of 100 means that the strategy is blue-green.
@@ -146,7 +156,7 @@ export const readSelectorFallback = (
  * At weight 0, only `preview` or `match` requests reach the canary. Reports a step at weight 0 without either input, or
  * without later steps.
  */
-const reportUselessZeroWeight = ([first, ...laterSteps]: readonly Step[], reader: Reading): void => {
+const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
   if (first?.weight !== 0) return;
   const place = getStepsPosition(reader);
   if (laterSteps.length === 0)
@@ -159,7 +169,7 @@ const reportUselessZeroWeight = ([first, ...laterSteps]: readonly Step[], reader
 };
 
 /** Returns the position at which to report errors about the steps as a whole. */
-const getStepsPosition = (reader: Reading): Place =>
+const getStepsPosition = (reader: ConfigReader): SourcePosition =>
   (reader.given('steps') ?? reader.given('weights') ?? reader.given('interval'))?.tree.place ?? {
     file: 'weights',
     line: null,
@@ -167,7 +177,7 @@ const getStepsPosition = (reader: Reading): Place =>
     path: '',
   };
 
-const reportInputsConflictingWithSteps = (reader: Reading, stepsInput: Given): void => {
+const reportInputsConflictingWithSteps = (reader: ConfigReader, stepsInput: InputValue): void => {
   for (const name of ['weights', 'interval', 'strategy', 'keep-stable']) {
     const conflictingInput = reader.given(name);
     if (conflictingInput !== null)
@@ -179,35 +189,36 @@ const reportInputsConflictingWithSteps = (reader: Reading, stepsInput: Given): v
 };
 
 /** Warns about weights such as `0.1, 0.5, 1`, which may be meant as ratios but are read as percentages. */
-const warnOfRatioLikeWeights = (steps: readonly Step[], reader: Reading): void => {
+const warnOfRatioLikeWeights = (steps: readonly StepSpec[], reader: ConfigReader): void => {
   const maxWeight = Math.max(...steps.map(({ weight }) => weight));
   if (maxWeight === 0 || maxWeight > 100 || steps.every(({ weight }) => weight === 100)) return;
   reader.warn(
     'weights-look-like-ratios',
-    `Weights are percentages, so the canary gets at most ${formatPercent(maxWeight)}% of traffic. If you meant a ratio, use \`${maxWeight}\``,
+    `Weights are percentages, so the canary gets at most ${formatWeightInput(maxWeight)}% of traffic. If you meant a ratio, use \`${maxWeight}\``,
   );
 };
 
-const warnOfShortInterval = (steps: readonly Step[], reader: Reading): void => {
+const warnOfShortInterval = (steps: readonly StepSpec[], reader: ConfigReader): void => {
   const shortestIntervalMs = Math.min(...steps.map((step) => step.intervalMs));
   if (shortestIntervalMs >= SHORT_INTERVAL_MS) return;
   reader.warn(
     'interval-short',
-    `An interval of \`${formatDuration(shortestIntervalMs)}\` collects few requests and samples for analysis. Use \`10s\` or more`,
+    `An interval of \`${formatDurationInput(shortestIntervalMs)}\` collects few requests and samples for analysis. Use \`10s\` or more`,
   );
 };
 
-const buildStepsFromWeights = (reader: Reading, splitBy: SplitBy): readonly Step[] | null => {
+const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly StepSpec[] | null => {
   const isSelectorSwitch = splitBy === 'selector';
   const isBlueGreen =
-    choiceOf(reader, 'strategy', ['canary', 'blue-green'], isSelectorSwitch ? 'blue-green' : 'canary') === 'blue-green';
+    readChoiceInput(reader, 'strategy', ['canary', 'blue-green'], isSelectorSwitch ? 'blue-green' : 'canary') ===
+    'blue-green';
   if (isSelectorSwitch && !isBlueGreen)
     return reportStrategyConflict(
       reader,
       '`route: selector` switches all traffic at once. Set `strategy: blue-green`, or use `route: replicas` for a canary',
     );
-  const intervalMs = durationOf(reader, 'interval', DEFAULT_INTERVAL_MS, SECOND);
-  const keepMs = durationOf(reader, 'keep-stable', DEFAULT_KEEP_STABLE_MS, SECOND);
+  const intervalMs = readDurationInput(reader, 'interval', DEFAULT_INTERVAL_MS, MS_PER_SECOND);
+  const keepMs = readDurationInput(reader, 'keep-stable', DEFAULT_KEEP_STABLE_MS, MS_PER_SECOND);
   const weightsInput = reader.given('weights');
   const defaultWeights = splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHTS : DEFAULT_WEIGHTS;
   if (weightsInput !== null && reader.broken(weightsInput.tree.place.path)) return null;
@@ -221,7 +232,7 @@ const buildStepsFromWeights = (reader: Reading, splitBy: SplitBy): readonly Step
   const weights =
     weightsInput === null
       ? fallback
-      : readWeightList(piecesOf(weightsInput.tree), weightsInput.tree.place, reader.report);
+      : readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
   const steps = weights?.map((weight) => ({ weight, intervalMs, approval: false })) ?? null;
   if (steps === null || !isBlueGreen) return steps;
   const partialSteps = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
@@ -232,7 +243,7 @@ const buildStepsFromWeights = (reader: Reading, splitBy: SplitBy): readonly Step
  * Reports `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
  * `strategy`, because other releases may need it.
  */
-const reportKeepStableWithoutBlueGreen = (reader: Reading): void => {
+const reportKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
   const keepStableInput = reader.given('keep-stable');
   const isStrategyOverridden = keepStableInput?.source === 'file' && reader.given('strategy')?.source === 'input';
   if (keepStableInput !== null && !isStrategyOverridden)
@@ -242,12 +253,12 @@ const reportKeepStableWithoutBlueGreen = (reader: Reading): void => {
     );
 };
 
-const reportStrategyConflict = (reader: Reading, message: string): null => {
+const reportStrategyConflict = (reader: ConfigReader, message: string): null => {
   reader.report(reader.given('strategy')?.tree.place ?? getStepsPosition(reader), message);
   return null;
 };
 
-const readStepsInput = (stepsInput: Given, reader: Reading): readonly Step[] | null => {
+const readStepsInput = (stepsInput: InputValue, reader: ConfigReader): readonly StepSpec[] | null => {
   if (stepsInput.tree.kind !== 'list') return null;
   const steps = stepsInput.tree.items.flatMap((item) => {
     const step = item.kind === 'map' ? readStepEntry(item, reader) : null;
@@ -262,30 +273,30 @@ const readStepsInput = (stepsInput: Given, reader: Reading): readonly Step[] | n
  * Suggests merging repeated weights into one longer step. They are common in steps copied from Argo Rollouts, which has
  * a step for each pause, and dropping them would lose their duration.
  */
-const findRepeatedWeightProblem = (steps: readonly Step[]): string | null => {
+const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null => {
   const weights = steps.map(({ weight }) => weight);
   const repeatedWeights = new Set(weights.filter((weight, index) => weight === weights[index - 1]));
   if (repeatedWeights.size === 0 || weights.some((weight, index) => weight < (weights[index - 1] ?? 0))) return null;
   const mergedSteps = [...repeatedWeights].map((weight) => {
     const sameWeightSteps = steps.filter((step) => step.weight === weight);
-    const interval = formatDuration(sameWeightSteps.reduce((sum, step) => sum + step.intervalMs, 0));
+    const interval = formatDurationInput(sameWeightSteps.reduce((sum, step) => sum + step.intervalMs, 0));
     const approval = sameWeightSteps.some((step) => step.approval) ? ', approval: true' : '';
-    return quote(`{ weight: ${formatPercent(weight)}, interval: ${interval}${approval} }`);
+    return quoteUserValue(`{ weight: ${formatWeightInput(weight)}, interval: ${interval}${approval} }`);
   });
-  return `Weights must increase, but are ${quote(weights.map(formatPercent).join(', '))}. Merge repeated weights into one longer step: ${mergedSteps.join(', ')}`;
+  return `Weights must increase, but are ${quoteUserValue(weights.map(formatWeightInput).join(', '))}. Merge repeated weights into one longer step: ${mergedSteps.join(', ')}`;
 };
 
-const readStepEntry = (tree: MapTree, reader: Reading): Step | null => {
-  reportKeys(tree, 'step', STEP_KEYS, reader.report);
+const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => {
+  reportUnknownKeys(tree, 'step', STEP_KEYS, reader.report);
   const getScalar = (key: string) => {
-    const value = entryOf(tree, key)?.value;
+    const value = findMapEntry(tree, key)?.value;
     return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
   };
   const weightTree = getScalar('weight');
-  const weight = weightTree === null ? null : parseWeight(weightTree.text.trim());
+  const weight = weightTree === null ? null : parseWeightInput(weightTree.text.trim());
   if (weightTree !== null && weight?.ok === false) reader.report(weightTree.place, weight.problem);
   const intervalTree = getScalar('interval');
-  const interval = intervalTree === null ? null : parseDuration(intervalTree.text.trim(), SECOND);
+  const interval = intervalTree === null ? null : parseDuration(intervalTree.text.trim(), MS_PER_SECOND);
   if (intervalTree !== null && interval?.ok === false) reader.report(intervalTree.place, interval.problem);
   if (weight?.ok !== true || interval?.ok === false) return null;
   return {
@@ -296,13 +307,13 @@ const readStepEntry = (tree: MapTree, reader: Reading): Step | null => {
 };
 
 /** Reports steps whose total duration reaches `timeout`, because every healthy release would then time out. */
-export const reportTooLong = (steps: readonly Step[], timeoutMs: Ms, reader: Reading): void => {
+export const reportStepsExceedingTimeout = (steps: readonly StepSpec[], timeoutMs: Ms, reader: ConfigReader): void => {
   const totalMs = steps.reduce((sum, step) => sum + step.intervalMs, 0);
   if (totalMs < timeoutMs) return;
   const place = reader.given('timeout')?.tree.place ?? getStepsPosition(reader);
-  const weights = quote(steps.map((step) => formatPercent(step.weight)).join(', '));
+  const weights = quoteUserValue(steps.map((step) => formatWeightInput(step.weight)).join(', '));
   reader.report(
     place,
-    `The steps at weights ${weights} take \`${formatDuration(totalMs)}\`, but \`timeout\` is \`${formatDuration(timeoutMs)}\` for the whole rollout. Raise or remove \`timeout\`. Use \`ready-timeout\` to limit pod startup`,
+    `The steps at weights ${weights} take \`${formatDurationInput(totalMs)}\`, but \`timeout\` is \`${formatDurationInput(timeoutMs)}\` for the whole rollout. Raise or remove \`timeout\`. Use \`ready-timeout\` to limit pod startup`,
   );
 };

@@ -1,9 +1,9 @@
-import { atInput } from '../../findings/position.ts';
+import { getInputPosition } from '../../findings/position.ts';
 import type { WatchdogSpec } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
-import { imageProblem } from '../hints/image.ts';
-import { durationOf, nameOf, type Reading, scalarOf } from '../text/fields.ts';
-import { quote } from '../text/words.ts';
+import { findImageProblem } from '../hints/image.ts';
+import { type ConfigReader, getScalarInput, readDurationInput, readObjectNameInput } from '../text/fields.ts';
+import { quoteUserValue } from '../text/words.ts';
 
 const DEFAULT_WATCHDOG_AFTER_MS: Ms = 60_000;
 /**
@@ -18,16 +18,16 @@ const DIGEST_SUFFIX = /@sha256:[0-9a-f]{64}$/;
  * another image.
  */
 const findUnpinnedImageProblem = (image: string): string | null =>
-  imageProblem(image) ??
+  findImageProblem(image) ??
   (DIGEST_SUFFIX.test(image)
     ? null
-    : `${quote(image)} must be pinned by digest. Use \`${(image.split('@')[0] ?? '').slice(0, 60)}@sha256:…\` with all 64 hex digits`);
+    : `${quoteUserValue(image)} must be pinned by digest. Use \`${(image.split('@')[0] ?? '').slice(0, 60)}@sha256:…\` with all 64 hex digits`);
 
 /** Returns null if no watchdog is configured, or if its ServiceAccount is missing or invalid, which is reported. */
-export const readWatchdog = (reader: Reading): WatchdogSpec | null => {
-  const imageTree = scalarOf(reader, 'watchdog-image');
-  const serviceAccount = nameOf(reader, 'watchdog-service-account', 'subdomain');
-  const afterMs = durationOf(reader, 'watchdog-after', DEFAULT_WATCHDOG_AFTER_MS, MIN_WATCHDOG_AFTER_MS);
+export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
+  const imageTree = getScalarInput(reader, 'watchdog-image');
+  const serviceAccount = readObjectNameInput(reader, 'watchdog-service-account', 'subdomain');
+  const afterMs = readDurationInput(reader, 'watchdog-after', DEFAULT_WATCHDOG_AFTER_MS, MIN_WATCHDOG_AFTER_MS);
   const image = imageTree?.text.trim() ?? null;
   if (imageTree === null || image === null) {
     reportMissingWatchdogImage(reader);
@@ -37,13 +37,13 @@ export const readWatchdog = (reader: Reading): WatchdogSpec | null => {
   if (imageError !== null) reader.report(imageTree.place, imageError);
   if (reader.given('watchdog-service-account') === null)
     reader.report(
-      atInput('watchdog-service-account'),
+      getInputPosition('watchdog-service-account'),
       '`watchdog-service-account` is missing. The watchdog Job needs a ServiceAccount with the Role that `command: plan` prints',
     );
   return serviceAccount === null ? null : { image, serviceAccount, afterMs };
 };
 
-const reportMissingWatchdogImage = (reader: Reading): void => {
+const reportMissingWatchdogImage = (reader: ConfigReader): void => {
   for (const name of ['watchdog-service-account', 'watchdog-after']) {
     const input = reader.given(name);
     if (input !== null) reader.report(input.tree.place, 'This input requires `watchdog-image`');

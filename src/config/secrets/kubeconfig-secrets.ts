@@ -1,6 +1,6 @@
 import { parseAllDocuments } from 'yaml';
-import { credentialsIn } from '../../kube/kubeconfig/credentials.ts';
-import { kubeconfigText } from '../../kube/kubeconfig/text.ts';
+import { listKubeconfigCredentials } from '../../kube/kubeconfig/credentials.ts';
+import { classifyKubeconfigInput } from '../../kube/kubeconfig/text.ts';
 
 /** In a kubeconfig that cannot be parsed, any fragment of this length or more may be part of a credential. */
 const MIN_FRAGMENT_LENGTH = 12;
@@ -18,15 +18,15 @@ const FILE_NAME_WORD = /^(?:[a-z]{0,15}\d{0,4}|\d{0,14})$/i;
  * whole value if it is one line. Its names and URLs are not masked, because they appear in every report. An encoded or
  * damaged kubeconfig is also masked as a whole.
  */
-export const kubeconfigSecrets = (input: string): readonly string[] => {
-  const kubeconfig = kubeconfigText(input);
+export const listKubeconfigSecrets = (input: string): readonly string[] => {
+  const kubeconfig = classifyKubeconfigInput(input);
   if (kubeconfig.kind === 'path') return isTokenLikePath(kubeconfig.path) ? [kubeconfig.path] : [];
   const documents = kubeconfig.kind === 'damaged' ? null : parseYamlObjects(kubeconfig.text);
   if (kubeconfig.kind === 'damaged' || documents === null) return listLinesAndFragments(input);
   const rawSecrets = containsIgnoringQuoting(kubeconfig.text, input)
     ? [input].filter((text) => !text.includes('\n'))
     : listLinesAndFragments(input);
-  const credentials = documents.flatMap((document) => credentialsIn(document));
+  const credentials = documents.flatMap((document) => listKubeconfigCredentials(document));
   return [
     ...rawSecrets,
     ...credentials,
@@ -37,7 +37,7 @@ export const kubeconfigSecrets = (input: string): readonly string[] => {
 
 /** Returns true if the text is an unencoded kubeconfig, which consists mostly of non-secret names and URLs. */
 export const isPlainKubeconfig = (input: string): boolean => {
-  const kubeconfig = kubeconfigText(input);
+  const kubeconfig = classifyKubeconfigInput(input);
   return kubeconfig.kind === 'content' && containsIgnoringQuoting(kubeconfig.text, input);
 };
 

@@ -1,15 +1,15 @@
-import { RECEIVER_INPUTS, type ReceiverInput } from '../inputs/receiver-inputs.ts';
-import { headerLines } from '../providers/prometheus-headers.ts';
+import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/receiver-inputs.ts';
+import { parseHeaderLines } from '../providers/prometheus-headers.ts';
 import {
-  assignedIn,
-  CERTIFICATE,
-  credentialsIn,
+  findAssignedCredentials,
+  findCredentialsInText,
+  findRandomLookingStrings,
   isCredentialName,
-  pairSecrets,
-  randomIn,
+  listBasicAuthSecrets,
+  PEM_CERTIFICATE,
 } from '../text/credentials.ts';
-import { unquoted } from '../text/quotes.ts';
-import { isPlainKubeconfig, kubeconfigSecrets } from './kubeconfig-secrets.ts';
+import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { isPlainKubeconfig, listKubeconfigSecrets } from './kubeconfig-secrets.ts';
 
 const MIN_SECRET_LENGTH = 3;
 
@@ -26,7 +26,7 @@ const TENANT_HEADER = /^\s*(?:X-Scope-OrgID|THANOS-TENANT)\s*:\s*[\w.|-]+\s*$/i;
  * `Name=value` or JSON.
  */
 const listHeaderSecrets = (line: string): readonly string[] => {
-  if (TENANT_HEADER.test(line) && randomIn(line).length === 0) return [];
+  if (TENANT_HEADER.test(line) && findRandomLookingStrings(line).length === 0) return [];
   const colonIndex = line.indexOf(':');
   const value = line.slice(colonIndex + 1).trim();
   const [scheme = '', ...credentials] = value.split(/\s+/);
@@ -57,13 +57,13 @@ const listUrlSecrets = (text: string): readonly string[] => {
   const pair = text.slice(0, Math.max(0, atSignIndex)).replace(/^\s*(?:[a-z][a-z0-9+.-]*:\/+|https?:|\/+)/i, '');
   const query = new URLSearchParams(/\?([^#]*)/.exec(text)?.[1] ?? '');
   const tokens = [...query].filter(([name]) => isCredentialName(name)).map(([, value]) => value);
-  return [...(pair === '' ? [] : pairSecrets(pair)), ...tokens, ...tokens.map(encodeURIComponent)];
+  return [...(pair === '' ? [] : listBasicAuthSecrets(pair)), ...tokens, ...tokens.map(encodeURIComponent)];
 };
 
 /** Certificates are public and are not masked. Any other text in a CA input may be a private key. */
 const listSecretsInCaBundle = (text: string): readonly string[] =>
   text
-    .replace(CERTIFICATE, '')
+    .replace(PEM_CERTIFICATE, '')
     .split(/[\r\n]+|(?:\\[rn])+/)
     .filter(
       (line) =>
@@ -74,37 +74,37 @@ const listSecretsInCaBundle = (text: string): readonly string[] =>
  * Lists the secrets in a notification input. Besides the whole webhook URL, only its random-looking segments are
  * masked, because words such as `checkout` appear in every report.
  */
-const listNotifierSecrets = ({ form }: ReceiverInput, text: string): readonly string[] => {
-  if (form === 'headers') return headerLines(text).flatMap((line) => listHeaderSecrets(line.text));
-  const value = unquoted(text.trim()).replace(/^bearer\s+/i, '');
-  const keys = value.split(/[/?&=]/).flatMap(randomIn);
+const listNotifierSecrets = ({ form }: NotifierInput, text: string): readonly string[] => {
+  if (form === 'headers') return parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text));
+  const value = stripSurroundingQuotes(text.trim()).replace(/^bearer\s+/i, '');
+  const keys = value.split(/[/?&=]/).flatMap(findRandomLookingStrings);
   return [
     ...(value.length < MIN_UNLABELLED_SECRET_LENGTH ? [] : [value]),
     ...keys,
     ...listUrlSecrets(value),
-    ...credentialsIn(text),
+    ...findCredentialsInText(text),
   ];
 };
 
 /** Maps each input that holds credentials to a function that lists its secret parts. */
 const SECRET_EXTRACTORS: Readonly<Record<string, (text: string) => readonly string[]>> = {
   ...Object.fromEntries(
-    RECEIVER_INPUTS.filter(({ secret }) => secret).map((input) => [
+    NOTIFIER_INPUTS.filter(({ secret }) => secret).map((input) => [
       input.name,
       (text: string) => listNotifierSecrets(input, text),
     ]),
   ),
   'github-token': (text) => [text, ...text.split(/\s+/)],
-  kubeconfig: kubeconfigSecrets,
-  'prometheus-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
-  prometheus: (text) => [...listUrlSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
+  kubeconfig: listKubeconfigSecrets,
+  'prometheus-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  prometheus: (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedCredentials(text)],
   'prometheus-ca': listSecretsInCaBundle,
-  'store-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
-  'store-url': (text) => [...listUrlSecrets(text), ...credentialsIn(text), ...assignedIn(text)],
+  'store-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'store-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedCredentials(text)],
   'store-ca': listSecretsInCaBundle,
-  'web-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
-  'load-headers': (text) => headerLines(text).flatMap((line) => listHeaderSecrets(line.text)),
-  'load-url': (text) => [...listUrlSecrets(text), ...credentialsIn(text)],
+  'web-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'load-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'load-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text)],
   'web-ca': listSecretsInCaBundle,
 };
 /**
@@ -119,7 +119,7 @@ const INPUTS_WITH_ASSIGNMENTS = ['image', 'metrics'];
  * kubeconfig are listed, because masking `kind: Config` would garble every report. Values under three characters are
  * omitted for the same reason.
  */
-export const secretsOf = (inputs: Inputs): readonly string[] => {
+export const listInputSecrets = (inputs: Inputs): readonly string[] => {
   const secrets = Object.entries(inputs).flatMap(([name, text]) =>
     (SECRET_EXTRACTORS[name] ?? createDefaultSecretExtractor(name))(text),
   );
@@ -131,12 +131,12 @@ export const secretsOf = (inputs: Inputs): readonly string[] => {
  * Selects the secrets whose substrings are masked too. A one-line kubeconfig and a webhook URL are only masked as a
  * whole, because they contain public names. Their credentials are listed separately.
  */
-export const inPieces = (secrets: readonly string[]): readonly string[] =>
+export const selectSecretsForSubstringMasking = (secrets: readonly string[]): readonly string[] =>
   secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret) && !isPlainKubeconfig(secret));
 
 const createDefaultSecretExtractor =
   (name: string) =>
   (text: string): readonly string[] => [
-    ...credentialsIn(text),
-    ...(INPUTS_WITH_ASSIGNMENTS.includes(name) ? [] : assignedIn(text)),
+    ...findCredentialsInText(text),
+    ...(INPUTS_WITH_ASSIGNMENTS.includes(name) ? [] : findAssignedCredentials(text)),
   ];

@@ -1,8 +1,8 @@
 import type { Finding } from '../../findings/finding.ts';
 import type { ConfigFinding } from '../../findings/position.ts';
-import { pieceRedactor } from '../../util/redact.ts';
-import { credentialsIn, randomIn } from '../text/credentials.ts';
-import { inPieces, secretsOf } from './secrets.ts';
+import { createSecretFragmentRedactor } from '../../util/redact.ts';
+import { findCredentialsInText, findRandomLookingStrings } from '../text/credentials.ts';
+import { listInputSecrets, selectSecretsForSubstringMasking } from './secrets.ts';
 
 interface RawConfig {
   readonly inputs: Readonly<Record<string, string>>;
@@ -19,9 +19,9 @@ interface ResultWithFindings {
  * Removes credentials, and text that looks like them, from configuration findings. Messages quote the user's values, so
  * a misplaced credential would otherwise be visible to everyone who can read the pull request.
  */
-export const withoutCredentials = <Read extends ResultWithFindings>(result: Read, rawConfig: RawConfig): Read => {
+export const redactConfigFindings = <Read extends ResultWithFindings>(result: Read, rawConfig: RawConfig): Read => {
   if (result.warnings.length === 0 && result.issues === undefined) return result;
-  const redact = hiderOf(rawConfig);
+  const redact = createCredentialRedactor(rawConfig);
   const issues = result.issues?.map((issue) => redactFinding(issue, redact));
   return {
     ...result,
@@ -38,10 +38,10 @@ const redactFinding = (finding: Finding, redact: (text: string) => string): Find
 });
 
 /** Returns a function that redacts anything from the inputs or config file that is, or may be, a credential. */
-export const hiderOf = ({ inputs, unknownInputs, file }: RawConfig): ((text: string) => string) => {
+export const createCredentialRedactor = ({ inputs, unknownInputs, file }: RawConfig): ((text: string) => string) => {
   const texts = [...Object.values(inputs), ...unknownInputs, file?.text ?? ''];
-  return pieceRedactor([
-    ...inPieces(secretsOf(inputs)),
-    ...texts.flatMap((text) => [...credentialsIn(text), ...randomIn(text)]),
+  return createSecretFragmentRedactor([
+    ...selectSecretsForSubstringMasking(listInputSecrets(inputs)),
+    ...texts.flatMap((text) => [...findCredentialsInText(text), ...findRandomLookingStrings(text)]),
   ]);
 };

@@ -1,4 +1,4 @@
-import { percentDecoded } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent.ts';
 
 const CREDENTIAL_NAME =
   /authorization|cookie|token|key|secret|passw|passphrase|pwd|credential|signature|^(?:auth|pass|sig)$/i;
@@ -40,17 +40,17 @@ const URL_USERINFO = /:\/\/([^\s/"'`]+)@/g;
  * Finds credentials that were put in a non-secret input or in the config file. It only matches unambiguous patterns,
  * because every match is masked in all output.
  */
-export const credentialsIn = (text: string): readonly string[] => {
+export const findCredentialsInText = (text: string): readonly string[] => {
   const labelledSecrets = LABELLED_SECRET_PATTERNS.flatMap((pattern) => listCapturedGroups(pattern, text)).filter(
     hasDigit,
   );
   const tokens = TOKEN_FORMAT_PATTERNS.flatMap((pattern) => listCapturedGroups(pattern, text));
-  const urlSecrets = listCapturedGroups(URL_USERINFO, text).flatMap(pairSecrets);
+  const urlSecrets = listCapturedGroups(URL_USERINFO, text).flatMap(listBasicAuthSecrets);
   return [...labelledSecrets, ...tokens.flatMap((value) => value.split(/\s+|(?:\\[rn])+/)), ...urlSecrets];
 };
 
 /** Finds credentials written as `token=abc`. Do not use it on text that may contain PromQL or `container=image`. */
-export const assignedIn = (text: string): readonly string[] =>
+export const findAssignedCredentials = (text: string): readonly string[] =>
   listCapturedGroups(ASSIGNED_SECRET, text).filter(hasDigit);
 
 const hasDigit = (text: string): boolean => /\d/.test(text);
@@ -62,8 +62,8 @@ const listCapturedGroups = (pattern: RegExp, text: string): readonly string[] =>
  * Lists every form of `user:password` to mask: as written, URL-decoded, the password alone, and base64-encoded as in a
  * Basic auth header.
  */
-export const pairSecrets = (pair: string): readonly string[] => {
-  const decodedPair = percentDecoded(pair);
+export const listBasicAuthSecrets = (pair: string): readonly string[] => {
+  const decodedPair = decodePercentEncoding(pair);
   const passwords = [pair, decodedPair].map((text) => text.slice(text.indexOf(':') + 1));
   return [pair, decodedPair, ...passwords, Buffer.from(decodedPair, 'utf8').toString('base64')];
 };
@@ -93,10 +93,10 @@ const isRandomLooking = (text: string): boolean =>
  * Finds strings that look random and so may be secrets, including any attached prefix or suffix. Image digests match
  * too. Names made of short lowercase words, such as `do-fra1-k8s-shop`, do not.
  */
-export const randomIn = (text: string): readonly string[] =>
+export const findRandomLookingStrings = (text: string): readonly string[] =>
   (text.match(TOKEN_CANDIDATE) ?? []).filter((candidate) => {
     const partsWithCapitals = candidate.split('.').filter((part) => /[A-Z]/.test(part));
     return [...partsWithCapitals, ...candidate.split(/[^A-Za-z0-9]+/)].some(isRandomLooking);
   });
 
-export const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
+export const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----\s[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;

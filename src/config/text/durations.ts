@@ -1,34 +1,34 @@
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { quote } from './words.ts';
+import { quoteUserValue } from './words.ts';
 
-export const SECOND = 1_000;
-export const MINUTE = 60 * SECOND;
-export const HOUR = 60 * MINUTE;
-const MS_PER_DAY = 24 * HOUR;
+export const MS_PER_SECOND = 1_000;
+export const MS_PER_MINUTE = 60 * MS_PER_SECOND;
+export const MS_PER_HOUR = 60 * MS_PER_MINUTE;
+const MS_PER_DAY = 24 * MS_PER_HOUR;
 
 /**
  * The maximum for duration inputs equals GitHub's job time limit on self-hosted runners. It is also far below the
  * longest timer that Node supports.
  */
-export const LONGEST_DURATION: Ms = 120 * HOUR;
+export const MAX_DURATION_MS: Ms = 120 * MS_PER_HOUR;
 
 /** The accepted spellings of each time unit, from the largest unit to the smallest. */
 const UNITS: readonly (readonly [length: Ms, words: RegExp])[] = [
   [MS_PER_DAY, /^(?:d|days?)$/],
-  [HOUR, /^(?:h|hrs?|hours?)$/],
-  [MINUTE, /^(?:m|mins?|minutes?)$/],
-  [SECOND, /^(?:s|secs?|seconds?)$/],
+  [MS_PER_HOUR, /^(?:h|hrs?|hours?)$/],
+  [MS_PER_MINUTE, /^(?:m|mins?|minutes?)$/],
+  [MS_PER_SECOND, /^(?:s|secs?|seconds?)$/],
   [1, /^(?:ms|msecs?|milliseconds?)$/],
 ];
 const NUMBER_WITH_UNIT = /(\d{1,9}(?:\.\d{1,6})?)\s*([a-z]+)\s*/y;
 const SUB_SECOND_DURATION = /^[\d.]+\s*(?:ms|us|µs|ns)$/;
 
 /** Formats a duration of whole seconds in input syntax, such as `1h30m`, `45s` or `0s`. */
-export const formatDuration = (duration: Ms): string => {
+export const formatDurationInput = (duration: Ms): string => {
   const parts = [
-    [Math.floor(duration / HOUR), 'h'],
-    [Math.floor((duration % HOUR) / MINUTE), 'm'],
-    [Math.floor((duration % MINUTE) / SECOND), 's'],
+    [Math.floor(duration / MS_PER_HOUR), 'h'],
+    [Math.floor((duration % MS_PER_HOUR) / MS_PER_MINUTE), 'm'],
+    [Math.floor((duration % MS_PER_MINUTE) / MS_PER_SECOND), 's'],
   ] as const;
   const text = parts.flatMap(([count, unit]) => (count === 0 ? [] : [`${count}${unit}`])).join('');
   return text === '' ? '0s' : text;
@@ -38,11 +38,13 @@ export const formatDuration = (duration: Ms): string => {
  * Parses `60s`, `5m`, `1h30m`, `60 s`, `1 min` or `0.5h` to milliseconds. A bare number is rejected, because a wrong
  * guess at its unit changes how long a bad version gets traffic.
  */
-export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = LONGEST_DURATION): Result<Ms, string> => {
+export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_MS): Result<Ms, string> => {
   const duration = parseMilliseconds(text.toLowerCase());
-  if (duration === null || duration % SECOND !== 0) return problem(describeInvalidDuration(text, minMs));
-  if (duration < minMs) return problem(`${quote(text)} is too short. The minimum is \`${formatDuration(minMs)}\``);
-  if (duration > maxMs) return problem(`${quote(text)} is too long. The maximum is \`${formatDuration(maxMs)}\``);
+  if (duration === null || duration % MS_PER_SECOND !== 0) return problem(describeInvalidDuration(text, minMs));
+  if (duration < minMs)
+    return problem(`${quoteUserValue(text)} is too short. The minimum is \`${formatDurationInput(minMs)}\``);
+  if (duration > maxMs)
+    return problem(`${quoteUserValue(text)} is too long. The maximum is \`${formatDurationInput(maxMs)}\``);
   return ok(duration);
 };
 
@@ -65,18 +67,18 @@ const parseMilliseconds = (text: string): Ms | null => {
  * Builds the error for a duration without a unit. Other tools use seconds or minutes, so both are suggested. Minutes
  * are only suggested below 60, because a user would write longer times in hours.
  */
-export const withoutUnit = (number: string): string => {
+export const describeMissingDurationUnit = (number: string): string => {
   const minutes = Number(number) < 60 ? ` or \`${number.slice(0, 6)}m\`` : '';
-  return `${quote(number)} has no unit. Did you mean \`${number.slice(0, 6)}s\`${minutes}?`;
+  return `${quoteUserValue(number)} has no unit. Did you mean \`${number.slice(0, 6)}s\`${minutes}?`;
 };
 
 const describeInvalidDuration = (text: string, minMs: Ms): string => {
-  if (/^\d+$/.test(text) && Number(text) * SECOND < minMs)
-    return `${quote(text)} has no unit. The minimum is \`${formatDuration(minMs)}\``;
-  if (/^\d+$/.test(text)) return withoutUnit(text);
+  if (/^\d+$/.test(text) && Number(text) * MS_PER_SECOND < minMs)
+    return `${quoteUserValue(text)} has no unit. The minimum is \`${formatDurationInput(minMs)}\``;
+  if (/^\d+$/.test(text)) return describeMissingDurationUnit(text);
   if (SUB_SECOND_DURATION.test(text))
-    return `${quote(text)} must be in whole seconds. The minimum is \`${formatDuration(minMs)}\``;
+    return `${quoteUserValue(text)} must be in whole seconds. The minimum is \`${formatDurationInput(minMs)}\``;
   if (/\d\s*[a-z]+\s*,/i.test(text))
-    return `Expected one duration, got ${quote(text)}. Use \`steps\` to give each weight its own interval`;
-  return `Invalid duration ${quote(text)}. Use a value such as \`60s\`, \`5m\` or \`1h30m\``;
+    return `Expected one duration, got ${quoteUserValue(text)}. Use \`steps\` to give each weight its own interval`;
+  return `Invalid duration ${quoteUserValue(text)}. Use a value such as \`60s\`, \`5m\` or \`1h30m\``;
 };

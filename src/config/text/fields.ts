@@ -1,29 +1,33 @@
-import { atInput } from '../../findings/position.ts';
+import { getInputPosition } from '../../findings/position.ts';
 import type { FindConversions } from '../../kube/manifests/read.ts';
-import { type OtherWorkload, onlyDeployments, otherWorkload } from '../../kube/objects/other-workloads.ts';
+import {
+  findOtherWorkloadKind,
+  formatNotDeploymentMessage,
+  type OtherWorkload,
+} from '../../kube/objects/other-workloads.ts';
 import type { Ms } from '../../util/units.ts';
-import { randomIn } from './credentials.ts';
-import { LONGEST_DURATION, parseDuration } from './durations.ts';
-import { type NameForm, nameProblem, readName } from './names.ts';
-import type { WorkspaceText } from './path.ts';
-import { type Reports, type ScalarTree, type Tree, under } from './tree.ts';
-import { quote, suggestion } from './words.ts';
+import { findRandomLookingStrings } from './credentials.ts';
+import { MAX_DURATION_MS, parseDuration } from './durations.ts';
+import { findObjectNameProblem, type NameForm, readObjectName } from './names.ts';
+import type { WorkspaceFileResult } from './path.ts';
+import { type ConfigReporter, type ScalarTree, type Tree, withDefaultRule } from './tree.ts';
+import { quoteUserValue, suggestClosestName } from './words.ts';
 
 /** The value of an input, and whether it came from the workflow or from the config file. */
-export interface Given {
+export interface InputValue {
   readonly tree: Tree;
   readonly source: 'input' | 'file';
 }
 
-export interface Reading extends Reports {
+export interface ConfigReader extends ConfigReporter {
   /** Returns null if the input is set neither in the workflow nor in the config file. */
-  readonly given: (name: string) => Given | null;
+  readonly given: (name: string) => InputValue | null;
   /**
    * Returns true if the input may have been set in text that could not be read, such as an invalid config file. The
    * input must then not be reported as missing.
    */
   readonly unread: (name: string) => boolean;
-  readonly workspaceFile: (path: string) => WorkspaceText;
+  readonly workspaceFile: (path: string) => WorkspaceFileResult;
   readonly isOfJob: (path: string) => boolean;
   readonly findConversions: FindConversions;
   /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
@@ -31,30 +35,30 @@ export interface Reading extends Reports {
 }
 
 /** Returns an input's scalar node. Returns null if the input is unset, is not a scalar, or already has a type error. */
-export const scalarOf = (reader: Reading, name: string): ScalarTree | null => {
+export const getScalarInput = (reader: ConfigReader, name: string): ScalarTree | null => {
   const tree = reader.given(name)?.tree;
   return tree?.kind === 'scalar' && !reader.broken(tree.place.path) ? tree : null;
 };
 
-export const textOf = (reader: Reading, name: string): string | null => {
-  const text = scalarOf(reader, name)?.text.trim() ?? '';
+export const readTextInput = (reader: ConfigReader, name: string): string | null => {
+  const text = getScalarInput(reader, name)?.text.trim() ?? '';
   return text === '' ? null : text;
 };
 
 /** Returns an input's parsed value. Returns null if the input is unset or already has a type error. */
-export const soundOf = (reader: Reading, name: string): Tree | null => {
+export const getValidInput = (reader: ConfigReader, name: string): Tree | null => {
   const tree = reader.given(name)?.tree ?? null;
   return tree === null || reader.broken(tree.place.path) ? null : tree;
 };
 
-export const durationOf = (
-  reader: Reading,
+export const readDurationInput = (
+  reader: ConfigReader,
   name: string,
   fallback: Ms,
   minMs: Ms,
-  maxMs: Ms = LONGEST_DURATION,
+  maxMs: Ms = MAX_DURATION_MS,
 ): Ms => {
-  const tree = scalarOf(reader, name);
+  const tree = getScalarInput(reader, name);
   if (tree === null) return fallback;
   const duration = parseDuration(tree.text.trim(), minMs, maxMs);
   if (!duration.ok) reader.report(tree.place, duration.problem, 'invalid-duration');
@@ -80,27 +84,27 @@ const CHOICE_SYNONYMS: Readonly<Record<string, string>> = {
 
 const suggestChoice = (text: string, choices: readonly string[]): string => {
   const synonym = CHOICE_SYNONYMS[text.toLowerCase()] ?? '';
-  return choices.includes(synonym) ? `. Did you mean \`${synonym}\`?` : suggestion(text, choices);
+  return choices.includes(synonym) ? `. Did you mean \`${synonym}\`?` : suggestClosestName(text, choices);
 };
 
 /** Reads an input that must be one of a fixed list of values. Reports any other value, and returns the fallback. */
-export const choiceOf = <const Choice extends string, const Fallback extends string | null>(
-  reader: Reading,
+export const readChoiceInput = <const Choice extends string, const Fallback extends string | null>(
+  reader: ConfigReader,
   name: string,
   choices: readonly Choice[],
   fallback: Fallback,
 ): Choice | Fallback => {
-  const tree = scalarOf(reader, name);
+  const tree = getScalarInput(reader, name);
   if (tree === null) return fallback;
   const text = tree.text.trim();
   const matchingChoice = choices.find((choice) => choice === text);
   if (matchingChoice === undefined)
-    reader.report(tree.place, `Unknown value ${quote(text)}${suggestChoice(text, choices)}`, 'unknown-value');
+    reader.report(tree.place, `Unknown value ${quoteUserValue(text)}${suggestChoice(text, choices)}`, 'unknown-value');
   return matchingChoice ?? fallback;
 };
 
-export const flagOf = (reader: Reading, name: string): boolean =>
-  choiceOf(reader, name, ['true', 'false'], 'true') === 'true';
+export const readFlagDefaultingToTrue = (reader: ConfigReader, name: string): boolean =>
+  readChoiceInput(reader, name, ['true', 'false'], 'true') === 'true';
 
 /**
  * The kind prefixes that each input accepts, as kubectl prints and accepts them, for example
@@ -118,15 +122,15 @@ const KIND_PREFIX_BY_INPUT: Readonly<Record<string, RegExp>> = {
  * Returns the workload kind if the `deployment` input has the prefix of another supported kind, such as `ksvc/`.
  * Returns null for a Deployment.
  */
-export const releasedKind = (reader: Reading): OtherWorkload | null => {
-  const [kind = '', ...rest] = (textOf(reader, 'deployment') ?? '').split('/');
-  const workloadKind = rest.length === 1 ? otherWorkload(kind) : null;
+export const readNonDeploymentKind = (reader: ConfigReader): OtherWorkload | null => {
+  const [kind = '', ...rest] = (readTextInput(reader, 'deployment') ?? '').split('/');
+  const workloadKind = rest.length === 1 ? findOtherWorkloadKind(kind) : null;
   return workloadKind?.workload === undefined ? null : workloadKind;
 };
 
 /** Returns true if `deployment` has the form `rollout/checkout` and an external controller runs the release. */
-export const isRolloutNamed = (reader: Reading): boolean =>
-  reader.follows === true && /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(textOf(reader, 'deployment') ?? '');
+export const namesArgoRollout = (reader: ConfigReader): boolean =>
+  reader.follows === true && /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(readTextInput(reader, 'deployment') ?? '');
 
 /**
  * Explains why a name with the prefix of another workload kind cannot be released. Returns null if the name has no
@@ -134,8 +138,10 @@ export const isRolloutNamed = (reader: Reading): boolean =>
  */
 const findUnsupportedKindProblem = (name: string, text: string): string | null => {
   const [kind = '', ...rest] = text.split('/');
-  const workloadKind = name.endsWith('deployment') && rest.length === 1 ? otherWorkload(kind) : null;
-  return workloadKind === null ? null : `${onlyDeployments(quote(text), workloadKind)}. ${workloadKind.advice}`;
+  const workloadKind = name.endsWith('deployment') && rest.length === 1 ? findOtherWorkloadKind(kind) : null;
+  return workloadKind === null
+    ? null
+    : `${formatNotDeploymentMessage(quoteUserValue(text), workloadKind)}. ${workloadKind.advice}`;
 };
 
 /**
@@ -147,13 +153,13 @@ const SERVICE_DNS_ADDRESS = /^(?:https?:\/\/)?([a-z0-9-]+)(?:\.([a-z0-9-]+)(?:\.
  * Reduces a Service's DNS name to the Service name. Returns the text unchanged if it names a namespace other than the
  * `namespace` input.
  */
-const extractServiceName = (text: string, reader: Reading): string => {
-  const namespace = textOf(reader, 'namespace');
+const extractServiceName = (text: string, reader: ConfigReader): string => {
+  const namespace = readTextInput(reader, 'namespace');
   const [, name = text, addressNamespace = namespace] = SERVICE_DNS_ADDRESS.exec(text) ?? [];
   if (namespace === null && addressNamespace !== null)
     reader.warn(
       'service-read-from-address',
-      `\`service\` is read as ${quote(name)} in the Deployment's namespace. If that should be ${quote(addressNamespace)}, set \`namespace\``,
+      `\`service\` is read as ${quoteUserValue(name)} in the Deployment's namespace. If that should be ${quoteUserValue(addressNamespace)}, set \`namespace\``,
     );
   return addressNamespace === namespace || namespace === null ? name : text;
 };
@@ -165,17 +171,18 @@ const MANIFEST_FILE_NAME = /(?:^|[\w-])\.(?:ya?ml|json)$/i;
  * Reads the name of a Kubernetes object from an input. A matching kind prefix, such as `service/`, is accepted and
  * removed.
  */
-export const nameOf = (reader: Reading, name: string, form: NameForm): string | null => {
-  const tree = soundOf(reader, name);
+export const readObjectNameInput = (reader: ConfigReader, name: string, form: NameForm): string | null => {
+  const tree = getValidInput(reader, name);
   if (tree?.kind !== 'scalar') return null;
-  const hasOtherKindPrefix = name === 'deployment' && (releasedKind(reader) !== null || isRolloutNamed(reader));
+  const hasOtherKindPrefix =
+    name === 'deployment' && (readNonDeploymentKind(reader) !== null || namesArgoRollout(reader));
   const unprefixedName = tree.text
     .trim()
     .replace(hasOtherKindPrefix ? /^[^/]*\// : (KIND_PREFIX_BY_INPUT[name] ?? ''), '');
   const text = name === 'service' ? extractServiceName(unprefixedName, reader) : unprefixedName;
   if (name === 'deployment' && MANIFEST_FILE_NAME.test(text)) {
-    const hint = `${quote(text)} looks like a file name. Pass the file as \`manifest\`, and the Deployment's name as \`deployment\``;
-    if (nameProblem(text, form) === null) reader.warn('deployment-looks-like-file', hint);
+    const hint = `${quoteUserValue(text)} looks like a file name. Pass the file as \`manifest\`, and the Deployment's name as \`deployment\``;
+    if (findObjectNameProblem(text, form) === null) reader.warn('deployment-looks-like-file', hint);
     else {
       reader.report(tree.place, hint, 'invalid-name');
       return null;
@@ -187,15 +194,19 @@ export const nameOf = (reader: Reading, name: string, form: NameForm): string | 
     return null;
   }
   const names = text.split(/[\s,]+/).filter((part) => part !== '');
-  if (name === 'deployment' && names.length > 1 && names.every((part) => nameProblem(part, form) === null)) {
+  if (name === 'deployment' && names.length > 1 && names.every((part) => findObjectNameProblem(part, form) === null)) {
     reader.report(
       tree.place,
-      `${quote(text)} lists several Deployments, but a step releases only one. Use one job per Deployment, for example with a matrix`,
+      `${quoteUserValue(text)} lists several Deployments, but a step releases only one. Use one job per Deployment, for example with a matrix`,
       'invalid-name',
     );
     return null;
   }
-  return readName({ ...tree, text: lowerCaseIfNeeded(text, form) }, form, under('invalid-name', reader).report);
+  return readObjectName(
+    { ...tree, text: lowerCaseIfNeeded(text, form) },
+    form,
+    withDefaultRule('invalid-name', reader).report,
+  );
 };
 
 /**
@@ -205,15 +216,16 @@ export const nameOf = (reader: Reading, name: string, form: NameForm): string | 
  */
 const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
   const lowerCaseName = text.toLowerCase();
-  const isOnlyCaseWrong = nameProblem(text, form) !== null && nameProblem(lowerCaseName, form) === null;
-  return isOnlyCaseWrong && randomIn(text).length === 0 ? lowerCaseName : text;
+  const isOnlyCaseWrong =
+    findObjectNameProblem(text, form) !== null && findObjectNameProblem(lowerCaseName, form) === null;
+  return isOnlyCaseWrong && findRandomLookingStrings(text).length === 0 ? lowerCaseName : text;
 };
 
 /** Reports a missing input, unless it may be in a file that could not be read. */
-export const requireInput = (reader: Reading, name: string, hint = ''): void => {
+export const requireInput = (reader: ConfigReader, name: string, hint = ''): void => {
   if (reader.given(name) === null && !reader.unread(name))
     reader.report(
-      atInput(name),
+      getInputPosition(name),
       `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,
       'missing-input',
     );

@@ -1,11 +1,11 @@
-import { kubeconfigText } from '../../kube/kubeconfig/text.ts';
-import { quote, unfilled } from './words.ts';
+import { classifyKubeconfigInput } from '../../kube/kubeconfig/text.ts';
+import { describeUnexpandedVariable, quoteUserValue } from './words.ts';
 
 /** If the `config` input is unset, the first of these files that exists is used as the config file. */
 export const DEFAULT_CONFIG_PATHS: readonly string[] = ['.github/canary.yml', '.github/canary.yaml'];
 
 /** The result of trying to read a file in the workspace. */
-export type WorkspaceText =
+export type WorkspaceFileResult =
   | { readonly kind: 'read'; readonly text: string }
   | { readonly kind: 'missing' }
   /** If the path is a folder, `inside` lists the paths of its YAML files. */
@@ -15,8 +15,8 @@ export type WorkspaceText =
  * Detects a file's content passed where a path is expected, as some other actions accept it. The message does not quote
  * the content, which may hold credentials.
  */
-export const textForPath = (value: string, fileDescription: string): string | null => {
-  const kubeconfig = kubeconfigText(value);
+export const findContentInsteadOfPathProblem = (value: string, fileDescription: string): string | null => {
+  const kubeconfig = classifyKubeconfigInput(value);
   if (kubeconfig.kind === 'content' && /\bclusters["']?\s*:/.test(kubeconfig.text))
     return `Expected the path of ${fileDescription}, got a kubeconfig. Pass it as \`kubeconfig\``;
   return /^[\w-]+:\s|^\{\s*"/m.test(kubeconfig.kind === 'content' ? kubeconfig.text : value)
@@ -28,20 +28,20 @@ export const textForPath = (value: string, fileDescription: string): string | nu
  * Explains why a path is invalid, or returns null if it is lexically inside the workspace. Symlinks are not resolved
  * here, so the file reader checks the real path again. `fileDescription` is a noun phrase such as `the config file`.
  */
-export const pathProblem = (path: string, fileDescription = 'the config file'): string | null => {
+export const findWorkspacePathProblem = (path: string, fileDescription = 'the config file'): string | null => {
   const parts = path.split(/[/\\]/);
   if (path.trim() === '') return `The path of ${fileDescription} is empty`;
-  const contentProblem = textForPath(path, fileDescription);
+  const contentProblem = findContentInsteadOfPathProblem(path, fileDescription);
   if (contentProblem !== null) return contentProblem;
-  if (/\p{Cc}/u.test(path)) return `The path ${quote(path)} contains a control character`;
+  if (/\p{Cc}/u.test(path)) return `The path ${quoteUserValue(path)} contains a control character`;
   if (/^(?:[/\\]|[A-Za-z]:|~)/.test(path))
-    return `Invalid path ${quote(path)}. Use a path to ${fileDescription} that is relative to the workspace`;
+    return `Invalid path ${quoteUserValue(path)}. Use a path to ${fileDescription} that is relative to the workspace`;
   if (/^[a-z][a-z0-9+.-]*:/i.test(path))
-    return `${quote(path)} is a URL. Use the path of ${fileDescription} in the workspace`;
+    return `${quoteUserValue(path)} is a URL. Use the path of ${fileDescription} in the workspace`;
   if (parts.includes('..'))
-    return `Invalid path ${quote(path)}. Keep ${fileDescription} inside the workspace, without \`..\``;
+    return `Invalid path ${quoteUserValue(path)}. Keep ${fileDescription} inside the workspace, without \`..\``;
   if (parts.some((part) => part.toLowerCase() === '.git'))
-    return `Invalid path ${quote(path)}. Keep ${fileDescription} outside \`.git\``;
+    return `Invalid path ${quoteUserValue(path)}. Keep ${fileDescription} outside \`.git\``;
   return null;
 };
 
@@ -49,21 +49,23 @@ export const pathProblem = (path: string, fileDescription = 'the config file'): 
  * Describes an unexpanded variable in a path, or returns null if there is none. A `$` is valid in a path, so use this
  * only to explain a missing file or to warn.
  */
-export const variableIn = (path: string): string | null =>
-  /\$[{(A-Z]/.test(path) ? `Invalid path ${quote(path)}. ${unfilled(path) ?? 'Variables are not expanded here'}` : null;
+export const findPathVariableProblem = (path: string): string | null =>
+  /\$[{(A-Z]/.test(path)
+    ? `Invalid path ${quoteUserValue(path)}. ${describeUnexpandedVariable(path) ?? 'Variables are not expanded here'}`
+    : null;
 
 /**
  * Builds the error for a missing file. If the file exists with the other YAML extension, the message suggests that
  * file. Otherwise it ends with `advice`.
  */
-export const missingFile = (
+export const describeMissingFile = (
   path: string,
   advice: string,
   readFile: (path: string) => { readonly kind: string },
 ): string => {
-  const variableProblem = variableIn(path);
+  const variableProblem = findPathVariableProblem(path);
   if (variableProblem !== null) return variableProblem;
   const alternativePath = path.replace(/\.ya?ml$/, (ending) => (ending === '.yml' ? '.yaml' : '.yml'));
   const alternativeExists = alternativePath !== path && readFile(alternativePath).kind === 'read';
-  return `${quote(path)} does not exist in the workspace. ${alternativeExists ? `Did you mean ${quote(alternativePath)}?` : advice}`;
+  return `${quoteUserValue(path)} does not exist in the workspace. ${alternativeExists ? `Did you mean ${quoteUserValue(alternativePath)}?` : advice}`;
 };

@@ -1,4 +1,4 @@
-import { quote } from './words.ts';
+import { quoteUserValue } from './words.ts';
 
 const PERCENTAGE = /^(\d{1,6}(?:\.\d{1,9})?)\s*%$/;
 const SIGNIFICANT_DIGITS = 12;
@@ -21,37 +21,38 @@ const guessIntendedPercentage = (text: string): string => {
 };
 
 /** An increase needs a `%` sign, because a bare number could be either a fraction or a factor. */
-export const increaseProblem = (text: string): string => {
+export const describeInvalidIncrease = (text: string): string => {
   const suggestion = text !== '' && Number(text) >= 0 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
-  return `Invalid increase ${quote(text)}. Use a percentage such as \`20%\`${suggestion}`;
+  return `Invalid increase ${quoteUserValue(text)}. Use a percentage such as \`20%\`${suggestion}`;
 };
 
-export const decreaseProblem = (text: string): string => {
+export const describeInvalidDecrease = (text: string): string => {
   const suggestion =
     Number(text) > 0 && Number(text) < 100 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
-  return `Invalid decrease ${quote(text)}. Use a percentage below 100%, such as \`10%\`${suggestion}`;
+  return `Invalid decrease ${quoteUserValue(text)}. Use a percentage below 100%, such as \`10%\`${suggestion}`;
 };
 
 /** Returns true if the value is a valid fraction of requests, strictly between 0 and 1. */
 export const isRatio = (value: number): boolean => value > 0 && value < 1;
 
-export const ratioProblem = (text: string): string => {
+export const describeInvalidRatio = (text: string): string => {
   const number = Number(text);
   const suggestion = text !== '' && number >= 1 && number < 100 ? `. Did you mean \`${text}%\`?` : '';
-  return `Invalid ratio ${quote(text)}. Use a value above 0 and below 1, such as \`0.02\` or \`2%\`${suggestion}`;
+  return `Invalid ratio ${quoteUserValue(text)}. Use a value above 0 and below 1, such as \`0.02\` or \`2%\`${suggestion}`;
 };
 
 /** Builds the error for an invalid SLO, which is the percentage of requests that must succeed. */
-export const objectiveProblem = (text: string): string => {
-  if (PERCENTAGE.test(text)) return `SLO ${quote(text)} must be above \`0%\` and below \`100%\``;
+export const describeInvalidSlo = (text: string): string => {
+  if (PERCENTAGE.test(text)) return `SLO ${quoteUserValue(text)} must be above \`0%\` and below \`100%\``;
   const number = Number(text);
   const suggestion =
     text !== '' && number > 0 && number < 100 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
-  return `Invalid SLO ${quote(text)}. Use a percentage such as \`99.9%\`${suggestion}`;
+  return `Invalid SLO ${quoteUserValue(text)}. Use a percentage such as \`99.9%\`${suggestion}`;
 };
 
 /** Returns the error rate at which the error budget is used up `burnRate` times as fast as the SLO allows. */
-export const ceilingOf = (objective: number, burnRate: number): number => roundFloatError(burnRate * (1 - objective));
+export const computeSloErrorRateCeiling = (objective: number, burnRate: number): number =>
+  roundFloatError(burnRate * (1 - objective));
 
 /** Returns the burn rate at which the error rate ceiling for this SLO would reach 100%. */
-export const burnRateLimit = (objective: number): number => Number((1 / (1 - objective)).toPrecision(3));
+export const computeMaxBurnRate = (objective: number): number => Number((1 / (1 - objective)).toPrecision(3));

@@ -13,13 +13,13 @@ import {
 } from 'yaml';
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Position } from '../../findings/finding.ts';
-import { atInput, type ConfigFinding, findingAt } from '../../findings/position.ts';
-import { explainCommonMistake } from '../../kube/manifests/syntax-errors.ts';
-import { unquoted } from './quotes.ts';
-import { below, quote } from './words.ts';
+import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import { explainCommonYamlMistake } from '../../kube/manifests/syntax-errors.ts';
+import { stripSurroundingQuotes } from './quotes.ts';
+import { appendKeyPath, quoteUserValue } from './words.ts';
 
 /** The position of a value in the inputs or the config file. Lines and columns start at 1. */
-export type Place = Position;
+export type SourcePosition = Position;
 
 /**
  * A parsed YAML document in which every node has its source position. A single input is a scalar, and the config file
@@ -35,33 +35,33 @@ export interface ScalarTree {
    * string.
    */
   readonly text: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
   /**
    * Returns the source position of a character of `text`. Falls back to the start of the scalar if YAML escapes or line
    * folding changed the text.
    */
-  readonly at: (offset: number) => Place;
+  readonly at: (offset: number) => SourcePosition;
 }
 
 export interface ListTree {
   readonly kind: 'list';
   readonly items: readonly Tree[];
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
 export interface MapTree {
   readonly kind: 'map';
-  readonly entries: readonly Entry[];
+  readonly entries: readonly YamlMapEntry[];
   /**
    * Set on a map that was expanded from a shorthand, if part of the shorthand was dropped. Holds the warning to show.
    */
   readonly warning?: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
-export interface Entry {
+export interface YamlMapEntry {
   readonly key: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
   readonly value: Tree;
 }
 
@@ -69,65 +69,66 @@ export interface Entry {
  * Records one configuration error, after which parsing continues. If `rule` is omitted, the default from
  * `withDefaultRule` applies.
  */
-export type Report = (place: Place, message: string, rule?: RuleId) => void;
+export type ReportError = (place: SourcePosition, message: string, rule?: RuleId) => void;
 
-export type Warn = (rule: RuleId, message: string) => void;
+export type ReportWarning = (rule: RuleId, message: string) => void;
 
-export type Warning = readonly [rule: RuleId, message: string];
+export type RuleWarning = readonly [rule: RuleId, message: string];
 
-export interface Reports {
-  readonly report: Report;
-  readonly warn: Warn;
+export interface ConfigReporter {
+  readonly report: ReportError;
+  readonly warn: ReportWarning;
   /**
    * Reports a metric that is valid but would let a bad version pass. This is an error for a release, and only a warning
    * for `command: rollback`.
    */
-  readonly reportBlind: (rule: RuleId, place: Place, message: string) => void;
+  readonly reportBlind: (rule: RuleId, place: SourcePosition, message: string) => void;
   /** Returns true if a type error was already reported at this key path. */
   readonly broken: (path: string) => boolean;
 }
 
 /** Returns a copy of the reporter that uses `rule` for errors reported without a rule id. */
-export const under = <Reporter extends Reports>(rule: RuleId, reporter: Reporter): Reporter => ({
+export const withDefaultRule = <Reporter extends ConfigReporter>(rule: RuleId, reporter: Reporter): Reporter => ({
   ...reporter,
-  report: (place: Place, message: string, explicitRule: RuleId = rule) => reporter.report(place, message, explicitRule),
+  report: (place: SourcePosition, message: string, explicitRule: RuleId = rule) =>
+    reporter.report(place, message, explicitRule),
 });
 
 /** One line or comma-separated item of an input's value, with its position. */
-export interface Part {
+export interface TextPart {
   readonly text: string;
-  readonly place: Place;
+  readonly place: SourcePosition;
 }
 
 /** Wraps an input's text in a scalar node. Only multi-line inputs get line and column numbers. */
-export const inputTree = (name: string, text: string): ScalarTree => {
-  const place = atInput(name);
-  const getPosition = (offset: number): Place => {
+export const createInputTree = (name: string, text: string): ScalarTree => {
+  const place = getInputPosition(name);
+  const getPosition = (offset: number): SourcePosition => {
     const before = text.slice(0, offset).split('\n');
     return { ...place, line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
   };
   return { kind: 'scalar', value: text, text, place, at: text.trim().includes('\n') ? getPosition : () => place };
 };
 
-export const entryOf = (tree: MapTree, key: string): Entry | null =>
+export const findMapEntry = (tree: MapTree, key: string): YamlMapEntry | null =>
   tree.entries.find((entry) => entry.key === key) ?? null;
 
 /**
  * Converts a YAML tree to plain data for schema validation. Duplicate keys are reported elsewhere, and the last value
  * wins here.
  */
-export const plain = (tree: Tree): unknown => {
+export const toPlainData = (tree: Tree): unknown => {
   if (tree.kind === 'scalar') return tree.value;
-  if (tree.kind === 'list') return tree.items.map(plain);
-  return Object.fromEntries(tree.entries.map((entry) => [entry.key, plain(entry.value)]));
+  if (tree.kind === 'list') return tree.items.map(toPlainData);
+  return Object.fromEntries(tree.entries.map((entry) => [entry.key, toPlainData(entry.value)]));
 };
 
 /** Returns the node at a path of keys and indexes, or its deepest existing ancestor. */
-export const treeAt = (tree: Tree, path: readonly PropertyKey[]): Tree => {
+export const findNodeAtPath = (tree: Tree, path: readonly PropertyKey[]): Tree => {
   const [head, ...rest] = path;
   if (head === undefined || tree.kind === 'scalar') return tree;
-  const child = tree.kind === 'list' ? tree.items[Number(head)] : entryOf(tree, String(head))?.value;
-  return child === undefined ? tree : treeAt(child, rest);
+  const child = tree.kind === 'list' ? tree.items[Number(head)] : findMapEntry(tree, String(head))?.value;
+  return child === undefined ? tree : findNodeAtPath(child, rest);
 };
 
 /**
@@ -138,31 +139,32 @@ const blankOutComments = (text: string): string =>
   text.replace(/(^|\s)#[^\n]*/g, (comment, before: string) => before + ' '.repeat(comment.length - before.length));
 
 /** Returns a copy of the tree in which every source position is transformed by `mapPosition`. */
-export const relocated = (tree: Tree, mapPosition: (place: Place) => Place): Tree => {
+export const mapTreePositions = (tree: Tree, mapPosition: (place: SourcePosition) => SourcePosition): Tree => {
   const place = mapPosition(tree.place);
   if (tree.kind === 'scalar') return { ...tree, place, at: (offset) => mapPosition(tree.at(offset)) };
-  if (tree.kind === 'list') return { ...tree, place, items: tree.items.map((item) => relocated(item, mapPosition)) };
+  if (tree.kind === 'list')
+    return { ...tree, place, items: tree.items.map((item) => mapTreePositions(item, mapPosition)) };
   const entries = tree.entries.map((entry) => ({
     ...entry,
     place: mapPosition(entry.place),
-    value: relocated(entry.value, mapPosition),
+    value: mapTreePositions(entry.value, mapPosition),
   }));
   return { ...tree, place, entries };
 };
 
-const splitScalar = (tree: ScalarTree, separator: RegExp): readonly Part[] => {
-  const parts: Part[] = [];
+const splitScalar = (tree: ScalarTree, separator: RegExp): readonly TextPart[] => {
+  const parts: TextPart[] = [];
   let offset = 0;
   for (const piece of blankOutComments(tree.text).split(separator)) {
     const start = offset + (piece.length - piece.trimStart().length);
-    parts.push({ text: unquoted(piece).trim(), place: tree.at(start) });
+    parts.push({ text: stripSurroundingQuotes(piece).trim(), place: tree.at(start) });
     offset += piece.length + 1;
   }
   return parts;
 };
 
 /** Returns the non-empty lines of a scalar, or the items of a list. */
-export const linesOf = (tree: Tree): readonly Part[] => {
+export const splitIntoLines = (tree: Tree): readonly TextPart[] => {
   if (tree.kind === 'map') return [];
   const parts =
     tree.kind === 'scalar'
@@ -178,8 +180,8 @@ const COMMA_OR_NEWLINE = /\n|,(?!,?\})/g;
  * Splits a scalar on commas and newlines, or returns the items of a list. An empty item between two commas is kept, so
  * that it can be reported. Empty lines and trailing commas are ignored.
  */
-export const piecesOf = (tree: Tree): readonly Part[] => {
-  if (tree.kind !== 'scalar') return linesOf(tree);
+export const splitOnCommasAndLines = (tree: Tree): readonly TextPart[] => {
+  if (tree.kind !== 'scalar') return splitIntoLines(tree);
   const pieces = splitScalar(tree, COMMA_OR_NEWLINE);
   const separators = blankOutComments(tree.text).match(COMMA_OR_NEWLINE) ?? [];
   return pieces.filter((piece, index) => {
@@ -203,7 +205,7 @@ const NESTED_QUOTES = /^[\s-]*\w+: +(?:"[^"]*[=~] ?"|'[^']*[=~] ?')\S/;
 const QUERY_AS_YAML = /(?:^[\s-]*|[{,]\s*)(query|requests|failures|histogram): +(?:[{[`]|(?<=[{,]\s*\w+: +)\w[^{]*\{)/;
 const MAX_YAML_LENGTH = 512 * 1024;
 
-export interface Parsed {
+export interface ParsedYaml {
   /** Null if the text is empty or is not valid YAML. */
   readonly tree: Tree | null;
   readonly issues: readonly ConfigFinding[];
@@ -233,10 +235,13 @@ const hasYamlErrors = ({ errors }: Document): boolean => errors.length > 0;
  * Parses YAML into a tree with source positions. `file` is the config file's path or the input's name. `root` is the
  * key path of the whole text, such as `metrics` for that input, and is empty for the config file.
  */
-export const parseYaml = (file: string, rawText: string, root: string): Parsed => {
+export const parseYaml = (file: string, rawText: string, root: string): ParsedYaml => {
   const text = replaceNonBreakingSpaces(rawText);
-  const start: Place = { file, line: 1, column: 1, path: root };
-  const rejectYaml = (message: string): Parsed => ({ tree: null, issues: [findingAt('invalid-yaml', start, message)] });
+  const start: SourcePosition = { file, line: 1, column: 1, path: root };
+  const rejectYaml = (message: string): ParsedYaml => ({
+    tree: null,
+    issues: [createConfigFinding('invalid-yaml', start, message)],
+  });
   if (text.length > MAX_YAML_LENGTH) return rejectYaml('The YAML is larger than 512 KiB');
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
@@ -247,7 +252,7 @@ export const parseYaml = (file: string, rawText: string, root: string): Parsed =
     const message = describeYamlTypo(text, firstError, lines.linePos(firstError.pos[0]).line);
     return {
       tree: null,
-      issues: [findingAt('invalid-yaml', getPositionAtOffset(context, firstError.pos[0], root), message)],
+      issues: [createConfigFinding('invalid-yaml', getPositionAtOffset(context, firstError.pos[0], root), message)],
     };
   }
   const tree = document.contents === null ? null : buildTree(context, document.contents, root, 0);
@@ -277,12 +282,12 @@ const LIST_OR_MAP = /^\s*(?:- |\[|\{|[\w-]+:\s)/;
  * Parses YAML inside a block scalar such as `metrics: |`, which users keep when they move an input to the config file.
  * Positions refer to the file. Returns null if the block is not a valid YAML list or map.
  */
-export const parseWithin = (scalar: ScalarTree): Tree | null => {
+export const parseEmbeddedYaml = (scalar: ScalarTree): Tree | null => {
   if (!LIST_OR_MAP.test(scalar.text)) return null;
   const { tree, issues } = parseYaml(scalar.place.file, scalar.text, scalar.place.path);
   if (tree === null || tree.kind === 'scalar' || issues.length > 0) return null;
   const lines = scalar.text.split('\n');
-  return relocated(tree, ({ line, column, path }) => {
+  return mapTreePositions(tree, ({ line, column, path }) => {
     const before = lines.slice(0, (line ?? 1) - 1).reduce((sum, lineText) => sum + lineText.length + 1, 0);
     return { ...scalar.at(before + (column ?? 1) - 1), path };
   });
@@ -297,13 +302,13 @@ const formatYamlSyntaxError = (
   error: { readonly code: string; readonly message: string; readonly pos?: readonly number[] },
   text: string,
 ): string => {
-  const mistake = explainCommonMistake(error.code, text, error.pos?.[0] ?? 0);
+  const mistake = explainCommonYamlMistake(error.code, text, error.pos?.[0] ?? 0);
   const parserMessage =
     error.code === 'MULTIPLE_DOCS' ? 'expected one document. Remove the second `---`' : error.message.split('\n')[0];
   return explainHtmlPage(text) ?? `Invalid YAML: ${mistake ?? parserMessage}`;
 };
 
-const getPositionAtOffset = (context: YamlParseContext, offset: number, path: string): Place => {
+const getPositionAtOffset = (context: YamlParseContext, offset: number, path: string): SourcePosition => {
   const { line, col } = context.lines.linePos(offset);
   return { file: context.file, line: Math.max(1, line), column: Math.max(1, col), path };
 };
@@ -315,35 +320,45 @@ const buildTree = (context: YamlParseContext, node: Node, path: string, depth: n
   context.count.nodes += 1;
   if (depth > MAX_YAML_DEPTH || context.count.nodes > MAX_YAML_NODES) {
     if (context.count.nodes <= MAX_YAML_NODES + 1)
-      context.issues.push(findingAt('invalid-yaml', place, 'The YAML is too large or nested too deeply'));
+      context.issues.push(createConfigFinding('invalid-yaml', place, 'The YAML is too large or nested too deeply'));
     context.count.nodes = MAX_YAML_NODES + 1;
     return createNullNode(place);
   }
   if (isAlias(node)) {
     const target = node.resolve(context.document);
     if (target !== undefined) return buildTree(context, target, path, depth + 1);
-    context.issues.push(findingAt('invalid-yaml', place, `Unknown YAML alias ${quote(`*${node.source}`)}`));
+    context.issues.push(
+      createConfigFinding('invalid-yaml', place, `Unknown YAML alias ${quoteUserValue(`*${node.source}`)}`),
+    );
     return createNullNode(place);
   }
   if (isMap(node)) return { kind: 'map', place, entries: buildMapEntries(context, node.items, path, depth) };
   if (isSeq(node)) {
-    const items = node.items.map((item, index) => buildTree(context, item as Node, below(path, index), depth + 1));
+    const items = node.items.map((item, index) =>
+      buildTree(context, item as Node, appendKeyPath(path, index), depth + 1),
+    );
     return { kind: 'list', place, items };
   }
   return isScalar(node) ? buildScalarNode(context, node, place) : createNullNode(place);
 };
 
-const createNullNode = (place: Place): Tree => ({ kind: 'scalar', value: null, text: '', place, at: () => place });
+const createNullNode = (place: SourcePosition): Tree => ({
+  kind: 'scalar',
+  value: null,
+  text: '',
+  place,
+  at: () => place,
+});
 
 const buildMapEntries = (
   context: YamlParseContext,
   items: readonly { readonly key: unknown; readonly value: unknown }[],
   path: string,
   depth: number,
-): readonly Entry[] => {
+): readonly YamlMapEntry[] => {
   const lineOfKey = new Map<string, number | null>();
-  const entries: Entry[] = [];
-  const mergedEntries: Entry[] = [];
+  const entries: YamlMapEntry[] = [];
+  const mergedEntries: YamlMapEntry[] = [];
   for (const item of items) {
     const key = item.key as Node | null;
     const name = isScalar(key) ? (key.source ?? String(key.value)) : null;
@@ -351,12 +366,20 @@ const buildMapEntries = (
       mergedEntries.push(...listMergeKeyEntries(buildTree(context, item.value as Node, path, depth + 1)));
       continue;
     }
-    const place = getPositionAtOffset(context, getNodeStartOffset(key), name === null ? path : below(path, name));
+    const place = getPositionAtOffset(
+      context,
+      getNodeStartOffset(key),
+      name === null ? path : appendKeyPath(path, name),
+    );
     const firstLine = name === null ? undefined : lineOfKey.get(name);
-    if (name === null) context.issues.push(findingAt('invalid-yaml', place, 'Keys must be plain strings'));
+    if (name === null) context.issues.push(createConfigFinding('invalid-yaml', place, 'Keys must be plain strings'));
     else if (firstLine !== undefined) {
       context.issues.push(
-        findingAt('invalid-yaml', place, `Duplicate key ${quote(name)}, first defined on line ${firstLine}`),
+        createConfigFinding(
+          'invalid-yaml',
+          place,
+          `Duplicate key ${quoteUserValue(name)}, first defined on line ${firstLine}`,
+        ),
       );
     } else {
       lineOfKey.set(name, place.line);
@@ -375,12 +398,12 @@ const buildMapEntries = (
  * Lists the entries merged in by `<<: *one` or `<<: [*one, *other]`. The first map that has a key wins:
  * https://yaml.org/type/merge.html
  */
-const listMergeKeyEntries = (tree: Tree): readonly Entry[] => {
+const listMergeKeyEntries = (tree: Tree): readonly YamlMapEntry[] => {
   if (tree.kind === 'map') return tree.entries;
   return tree.kind === 'list' ? tree.items.flatMap(listMergeKeyEntries) : [];
 };
 
-const buildScalarNode = (context: YamlParseContext, node: Scalar, place: Place): Tree => {
+const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourcePosition): Tree => {
   const { value } = node;
   if (typeof value === 'string')
     return { kind: 'scalar', value, text: value, place, at: createScalarLocator(context, node, value, place) };
@@ -397,8 +420,8 @@ const createScalarLocator = (
   context: YamlParseContext,
   node: Scalar,
   value: string,
-  place: Place,
-): ((offset: number) => Place) => {
+  place: SourcePosition,
+): ((offset: number) => SourcePosition) => {
   const [start, end] = node.range ?? [0, 0];
   const source = context.text.slice(start, end);
   if (node.type === Scalar.BLOCK_LITERAL) {

@@ -1,6 +1,6 @@
-import { nearest } from '../../util/nearest.ts';
+import { findClosestName } from '../../util/nearest.ts';
 
-export { nearest };
+export { findClosestName };
 
 const MAX_QUOTED_LENGTH = 80;
 const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
@@ -9,7 +9,7 @@ const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
  * Formats a user's value for a message: on one line, truncated and in backticks. Each report format escapes the result
  * itself.
  */
-export const quote = (text: string): string => {
+export const quoteUserValue = (text: string): string => {
   const line = text.trim().replace(CONTROL_CHARACTERS, ' ');
   return `\`${line.length > MAX_QUOTED_LENGTH ? `${line.slice(0, MAX_QUOTED_LENGTH)}…` : line}\``;
 };
@@ -33,14 +33,14 @@ const translateNonPosixVariable = (name: string): string => {
 };
 
 /** Describes an unexpanded variable or expression in the text. Returns null if there is none. */
-export const unfilled = (text: string): string | null => {
+export const describeUnexpandedVariable = (text: string): string | null => {
   if (text.includes('${{'))
     return 'GitHub does not evaluate expressions in the config file. Set this input in the workflow';
   if (/\{\{.*\}\}/.test(text))
     return `\`{{ … }}\` is not evaluated. Workflow expressions start with \`$\`, as in \`\${{ … }}\``;
   const [variable, ...names] = NON_POSIX_VARIABLE.exec(text) ?? [];
   if (variable !== undefined)
-    return `${quote(variable)} is not expanded here. Use \`\${{ ${translateNonPosixVariable(names.join(''))} }}\` in the workflow`;
+    return `${quoteUserValue(variable)} is not expanded here. Use \`\${{ ${translateNonPosixVariable(names.join(''))} }}\` in the workflow`;
   if (text.includes('$('))
     return "Inputs do not go through a shell, so `$(…)` is not run. Run it in an earlier step and use that step's output";
   const name = /\$\{?([A-Za-z_]\w*)/.exec(text)?.[1];
@@ -50,19 +50,21 @@ export const unfilled = (text: string): string | null => {
 };
 
 /** Formats names as a comma-separated list, each in backticks. */
-export const listed = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
+export const formatBacktickList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
 /**
  * Returns a sentence to append to an error message. It suggests the closest valid name, or lists all valid names if
  * none is close.
  */
-export const suggestion = (name: string, validNames: readonly string[]): string => {
-  const closestName = nearest(name, validNames);
-  return closestName === null ? `. Valid values: ${listed(validNames)}` : `. Did you mean \`${closestName}\`?`;
+export const suggestClosestName = (name: string, validNames: readonly string[]): string => {
+  const closestName = findClosestName(name, validNames);
+  return closestName === null
+    ? `. Valid values: ${formatBacktickList(validNames)}`
+    : `. Did you mean \`${closestName}\`?`;
 };
 
 /** Appends a key or index to a key path. For example, `metrics[1]` and `max` give `metrics[1].max`. */
-export const below = (path: string, key: string | number): string => {
+export const appendKeyPath = (path: string, key: string | number): string => {
   if (typeof key === 'number') return `${path}[${key}]`;
   const name = key.replace(CONTROL_CHARACTERS, ' ').slice(0, MAX_QUOTED_LENGTH);
   return path === '' ? name : `${path}.${name}`;

@@ -1,31 +1,31 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { placeholdersIn } from '../../rollout/model/placeholders.ts';
-import { inRequests, type ProviderKind, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
+import { findPlaceholders } from '../../rollout/model/placeholders.ts';
+import { batchProviderQueries, type ProviderKind, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import {
-  misplaced,
-  placeholdersOf,
-  placeholderWarning,
-  TARGET_GROUP,
-  unclosedOf,
+  findPlaceholderError,
+  findPlaceholderWarning,
+  findQueryPlaceholders,
+  findUnclosedQueryPlaceholders,
+  TARGET_GROUP_PLACEHOLDER,
 } from '../../rollout/model/query-language.ts';
-import { type AskedMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import { type ConfiguredMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
-import { selectsByVersion } from '../metrics/syntax.ts';
-import { entryOf, type MapTree, type Warn, type Warning } from '../text/tree.ts';
-import { quote, suggestion } from '../text/words.ts';
-import type { ProviderRead } from './vendor.ts';
+import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
+import { findMapEntry, type MapTree, type ReportWarning, type RuleWarning } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
+import type { ParsedVendorConfig } from './vendor.ts';
 
 const MAX_QUERY_LENGTH = 10_000;
 
 /** Returns true if a metric is written in the query language of the `store` provider. */
-export const isForVendor = (tree: MapTree): boolean => {
-  const hasKey = (key: string): boolean => entryOf(tree, key) !== null;
+export const usesVendorQueryLanguage = (tree: MapTree): boolean => {
+  const hasKey = (key: string): boolean => findMapEntry(tree, key) !== null;
   return ['requests', 'failures', 'query'].some(hasKey) && !['language', 'url', 'external'].some(hasKey);
 };
 
 const hasTargetGroupPlaceholder = (text: string): boolean =>
-  placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
+  findPlaceholders(text).some(({ name }) => name === TARGET_GROUP_PLACEHOLDER);
 
 type QueryProblem = readonly [offset: number, message: string | null];
 
@@ -38,22 +38,24 @@ const findVendorQueryProblems = (kind: ProviderKind, query: ProviderQuery): read
   if (text.length > MAX_QUERY_LENGTH) return [[0, `The query is longer than ${MAX_QUERY_LENGTH} characters`]];
   const validPlaceholders: readonly string[] = [
     ...PLACEHOLDERS,
-    ...(kind.language.hasTargetGroups ? [TARGET_GROUP] : []),
+    ...(kind.language.hasTargetGroups ? [TARGET_GROUP_PLACEHOLDER] : []),
   ];
-  const placeholders = placeholdersOf(kind.language, text);
+  const placeholders = findQueryPlaceholders(kind.language, text);
   const ignoresVersion =
     use === 'count' &&
     placeholders.every(({ name }) => validPlaceholders.includes(name)) &&
-    !selectsByVersion(text) &&
+    !hasPerVersionPlaceholder(text) &&
     !hasTargetGroupPlaceholder(text);
   const problems: readonly QueryProblem[] = [
-    ...unclosedOf(kind.language, text).map((offset): QueryProblem => [offset, 'The placeholder has no closing `}}`']),
+    ...findUnclosedQueryPlaceholders(kind.language, text).map(
+      (offset): QueryProblem => [offset, 'The placeholder has no closing `}}`'],
+    ),
     ...placeholders.map(
       (placeholder): QueryProblem => [
         placeholder.from,
         validPlaceholders.includes(placeholder.name)
-          ? misplaced(kind.language, text, placeholder)
-          : `Unknown placeholder ${quote(placeholder.name)}${suggestion(placeholder.name, validPlaceholders)}`,
+          ? findPlaceholderError(kind.language, text, placeholder)
+          : `Unknown placeholder ${quoteUserValue(placeholder.name)}${suggestClosestName(placeholder.name, validPlaceholders)}`,
       ],
     ),
     [0, kind.problemOf?.({ ...query, text: text.trim() }) ?? null],
@@ -81,7 +83,7 @@ export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: str
   if (node === null) return '';
   for (const [offset, message] of findVendorQueryProblems(kind, toProviderQuery(key, node.text)))
     if (message !== null) report(node.at(offset), message);
-  const every = key === 'query' ? entryOf(tree, 'every') : null;
+  const every = key === 'query' ? findMapEntry(tree, 'every') : null;
   if (every !== null)
     report(
       every.place,
@@ -90,7 +92,7 @@ export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: str
   return node.text.trim();
 };
 
-const listVendorQueries = (metric: AskedMetric): readonly ProviderQuery[] => {
+const listVendorQueries = (metric: ConfiguredMetric): readonly ProviderQuery[] => {
   if (metric.store === undefined) return [];
   if (metric.kind === 'measured') return [toProviderQuery('query', metric.query)];
   return metric.kind === 'counted'
@@ -99,21 +101,24 @@ const listVendorQueries = (metric: AskedMetric): readonly ProviderQuery[] => {
 };
 
 /** Lists warnings about vendor queries that are valid but probably wrong. Each warning appears once for each metric. */
-export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKind): readonly Warning[] => {
+export const listVendorQueryWarnings = (
+  metrics: readonly ConfiguredMetric[],
+  kind: ProviderKind,
+): readonly RuleWarning[] => {
   const allQueries = metrics.flatMap(listVendorQueries);
   const listWarnings = (query: ProviderQuery): readonly (readonly [string | null, RuleId])[] => [
     [
       LOOKS_LIKE_PROMQL.test(query.text) ? `This looks like PromQL. ${USE_PROMQL_HINT}` : null,
       'vendor-query-is-promql',
     ],
-    ...placeholdersOf(kind.language, query.text).map(
-      (use) => [placeholderWarning(kind.language, query.text, use), 'vendor-query-placeholder'] as const,
+    ...findQueryPlaceholders(kind.language, query.text).map(
+      (use) => [findPlaceholderWarning(kind.language, query.text, use), 'vendor-query-placeholder'] as const,
     ),
     [kind.warningOf?.(query, allQueries) ?? null, 'vendor-query-suspect'],
   ];
   return metrics.flatMap((metric) =>
-    [...new Map(listVendorQueries(metric).flatMap(listWarnings))].flatMap(([text, rule]): readonly Warning[] =>
-      text === null ? [] : [[rule, `Metric ${quote(metric.name)}: ${text}`]],
+    [...new Map(listVendorQueries(metric).flatMap(listWarnings))].flatMap(([text, rule]): readonly RuleWarning[] =>
+      text === null ? [] : [[rule, `Metric ${quoteUserValue(metric.name)}: ${text}`]],
     ),
   );
 };
@@ -122,11 +127,15 @@ export const queryWarnings = (metrics: readonly AskedMetric[], kind: ProviderKin
  * Marks a metric as read from the `store` provider. The number of API requests depends on the other metrics, and is
  * added by `withProviderRequestCount`.
  */
-export const asVendorMetric = (metric: AskedMetric, { kind, spec }: ProviderRead, warn: Warn): AskedMetric => {
-  if (metric.kind === 'measured' && !selectsByVersion(metric.query) && !hasTargetGroupPlaceholder(metric.query))
+export const toVendorMetric = (
+  metric: ConfiguredMetric,
+  { kind, spec }: ParsedVendorConfig,
+  warn: ReportWarning,
+): ConfiguredMetric => {
+  if (metric.kind === 'measured' && !hasPerVersionPlaceholder(metric.query) && !hasTargetGroupPlaceholder(metric.query))
     warn(
       'query-same-for-both-versions',
-      `Metric ${quote(metric.name)} reads the same data for canary and stable. Select by a placeholder such as \`{{deployment}}\``,
+      `Metric ${quoteUserValue(metric.name)} reads the same data for canary and stable. Select by a placeholder such as \`{{deployment}}\``,
     );
   const { name, bucketMs, delayMs } = spec ?? kind;
   return { ...metric, store: { name, bucketMs, delayMs, requests: 0 } };
@@ -136,8 +145,11 @@ export const asVendorMetric = (metric: AskedMetric, { kind, spec }: ProviderRead
  * Adds to each vendor metric the number of API requests that one poll of all metrics needs. Each query counts twice,
  * for canary and stable.
  */
-export const withCost = (metrics: readonly AskedMetric[], { kind }: ProviderRead): readonly AskedMetric[] => {
-  const requests = inRequests(kind, [...metrics, ...metrics].flatMap(listVendorQueries)).length;
+export const withProviderRequestCount = (
+  metrics: readonly ConfiguredMetric[],
+  { kind }: ParsedVendorConfig,
+): readonly ConfiguredMetric[] => {
+  const requests = batchProviderQueries(kind, [...metrics, ...metrics].flatMap(listVendorQueries)).length;
   return metrics.map((metric) =>
     metric.store === undefined ? metric : { ...metric, store: { ...metric.store, requests } },
   );
@@ -146,7 +158,7 @@ export const withCost = (metrics: readonly AskedMetric[], { kind }: ProviderRead
 /**
  * Sets `readsTargetGroups` if any query has the target group placeholder, whose value must be looked up in the cluster.
  */
-export const withNeeds = (spec: ProviderSpec, metrics: readonly AskedMetric[]): ProviderSpec =>
+export const withTargetGroupLookup = (spec: ProviderSpec, metrics: readonly ConfiguredMetric[]): ProviderSpec =>
   metrics.flatMap(listVendorQueries).some(({ text }) => hasTargetGroupPlaceholder(text))
     ? { ...spec, readsTargetGroups: true }
     : spec;

@@ -1,18 +1,22 @@
-import { atInput } from '../../findings/position.ts';
+import { getInputPosition } from '../../findings/position.ts';
 import type { ProviderKind, ProviderSettings } from '../../rollout/model/provider-kind.ts';
 import type { PrometheusSpec, ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { VENDOR_INPUTS } from '../inputs/inputs.ts';
-import { readAuth } from '../providers/auth.ts';
-import { KEPT, readCertificates } from '../providers/prometheus.ts';
-import { type AddressRead, goesInClear, readAddress } from '../providers/prometheus-address.ts';
-import { type Header, readHeaders } from '../providers/prometheus-headers.ts';
-import { formatDuration, parseDuration } from '../text/durations.ts';
-import { type Reading, scalarOf, soundOf } from '../text/fields.ts';
-import { unquoted } from '../text/quotes.ts';
-import { listed, nearest, suggestion } from '../text/words.ts';
+import { readCloudAuth } from '../providers/auth.ts';
+import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
+import {
+  type ParsedProviderAddress,
+  readProviderAddress,
+  sendsCredentialsUnencrypted,
+} from '../providers/prometheus-address.ts';
+import { type Header, readHeadersInput } from '../providers/prometheus-headers.ts';
+import { formatDurationInput, parseDuration } from '../text/durations.ts';
+import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
+import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { findClosestName, formatBacktickList, suggestClosestName } from '../text/words.ts';
 
-export interface ProviderRead {
+export interface ParsedVendorConfig {
   readonly kind: ProviderKind;
   /** The provider's settings, or null if any of its inputs is invalid, which is reported. */
   readonly spec: ProviderSpec | null;
@@ -21,15 +25,15 @@ export interface ProviderRead {
 const PROMQL_PROVIDER_NAME = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanacloud)$/;
 const normaliseProviderName = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
 
-const reportInputError = (reader: Reading, name: string, message: string): void =>
-  reader.report(reader.given(name)?.tree.place ?? atInput(name), message);
+const reportInputError = (reader: ConfigReader, name: string, message: string): void =>
+  reader.report(reader.given(name)?.tree.place ?? getInputPosition(name), message);
 
-const readProviderKind = (reader: Reading, kinds: readonly ProviderKind[]): ProviderKind | null => {
-  const providerName = normaliseProviderName(scalarOf(reader, 'store')?.text ?? '');
+const readProviderKind = (reader: ConfigReader, kinds: readonly ProviderKind[]): ProviderKind | null => {
+  const providerName = normaliseProviderName(getScalarInput(reader, 'store')?.text ?? '');
   const kind = kinds.find(({ name, title }) => [name, title].map(normaliseProviderName).includes(providerName));
   if (kind !== undefined) return kind;
   const names = kinds.map(({ name }) => name);
-  const closestName = nearest(providerName, names);
+  const closestName = findClosestName(providerName, names);
   const hint = providerName.includes('/')
     ? '. Put the URL in `store-url`'
     : closestName === null
@@ -40,14 +44,18 @@ const readProviderKind = (reader: Reading, kinds: readonly ProviderKind[]): Prov
     'store',
     PROMQL_PROVIDER_NAME.test(providerName)
       ? 'This provider supports PromQL. Remove `store`, and set its URL in `prometheus`'
-      : `Unknown metrics provider. Valid values: ${listed(names)}${hint}`,
+      : `Unknown metrics provider. Valid values: ${formatBacktickList(names)}${hint}`,
   );
   return null;
 };
 
-const readVendorAddress = (reader: Reading, kind: ProviderKind, settings: ProviderSettings): AddressRead | null => {
-  const tree = scalarOf(reader, 'store-url');
-  if (tree !== null) return readAddress(tree, reader.report, kind.title);
+const readVendorAddress = (
+  reader: ConfigReader,
+  kind: ProviderKind,
+  settings: ProviderSettings,
+): ParsedProviderAddress | null => {
+  const tree = getScalarInput(reader, 'store-url');
+  if (tree !== null) return readProviderAddress(tree, reader.report, kind.title);
   if (kind.url !== undefined) return { address: { kind: 'url', url: kind.url(settings) }, authorization: null };
   const serviceHint = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
   reportInputError(
@@ -58,7 +66,7 @@ const readVendorAddress = (reader: Reading, kind: ProviderKind, settings: Provid
   return null;
 };
 
-const reportServiceProxyConflicts = (reader: Reading, kind: ProviderKind, headers: readonly Header[]): void => {
+const reportServiceProxyConflicts = (reader: ConfigReader, kind: ProviderKind, headers: readonly Header[]): void => {
   const advice = "Use the provider's `https://…` URL";
   if (!kind.inCluster)
     reportInputError(reader, 'store-url', `${kind.title} cannot be queried through the API server. ${advice}`);
@@ -69,7 +77,7 @@ const reportServiceProxyConflicts = (reader: Reading, kind: ProviderKind, header
         name,
         `This input does not work with \`service://\`, because the API server makes the request. ${advice}`,
       );
-  if (headers.some(([name]) => KEPT.test(name)))
+  if (headers.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name)))
     reportInputError(
       reader,
       'store-headers',
@@ -78,14 +86,14 @@ const reportServiceProxyConflicts = (reader: Reading, kind: ProviderKind, header
 };
 
 const readVendorConnection = (
-  reader: Reading,
+  reader: ConfigReader,
   kind: ProviderKind,
   settings: ProviderSettings,
 ): PrometheusSpec | null => {
-  const [headersTree, caTree] = [soundOf(reader, 'store-headers'), scalarOf(reader, 'store-ca')];
+  const [headersTree, caTree] = [getValidInput(reader, 'store-headers'), getScalarInput(reader, 'store-ca')];
   const parsedAddress = readVendorAddress(reader, kind, settings);
-  const inputHeaders = headersTree === null ? [] : readHeaders(headersTree, reader.report);
-  const ca = caTree === null ? null : readCertificates(caTree, reader.report);
+  const inputHeaders = headersTree === null ? [] : readHeadersInput(headersTree, reader.report);
+  const ca = caTree === null ? null : readCaCertificates(caTree, reader.report);
   const headers = [...(inputHeaders ?? []), ...(parsedAddress?.authorization ? [parsedAddress.authorization] : [])];
   const countHeaders = (headerName: string): number =>
     headers.filter(([name]) => name.toLowerCase() === headerName.toLowerCase()).length;
@@ -94,7 +102,7 @@ const readVendorConnection = (
     reportInputError(
       reader,
       'store-headers',
-      `${kind.title} requires ${listed(missingHeaders)} in \`store-headers\`. Use \`Name: value\`, with the value from a secret`,
+      `${kind.title} requires ${formatBacktickList(missingHeaders)} in \`store-headers\`. Use \`Name: value\`, with the value from a secret`,
     );
   if (countHeaders('authorization') > 1)
     reportInputError(reader, 'store-headers', 'Both `store-url` and its headers contain credentials. Remove one set');
@@ -104,11 +112,11 @@ const readVendorConnection = (
     reportServiceProxyConflicts(reader, kind, headers);
     return { address, headers, ca };
   }
-  if (goesInClear(address.url, headers))
+  if (sendsCredentialsUnencrypted(address.url, headers))
     reader.warn('credentials-over-http', 'Credentials are sent to `store-url` unencrypted, over `http://`');
   const { region } = settings;
   const input = reader.given('store-url') === null ? 'store' : 'store-url';
-  const login = readAuth(reader, 'store-login', {
+  const login = readCloudAuth(reader, 'store-login', {
     input,
     url: address.url,
     headers,
@@ -122,7 +130,7 @@ const readVendorConnection = (
  * Reads `store` and its related inputs, and reports every error. Returns null if `store` is unset or names an unknown
  * provider.
  */
-export const readVendor = (reader: Reading, kinds: readonly ProviderKind[]): ProviderRead | null => {
+export const readVendorConfig = (reader: ConfigReader, kinds: readonly ProviderKind[]): ParsedVendorConfig | null => {
   if (reader.given('store') === null) {
     for (const { name } of VENDOR_INPUTS)
       if (reader.given(name) !== null)
@@ -132,7 +140,7 @@ export const readVendor = (reader: Reading, kinds: readonly ProviderKind[]): Pro
   const kind = readProviderKind(reader, kinds);
   if (kind === null) return null;
   let isValid = true;
-  const trackingReader: Reading = {
+  const trackingReader: ConfigReader = {
     ...reader,
     report: (place, message) => {
       isValid = false;
@@ -169,21 +177,21 @@ const parseSettingPairs = (
   for (const [index, entry] of entries.entries()) {
     const [, name = '', value = ''] = /^\s*(?:- )?"?([A-Za-z_-]{1,20})"?\s*[:=](.*)$/s.exec(entry) ?? [];
     if (name === '')
-      report(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${listed(validNames)}`);
-    else if (!validNames.includes(name)) report(`Unknown setting \`${name}\`${suggestion(name, validNames)}`);
+      report(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${formatBacktickList(validNames)}`);
+    else if (!validNames.includes(name)) report(`Unknown setting \`${name}\`${suggestClosestName(name, validNames)}`);
     else if (pairs.has(name)) report(`\`${name}\` is set twice`);
-    else pairs.set(name, unquoted(value.trim()));
+    else pairs.set(name, stripSurroundingQuotes(value.trim()));
   }
   return pairs;
 };
 
 /** Reads `store-settings`. Missing and invalid settings fall back to the vendor's defaults. */
 const readVendorSettings = (
-  reader: Reading,
+  reader: ConfigReader,
   kind: ProviderKind,
 ): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
-  const tree = scalarOf(reader, SETTINGS_INPUT);
-  const report: ReportMessage = (message) => reader.report(tree?.place ?? atInput(SETTINGS_INPUT), message);
+  const tree = getScalarInput(reader, SETTINGS_INPUT);
+  const report: ReportMessage = (message) => reader.report(tree?.place ?? getInputPosition(SETTINGS_INPUT), message);
   const userSettings = parseSettingPairs(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], report);
   const settings = Object.entries(kind.settings).map(([name, { form, example, default: defaultValue }]) => {
     const value = userSettings.get(name);
@@ -200,7 +208,7 @@ const readVendorSettings = (
     const result = text === undefined ? null : parseDuration(text, minMs, maxMs);
     if (result?.ok === false)
       report(
-        `\`${name}\` must be a duration from \`${formatDuration(minMs)}\` to \`${formatDuration(maxMs)}\`. The default is \`${formatDuration(defaultValue)}\``,
+        `\`${name}\` must be a duration from \`${formatDurationInput(minMs)}\` to \`${formatDurationInput(maxMs)}\`. The default is \`${formatDurationInput(defaultValue)}\``,
       );
     return result?.ok === true ? result.value : defaultValue;
   };
@@ -209,11 +217,11 @@ const readVendorSettings = (
   // Unix epoch.
   if (bucketMs % kind.finestMs !== 0 || MS_PER_HOUR % bucketMs !== 0)
     report(
-      `\`bucket\` must be a multiple of \`${formatDuration(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDuration(kind.bucketMs)}\``,
+      `\`bucket\` must be a multiple of \`${formatDurationInput(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDurationInput(kind.bucketMs)}\``,
     );
   else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MS_PER_MINUTE !== 0)
     report(
-      `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${listed(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
+      `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${formatBacktickList(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
     );
   return {
     settings: Object.fromEntries(settings),

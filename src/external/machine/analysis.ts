@@ -1,32 +1,35 @@
-import { firstAsked } from '../../analysis/query-windows.ts';
-import { badPods } from '../../rollout/machine/pods.ts';
-import { badVerdict } from '../../rollout/machine/step-gate.ts';
+import { computeFirstQueryDelay } from '../../analysis/query-windows.ts';
+import { checkPodAnalysis } from '../../rollout/machine/pods.ts';
+import { findMetricFailure } from '../../rollout/machine/step-gate.ts';
 import type { ControllerStep } from '../../rollout/model/external.ts';
 import type { Reason } from '../../rollout/model/reason.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
-import type { Question } from '../../rollout/model/sample.ts';
+import type { SampleRequest } from '../../rollout/model/sample.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 
 /** True if the weight gives both versions a random share of users, so that they can be compared. */
-export const isCompared = ({ weight }: Pick<ControllerStep, 'weight'>): boolean => weight > 0 && weight < ALL_TRAFFIC;
+export const hasSplitTraffic = ({ weight }: Pick<ControllerStep, 'weight'>): boolean =>
+  weight > 0 && weight < ALL_TRAFFIC;
 
 const isAtAnalysedStep = ({ followed, plan, step }: Rollout): boolean =>
-  followed?.standing.phase === 'stepping' && isCompared(plan.steps[step] ?? { weight: 0 });
+  followed?.standing.phase === 'stepping' && hasSplitTraffic(plan.steps[step] ?? { weight: 0 });
 
 /**
  * Returns the metrics to sample now, or null if none is due. `isFinalSample` reads the counters once more, to count the
  * failed requests for the report.
  */
-export const questionOf = (rollout: Rollout, now: Ms, isFinalSample = false): Question | null => {
+export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample = false): SampleRequest | null => {
   const { plan, step, steps, stage } = rollout;
   if (!isAtAnalysedStep(rollout) && !isFinalSample) return null;
   // A query's window is limited to the time with canary traffic. Steps may be shorter than a window, and the controller
   // does not wait for one.
-  const trafficDurationMs = now - (steps.find(isCompared)?.startedAt ?? now);
+  const trafficDurationMs = now - (steps.find(hasSplitTraffic)?.startedAt ?? now);
   const dueMetrics = rollout.metrics.filter(({ name, nextAt, sampledAt }) => {
     const spec = plan.metrics.find((metric) => metric.name === name);
     if (isFinalSample) return spec?.kind === 'counted' && sampledAt !== null;
-    return nextAt <= now && (spec?.kind !== 'measured' || trafficDurationMs >= firstAsked(plan, 0, spec.query));
+    return (
+      nextAt <= now && (spec?.kind !== 'measured' || trafficDurationMs >= computeFirstQueryDelay(plan, 0, spec.query))
+    );
   });
   if (dueMetrics.length === 0) return null;
   const { minWindowMs } = plan.timings;
@@ -41,16 +44,16 @@ export const questionOf = (rollout: Rollout, now: Ms, isFinalSample = false): Qu
  * Returns the reason to abort the release, or null if the action's own metrics and pod checks find no problem.
  * End-of-interval checks are skipped, because the controller decides when a step ends.
  */
-export const verdictOn = (rollout: Rollout, now: Ms): Reason | null =>
+export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null =>
   isAtAnalysedStep(rollout)
-    ? (badVerdict({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? badPods(rollout))
+    ? (findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? checkPodAnalysis(rollout))
     : null;
 
 /**
  * Returns a warning for each metric that never reached a verdict. The controller promotes without waiting, and such a
  * metric must not appear to have passed.
  */
-export const unanalysed = ({ plan, steps }: Rollout): readonly string[] =>
+export const describeUnanalysedMetrics = ({ plan, steps }: Rollout): readonly string[] =>
   plan.metrics
     .filter(
       ({ name }) =>

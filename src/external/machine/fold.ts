@@ -1,19 +1,19 @@
-import { boundsOf, newMetric, newStep } from '../../analysis/metric-state.ts';
-import { newStage } from '../../rollout/machine/stage.ts';
-import { refreshRecord } from '../../rollout/machine/steps.ts';
+import { createMetricState, listAnalysedBounds, resetMetricForNewStep } from '../../analysis/metric-state.ts';
+import { createStageState } from '../../rollout/machine/stage.ts';
+import { updateStepRecord } from '../../rollout/machine/steps.ts';
 import {
   type ControllerCheck,
-  type ControllerStatus,
-  type Followed,
-  isOver,
-  type Wishes,
+  type ExternalReleaseStatus,
+  type FollowedReleaseState,
+  isControllerReleaseOver,
+  type ReleaseCommands,
 } from '../../rollout/model/external.ts';
 import type { Reason } from '../../rollout/model/reason.ts';
 import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../rollout/model/rollout.ts';
-import { weightOnly } from '../../rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../rollout/model/traffic.ts';
 import type { Ms } from '../../util/units.ts';
 
-const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ControllerStatus['phase'], Phase>> = {
+const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ExternalReleaseStatus['phase'], Phase>> = {
   unnoticed: 'preparing',
   starting: 'preparing',
   stepping: 'progressing',
@@ -30,10 +30,10 @@ const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ControllerStatus['phase
 const MAX_POLL_GAP_MS: Ms = 30_000;
 
 /** Applies the external controller's status to the `Rollout` from which reports and outputs are built. */
-export const foldStatus = (
+export const applyControllerStatus = (
   previous: Rollout,
-  { standing, commands }: Omit<Followed, 'wasWatched'>,
-  { asked, stop }: Wishes,
+  { standing, commands }: Omit<FollowedReleaseState, 'wasWatched'>,
+  { asked, stop }: ReleaseCommands,
   now: Ms,
 ): Rollout => {
   const wasWatched = previous.followed !== undefined && now - previous.lookedAt <= MAX_POLL_GAP_MS;
@@ -42,14 +42,14 @@ export const foldStatus = (
   const updated = { ...previous, followed: { standing, commands, wasWatched }, asked, reason, skipsSteps };
   const withUpdatedSteps = syncStepsWithController(updated, standing, now);
   const waits = computeActiveWaits(updated, standing, now);
-  const isStopping = stop !== null && !isOver(standing) && standing.phase !== 'promoting';
+  const isStopping = stop !== null && !isControllerReleaseOver(standing) && standing.phase !== 'promoting';
   return {
     ...withUpdatedSteps,
     phase: isStopping ? 'rolling-back' : ROLLOUT_PHASE_BY_CONTROLLER_PHASE[standing.phase],
     traffic: computeTrafficState(withUpdatedSteps, standing, now),
     waits,
     paused: waits[0]?.kind === 'paused' ? { by: waits[0].by, since: waits[0].since } : null,
-    finishedAt: isOver(standing) ? now : null,
+    finishedAt: isControllerReleaseOver(standing) ? now : null,
     lookedAt: now,
     savedAt: now,
   };
@@ -58,7 +58,7 @@ export const foldStatus = (
 /** The controller does not know why the action aborted, and may clear its own reason while traffic shifts back. */
 const selectOutcomeReason = (
   previous: Rollout,
-  { phase, reason }: ControllerStatus,
+  { phase, reason }: ExternalReleaseStatus,
   stop: Reason | null,
 ): Reason | null => {
   if (phase === 'promoted') return null;
@@ -67,7 +67,7 @@ const selectOutcomeReason = (
   return stop ?? (keepsPreviousReason ? previous.reason : reason);
 };
 
-const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ControllerStatus, now: Ms): readonly Wait[] => {
+const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ExternalReleaseStatus, now: Ms): readonly Wait[] => {
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
   const lastCommand = asked.findLast(({ refused }) => refused === null);
@@ -75,10 +75,14 @@ const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ControllerStatu
   return [wait === 'paused' ? { kind: wait, by, since: now } : { kind: wait, since: now }];
 };
 
-const computeTrafficState = ({ traffic, steps }: Rollout, status: ControllerStatus, now: Ms): Rollout['traffic'] => {
-  const verified = status.weight === null ? null : weightOnly(status.weight);
+const computeTrafficState = (
+  { traffic, steps }: Rollout,
+  status: ExternalReleaseStatus,
+  now: Ms,
+): Rollout['traffic'] => {
+  const verified = status.weight === null ? null : toWeightOnlyTraffic(status.weight);
   // A finished release is assumed to have had canary traffic, because it may have run entirely between two polls.
-  const mayHaveHadTraffic = steps.length > 0 || status.weight !== 0 || isOver(status);
+  const mayHaveHadTraffic = steps.length > 0 || status.weight !== 0 || isControllerReleaseOver(status);
   return {
     ...traffic,
     wanted: verified ?? traffic.wanted,
@@ -88,16 +92,16 @@ const computeTrafficState = ({ traffic, steps }: Rollout, status: ControllerStat
   };
 };
 
-const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerStatus, now: Ms): Rollout => {
+const syncStepsWithController = (rollout: Rollout, { phase, step }: ExternalReleaseStatus, now: Ms): Rollout => {
   switch (phase) {
     case 'unnoticed':
       return rollout;
     case 'starting':
       return rollout.step < 0 ? rollout : resetStepsAndMetrics(rollout);
     case 'stuck':
-      return recorded(rollout, now, 'running');
+      return updateCurrentStepRecord(rollout, now, 'running');
     case 'stepping':
-      return recorded(
+      return updateCurrentStepRecord(
         advanceToStep(step < rollout.step ? resetStepsAndMetrics(rollout) : rollout, step, now),
         now,
         'running',
@@ -106,7 +110,7 @@ const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerSt
     case 'promoted':
       return closeStepsBefore(rollout, rollout.plan.steps.length, now);
     default:
-      return recorded(rollout, now, isObservedFailure(rollout) ? 'failed' : 'aborted');
+      return updateCurrentStepRecord(rollout, now, isObservedFailure(rollout) ? 'failed' : 'aborted');
   }
 };
 
@@ -121,7 +125,9 @@ const resetStepsAndMetrics = (rollout: Rollout): Rollout => ({
   ...rollout,
   step: -1,
   steps: [],
-  metrics: rollout.plan.metrics.map((spec) => newMetric(spec.name, boundsOf(spec, rollout.plan.judgement))),
+  metrics: rollout.plan.metrics.map((spec) =>
+    createMetricState(spec.name, listAnalysedBounds(spec, rollout.plan.judgement)),
+  ),
 });
 
 const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): StepRecord => ({
@@ -142,7 +148,7 @@ const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): Step
  * to run.
  */
 const closeStepsBefore = (rollout: Rollout, index: number, now: Ms): Rollout => {
-  const withClosedStep = recorded(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
+  const withClosedStep = updateCurrentStepRecord(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
   const firstUnobservedIndex = withClosedStep.steps.length;
   const unobservedSteps = rollout.plan.steps
     .slice(firstUnobservedIndex, index)
@@ -166,11 +172,11 @@ const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   return {
     ...withClosedSteps,
     step,
-    stage: newStage('bake', since, now),
+    stage: createStageState('bake', since, now),
     steps: [...withClosedSteps.steps, createStepRecord(rollout, step, since)],
     // The controller does not wait for metric data, so a period without data is timed across steps.
     metrics: withClosedSteps.metrics.map((metric) => ({
-      ...newStep(metric, now),
+      ...resetMetricForNewStep(metric, now),
       noDataSince: metric.noDataSince,
       noDataWhy: metric.noDataWhy,
     })),
@@ -190,11 +196,11 @@ const toStepMetric = ({ name, verdict, value, explanation }: ControllerCheck): S
 });
 
 /** Updates the record of the running step with the action's own metrics and the controller's checks. */
-export const recorded = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict']): Rollout => {
+export const updateCurrentStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict']): Rollout => {
   const openStep = rollout.steps.at(-1);
   if (openStep === undefined || openStep.endedAt !== null) return rollout;
   const { wasWatched = false, standing } = rollout.followed ?? {};
-  const refreshedStep = refreshRecord(rollout, now, verdict).steps.at(-1) ?? openStep;
+  const refreshedStep = updateStepRecord(rollout, now, verdict).steps.at(-1) ?? openStep;
   // An earlier job's measurements are kept until this job has its own.
   const actionMetrics = refreshedStep.metrics.map((metric, index) =>
     rollout.metrics[index]?.sampledAt === null
@@ -210,5 +216,5 @@ export const recorded = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict
 };
 
 /** Returns a key for the parts of a release's status whose changes are reported immediately. */
-export const turnOf = ({ followed, step, asked, reason }: Rollout): string =>
+export const getReleaseStatusKey = ({ followed, step, asked, reason }: Rollout): string =>
   JSON.stringify([followed?.standing.phase, step, followed?.standing.wait, asked.length, reason?.code]);

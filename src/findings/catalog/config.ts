@@ -1,7 +1,7 @@
-import { error, type Rule, warning } from './rule.ts';
+import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
-const defineConfigError = (summary: string): Rule => error('invalid-config', summary);
-const defineConfigWarning = (summary: string): Rule => warning('invalid-config', summary);
+const defineConfigError = (summary: string): FindingDefinition => defineErrorRule('invalid-config', summary);
+const defineConfigWarning = (summary: string): FindingDefinition => defineWarningRule('invalid-config', summary);
 
 export const CONFIG_CATALOG = {
   // The following rules check the inputs and the config file.
@@ -247,4 +247,4 @@ export const CONFIG_CATALOG = {
   'endpoint-per-pod-totals': defineConfigWarning(
     "A metric's URL reaches one pod at a time, so each pod must report the total. Use `scrape` for per-pod counters.",
   ),
-} satisfies Record<string, Rule>;
+} satisfies Record<string, FindingDefinition>;

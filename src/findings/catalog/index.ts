@@ -9,11 +9,11 @@ import { METRICS_CATALOG } from './metrics.ts';
 import { POLICIES_CATALOG } from './policies.ts';
 import { ROLLOUT_CATALOG } from './rollout.ts';
 import { ROUTES_CATALOG } from './routes.ts';
-import type { Rule } from './rule.ts';
+import type { FindingDefinition } from './rule.ts';
 import { STICKY_CATALOG } from './sticky.ts';
 import { WORKLOAD_CATALOG } from './workload.ts';
 
-export const RULES = {
+export const RULE_CATALOG = {
   ...CONFIG_CATALOG,
   ...CLUSTER_CATALOG,
   ...WORKLOAD_CATALOG,
@@ -25,6 +25,6 @@ export const RULES = {
   ...LOAD_CATALOG,
   ...ROLLOUT_CATALOG,
   ...EXTERNAL_CATALOG,
-} satisfies Record<string, Rule>;
+} satisfies Record<string, FindingDefinition>;
 
-export type RuleId = keyof typeof RULES;
+export type RuleId = keyof typeof RULE_CATALOG;

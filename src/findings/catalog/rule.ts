@@ -7,7 +7,7 @@ export type Severity = 'error' | 'warning' | 'note';
  * The definition of a pre-flight rule. Its id is its key in the catalog, and is public API because users list it in
  * `allow`.
  */
-export interface Rule {
+export interface FindingDefinition {
   /**
    * The highest severity that the rule reports. An error rule may report a warning instead if the mistake is not
    * certain.
@@ -22,6 +22,18 @@ export interface Rule {
   readonly summary: string;
 }
 
-export const error = (code: ReasonCode, summary: string): Rule => ({ severity: 'error', code, summary });
-export const warning = (code: ReasonCode, summary: string): Rule => ({ severity: 'warning', code, summary });
-export const note = (code: ReasonCode, summary: string): Rule => ({ severity: 'note', code, summary });
+export const defineErrorRule = (code: ReasonCode, summary: string): FindingDefinition => ({
+  severity: 'error',
+  code,
+  summary,
+});
+export const defineWarningRule = (code: ReasonCode, summary: string): FindingDefinition => ({
+  severity: 'warning',
+  code,
+  summary,
+});
+export const defineNoteRule = (code: ReasonCode, summary: string): FindingDefinition => ({
+  severity: 'note',
+  code,
+  summary,
+});

@@ -1,24 +1,24 @@
-import { error, type Rule, warning } from './rule.ts';
+import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 export const STICKY_CATALOG = {
-  'sticky-unsupported': error(
+  'sticky-unsupported': defineErrorRule(
     'route-unsupported',
     'The router cannot keep clients on one version and release them on a rollback. Remove `sticky`, or use one of the routers in the message.',
   ),
-  'sticky-route-unsupported': error(
+  'sticky-route-unsupported': defineErrorRule(
     'route-unsupported',
     'The router supports `sticky`, but not with this route. The message names the field and the fix.',
   ),
-  'sticky-untested-controller': error(
+  'sticky-untested-controller': defineErrorRule(
     'route-unsupported',
     'On Gateway API, `sticky` needs header filters on `backendRefs` and regular expression header matches. Both are optional. Allow this if your controller has them.',
   ),
-  'sticky-named-rule': error(
+  'sticky-named-rule': defineErrorRule(
     'route-unsupported',
     'Clients with a cookie are routed by unnamed copies of a rule, so a policy that targets its `sectionName` misses them. Target the whole route, and allow this.',
   ),
-  'sticky-update-in-place': warning(
+  'sticky-update-in-place': defineWarningRule(
     'route-unsupported',
     'With `promote-at: last-step`, clients on stable reach both versions during its rolling update. Remove `promote-at`.',
   ),
-} satisfies Record<string, Rule>;
+} satisfies Record<string, FindingDefinition>;

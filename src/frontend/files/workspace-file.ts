@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join, posix, relative } from 'node:path';
-import { encodingOf } from '../../kube/kubeconfig/text.ts';
+import { detectTextEncoding } from '../../kube/kubeconfig/text.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 const DEFAULT_MAX_FILE_KIB = 256;
@@ -38,7 +38,7 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = DE
     };
   if (!stat.isFile()) return { kind: 'refused', why: `\`${path}\` is not a file` };
   if (stat.size > limitKib * 1024) return { kind: 'refused', why: `\`${path}\` is larger than ${limitKib} KiB` };
-  const text = fileText(readFileSync(fullPath));
+  const text = decodeUserFile(readFileSync(fullPath));
   return text.ok ? { kind: 'read', text: text.value } : { kind: 'refused', why: `\`${path}\` ${text.problem}` };
 };
 
@@ -49,8 +49,8 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = DE
  * In Windows PowerShell 5.1, `>` writes UTF-16 and `Set-Content` writes the ANSI code page:
  * https://learn.microsoft.com/powershell/module/microsoft.powershell.core/about/about_character_encoding
  */
-export const fileText = (bytes: Uint8Array): Result<string, string> => {
-  const encoding = encodingOf(bytes);
+export const decodeUserFile = (bytes: Uint8Array): Result<string, string> => {
+  const encoding = detectTextEncoding(bytes);
   try {
     // A lone carriage return is converted to a newline, because the YAML parser does not treat it as a line ending. A
     // comment on the first line would otherwise hide the whole file.

@@ -15,7 +15,7 @@ const walkYamlFiles = (workspace: string, folder: string): readonly string[] =>
  * Lists the YAML files in a workspace folder and its subfolders. Returns null if the path is not a folder inside the
  * workspace.
  */
-export const yamlFilesIn = (workspace: string, folder: string): readonly string[] | null => {
+export const listWorkspaceYamlFiles = (workspace: string, folder: string): readonly string[] | null => {
   const fullPath = join(workspace, folder);
   if (!existsSync(fullPath) || !statSync(fullPath).isDirectory()) return null;
   const resolvedPath = relative(realpathSync(workspace), realpathSync(fullPath));

@@ -1,43 +1,54 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, sep } from 'node:path';
 import type { HistorySource, PageSettings } from '../../config/fleet/settings.ts';
-import { quote } from '../../config/text/words.ts';
-import { atInput, findingAt } from '../../findings/position.ts';
+import { quoteUserValue } from '../../config/text/words.ts';
+import { createConfigFinding, getInputPosition } from '../../findings/position.ts';
 import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
-import { problemText } from '../../github/client.ts';
+import { describeGitHubProblem } from '../../github/client.ts';
 import { ALL_CLUSTERS } from '../../github/clusters/groups.ts';
 import type { RunContext } from '../../github/context.ts';
-import { textAt } from '../../github/json.ts';
-import { nameOf } from '../../github/report-target.ts';
-import { type CommitStatusRead, readStatuses, targetIn } from '../../github/status.ts';
-import { isInterim } from '../../github/status-text.ts';
-import { shortHash } from '../../kube/objects/fencing-tokens.ts';
+import { getJsonString } from '../../github/json.ts';
+import { formatReportTargetName } from '../../github/report-target.ts';
+import { type CommitStatus, fetchCommitStatuses, parseCommitStatusName } from '../../github/status.ts';
+import { isInterimStatusText } from '../../github/status-text.ts';
+import { computeShortHash } from '../../kube/objects/fencing-tokens.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import { STANDINGS, situationOf, statusOfRelease } from '../../report/clusters.ts';
-import { plain } from '../../report/escape.ts';
-import { toPlain } from '../../report/inline.ts';
-import { isAbandoned, phaseText, stepCell, versionCell } from '../../report/overview.ts';
-import { renderPage } from '../../report/page/render.ts';
-import { type History, type Open, type Past, parseSnapshot, type Snapshot } from '../../report/page/snapshot.ts';
-import { reasonOf } from '../../report/result.ts';
-import { shareOfNew, versionOf } from '../../report/subject.ts';
-import type { Outcome, RolloutEntry } from '../../rollout/model/outcome.ts';
+import { getClusterReleaseStatus, RELEASE_STATUS_DISPLAY, toReportSubject } from '../../report/clusters.ts';
+import { toSafeSingleLine } from '../../report/escape.ts';
+import { inlineTextToPlain } from '../../report/inline.ts';
+import {
+  describeRolloutPhase,
+  formatStepCell,
+  formatVersionChangeCell,
+  isRolloutOrphaned,
+} from '../../report/overview.ts';
+import { renderStatusPage } from '../../report/page/render.ts';
+import {
+  type OpenRolloutSummary,
+  type PastRolloutSummary,
+  parseStatusPageSnapshot,
+  type StatusPageHistory,
+  type StatusPageSnapshot,
+} from '../../report/page/snapshot.ts';
+import { getOutcomeReason } from '../../report/result.ts';
+import { formatShortImageVersion, getNewVersionTrafficShare } from '../../report/subject.ts';
+import type { RolloutEntry, RunOutcome } from '../../rollout/model/outcome.ts';
 import { REASONS } from '../../rollout/model/reason.ts';
-import { misconfigured } from '../../rollout/model/rejection.ts';
+import { buildInvalidConfigRejection } from '../../rollout/model/rejection.ts';
 import type { ControlSpec } from '../../rollout/model/spec.ts';
-import { inBatches } from '../../util/batches.ts';
-import { errorText } from '../../util/format.ts';
-import { listOf } from '../../util/shape.ts';
+import { mapInBatches } from '../../util/batches.ts';
+import { getErrorMessage } from '../../util/format.ts';
+import { asArray } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { type Deployment, deploymentOf, isRolledOut } from '../../workloads/deployment/read/shape.ts';
+import { type Deployment, isDeploymentRolledOut, parseDeployment } from '../../workloads/deployment/read/shape.ts';
 import { readWorkspaceFile } from '../files/workspace-file.ts';
-import { stableFinder } from '../records/find-stable.ts';
+import { createStableWorkloadFinder } from '../records/find-stable.ts';
 
 const SNAPSHOT_FILE = /^cluster-[0-9a-f]{10}\.json$/;
 const MAX_SNAPSHOT_KIB = 16 * 1024;
 
-const getSnapshotFileName = ({ cluster, scope }: Snapshot): string =>
-  `cluster-${shortHash(`${cluster} ${scope}`)}.json`;
+const getSnapshotFileName = ({ cluster, scope }: StatusPageSnapshot): string =>
+  `cluster-${computeShortHash(`${cluster} ${scope}`)}.json`;
 
 const findNearestExistingAncestor = (path: string): string =>
   existsSync(path) ? path : findNearestExistingAncestor(dirname(path));
@@ -59,7 +70,7 @@ const createWorkspaceFolder = (workspace: string, folder: string): string => {
  * never reads a partial file.
  */
 const writeFileAtomically = (folder: string, name: string, text: string): void => {
-  const tempPath = join(folder, `.${shortHash(text)}.tmp`);
+  const tempPath = join(folder, `.${computeShortHash(text)}.tmp`);
   rmSync(tempPath, { force: true });
   writeFileSync(tempPath, text, { flag: 'wx' });
   renameSync(tempPath, join(folder, name));
@@ -67,12 +78,12 @@ const writeFileAtomically = (folder: string, name: string, text: string): void =
 
 const readClusterSnapshots = (
   folder: string,
-): { readonly snapshots: readonly Snapshot[]; readonly problems: readonly string[] } => {
+): { readonly snapshots: readonly StatusPageSnapshot[]; readonly problems: readonly string[] } => {
   const files = readdirSync(folder)
     .filter((name) => SNAPSHOT_FILE.test(name))
     .map((name) => {
       const file = readWorkspaceFile(folder, name, MAX_SNAPSHOT_KIB);
-      return { name, snapshot: file.kind === 'read' ? parseSnapshot(file.text) : null };
+      return { name, snapshot: file.kind === 'read' ? parseStatusPageSnapshot(file.text) : null };
     });
   return {
     snapshots: files.flatMap(({ snapshot }) => snapshot ?? []),
@@ -99,8 +110,8 @@ const HISTORY_CACHE_TTL_MS = 60_000;
 
 const getCachedOrFreshHistory = async (
   { client, context, history, now }: StatusPageOptions,
-  existingSnapshots: readonly Snapshot[],
-): Promise<History> => {
+  existingSnapshots: readonly StatusPageSnapshot[],
+): Promise<StatusPageHistory> => {
   const { repository, runUrl } = context;
   const currentRepository =
     repository === null ? [] : [{ owner: repository.owner, repo: repository.name, branch: null }];
@@ -113,13 +124,15 @@ const getCachedOrFreshHistory = async (
     : { key, ...(await fetchRolloutHistory(client, history ?? currentRepository)) };
 };
 
-const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Result<Value, Outcome> => {
+const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Result<Value, RunOutcome> => {
   try {
     return ok(operation());
   } catch (error) {
-    const reason = errorText(error);
-    const message = `Cannot write the status page to ${quote(folder)}: ${reason}. Choose another folder`;
-    return problem(misconfigured([findingAt('invalid-input', atInput('page'), message)]));
+    const reason = getErrorMessage(error);
+    const message = `Cannot write the status page to ${quoteUserValue(folder)}: ${reason}. Choose another folder`;
+    return problem(
+      buildInvalidConfigRejection([createConfigFinding('invalid-input', getInputPosition('page'), message)]),
+    );
   }
 };
 
@@ -127,7 +140,7 @@ const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Re
  * Saves this cluster's snapshot in the page folder, and renders the status page from all snapshots there. Returns the
  * step's outcome, which becomes a rejection if writing fails.
  */
-export const writePage = async (options: StatusPageOptions, outcome: Outcome): Promise<Outcome> => {
+export const writeStatusPage = async (options: StatusPageOptions, outcome: RunOutcome): Promise<RunOutcome> => {
   const folderResult = catchPageWriteErrors(options.folder, () => {
     const path = createWorkspaceFolder(options.context.workspace ?? '.', options.folder);
     return { path, ...readClusterSnapshots(path) };
@@ -146,7 +159,7 @@ export const writePage = async (options: StatusPageOptions, outcome: Outcome): P
     writeFileAtomically(
       path,
       'index.html',
-      renderPage({ ...readClusterSnapshots(path), history, expected: options.expected }),
+      renderStatusPage({ ...readClusterSnapshots(path), history, expected: options.expected }),
     );
   });
   if (!writeResult.ok) return writeResult.problem;
@@ -162,21 +175,21 @@ interface SnapshotSource {
   readonly now: Ms;
 }
 
-type DeploymentRef = Pick<Open, 'namespace' | 'deployment'>;
+type DeploymentRef = Pick<OpenRolloutSummary, 'namespace' | 'deployment'>;
 
-const toOpenRolloutRow = (entry: RolloutEntry, now: Ms): Open => {
+const toOpenRolloutRow = (entry: RolloutEntry, now: Ms): OpenRolloutSummary => {
   const { namespace, deployment, rollout, runUrl } = entry;
-  const isOrphaned = rollout !== null && isAbandoned(entry);
-  const share = rollout === null ? null : shareOfNew(rollout);
+  const isOrphaned = rollout !== null && isRolloutOrphaned(entry);
+  const share = rollout === null ? null : getNewVersionTrafficShare(rollout);
   return {
     namespace,
     deployment,
-    standing: (rollout === null || isOrphaned ? null : statusOfRelease(situationOf(rollout))) ?? 'halted',
-    text: `${isOrphaned ? 'orphaned; last status: ' : ''}${toPlain(phaseText(entry, now))}`,
+    standing: (rollout === null || isOrphaned ? null : getClusterReleaseStatus(toReportSubject(rollout))) ?? 'halted',
+    text: `${isOrphaned ? 'orphaned; last status: ' : ''}${inlineTextToPlain(describeRolloutPhase(entry, now))}`,
     runUrl,
-    versions: toPlain(versionCell(rollout)),
+    versions: inlineTextToPlain(formatVersionChangeCell(rollout)),
     percent: share === null ? null : share / 100,
-    step: toPlain(stepCell(rollout)),
+    step: inlineTextToPlain(formatStepCell(rollout)),
     savedAt: rollout?.savedAt ?? null,
   };
 };
@@ -186,22 +199,30 @@ const describeStablePodState = (stable: Deployment): string => {
   // Stable is a ReplicaSet if it has no strategy. A ReplicaSet has no pods of another version, so only its ready count
   // matters.
   const isFullyRolledOut =
-    Object.keys(stable.strategy).length === 0 ? stable.status.ready >= stable.replicas : isRolledOut(stable);
+    Object.keys(stable.strategy).length === 0 ? stable.status.ready >= stable.replicas : isDeploymentRolledOut(stable);
   return isFullyRolledOut ? '' : ' (not fully rolled out)';
 };
 
 const CLUSTER_READ_TIMEOUT_MS = 60_000;
 
-const readStableVersions = async (cluster: Cluster, names: readonly DeploymentRef[]): Promise<Snapshot['stable']> => {
-  const findStable = stableFinder(cluster, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
-  const uniqueRefs = [...new Map(names.map((ref) => [nameOf(ref), ref])).values()];
-  const versions = await inBatches(uniqueRefs, async ({ namespace, deployment }): Promise<Snapshot['stable']> => {
-    const result = await findStable(namespace, deployment);
-    if (result.kind !== 'ok') return result.kind === 'missing' ? [] : [{ namespace, deployment, version: null }];
-    const stable = deploymentOf(result.value);
-    const tags = stable.containers.filter(({ list }) => list === 'containers').map(({ image }) => versionOf(image));
-    return [{ namespace, deployment, version: `${tags.join(', ')}${describeStablePodState(stable)}` }];
-  });
+const readStableVersions = async (
+  cluster: Cluster,
+  names: readonly DeploymentRef[],
+): Promise<StatusPageSnapshot['stable']> => {
+  const findStable = createStableWorkloadFinder(cluster, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
+  const uniqueRefs = [...new Map(names.map((ref) => [formatReportTargetName(ref), ref])).values()];
+  const versions = await mapInBatches(
+    uniqueRefs,
+    async ({ namespace, deployment }): Promise<StatusPageSnapshot['stable']> => {
+      const result = await findStable(namespace, deployment);
+      if (result.kind !== 'ok') return result.kind === 'missing' ? [] : [{ namespace, deployment, version: null }];
+      const stable = parseDeployment(result.value);
+      const tags = stable.containers
+        .filter(({ list }) => list === 'containers')
+        .map(({ image }) => formatShortImageVersion(image));
+      return [{ namespace, deployment, version: `${tags.join(', ')}${describeStablePodState(stable)}` }];
+    },
+  );
   return versions.flat();
 };
 
@@ -211,16 +232,21 @@ const readStableVersions = async (cluster: Cluster, names: readonly DeploymentRe
  */
 const collectClusterSnapshot = async (
   { cluster, name, spec, now }: SnapshotSource,
-  outcome: Outcome,
-  { history, elsewhere }: { readonly history: History; readonly elsewhere: readonly DeploymentRef[] },
-): Promise<Snapshot> => {
+  outcome: RunOutcome,
+  { history, elsewhere }: { readonly history: StatusPageHistory; readonly elsewhere: readonly DeploymentRef[] },
+): Promise<StatusPageSnapshot> => {
   const namespace = spec.namespace ?? cluster?.defaultNamespace ?? 'default';
   const scope = namespace === '*' ? 'all namespaces' : [namespace, spec.deployment ?? []].flat().join('/');
   const base = { schemaVersion: 1, cluster: name, scope, at: now, history } as const;
   // The generic text for the reason code is used, because the actual error includes the API server's address and the
   // status page may be public.
   if (outcome.kind !== 'accepted' || cluster === null)
-    return { ...base, open: null, stable: [], problems: [`${name} was not read. ${REASONS[reasonOf(outcome).code]}`] };
+    return {
+      ...base,
+      open: null,
+      stable: [],
+      problems: [`${name} was not read. ${REASONS[getOutcomeReason(outcome).code]}`],
+    };
   const open = outcome.rollouts.map((entry) => toOpenRolloutRow(entry, now));
   const isInScope = (ref: DeploymentRef): boolean =>
     ['*', ref.namespace].includes(namespace) && [null, ref.deployment].includes(spec.deployment);
@@ -240,32 +266,38 @@ const MAX_HISTORY_PULL_REQUESTS = 10;
  * Keeps only the final commit statuses of each workflow run. For example, a run reports "rolling back" and then "rolled
  * back", and only the latter is an outcome.
  */
-const selectFinalCommitStatuses = (newestFirst: readonly CommitStatusRead[]): readonly CommitStatusRead[] =>
+const selectFinalCommitStatuses = (newestFirst: readonly CommitStatus[]): readonly CommitStatus[] =>
   [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((contextStatuses) =>
     contextStatuses.filter(({ standing, text, runUrl }, index) => {
-      if (STANDINGS[standing].state === 'pending' || isInterim(text)) return false;
+      if (RELEASE_STATUS_DISPLAY[standing].state === 'pending' || isInterimStatusText(text)) return false;
       const newerStatus = contextStatuses[index - 1];
       return newerStatus?.standing !== standing || newerStatus.runUrl !== runUrl;
     }),
   );
 
-const toPastRollouts = (statuses: readonly CommitStatusRead[], commit: string, title: string): readonly Past[] =>
+const toPastRollouts = (
+  statuses: readonly CommitStatus[],
+  commit: string,
+  title: string,
+): readonly PastRolloutSummary[] =>
   selectFinalCommitStatuses(statuses).flatMap(({ context, standing, text, runUrl, at }) => {
-    const [target, time] = [targetIn(context), Date.parse(at ?? '')];
+    const [target, time] = [parseCommitStatusName(context), Date.parse(at ?? '')];
     if (target?.namespace == null || target.cluster === ALL_CLUSTERS || Number.isNaN(time)) return [];
     const { namespace, deployment, cluster = '' } = target;
     return [{ namespace, deployment, cluster, standing, text, runUrl, at: time, commit, title }];
   });
 
-const formatCommitTitle = (text: string | null): string => plain(text?.split('\n')[0] ?? '', 100);
+const formatCommitTitle = (text: string | null): string => toSafeSingleLine(text?.split('\n')[0] ?? '', 100);
 
 const fetchRepositoryHistory = async (
   client: GitHubClient,
   { owner, repo, branch }: HistorySource,
-): Promise<Pick<History, 'rollouts' | 'problems'>> => {
+): Promise<Pick<StatusPageHistory, 'rollouts' | 'problems'>> => {
   const problems = new Set<string>();
   const recordProblem = (problem: GitHubProblem, permission: string): readonly never[] => {
-    problems.add(`Past rollouts of ${owner}/${repo} are missing: ${problemText(problem, `${permission}: read`)}`);
+    problems.add(
+      `Past rollouts of ${owner}/${repo} are missing: ${describeGitHubProblem(problem, `${permission}: read`)}`,
+    );
     return [];
   };
   const pullsQuery = { state: 'all', sort: 'updated', direction: 'desc', per_page: MAX_HISTORY_PULL_REQUESTS };
@@ -279,13 +311,13 @@ const fetchRepositoryHistory = async (
     client.call('GET /repos/{owner}/{repo}/pulls', { owner, repo, ...pullsQuery }),
   ]);
   const titles = new Map<string | null, string>();
-  for (const commit of commits.ok ? listOf(commits.value) : recordProblem(commits.problem, 'contents'))
-    titles.set(textAt(commit, 'sha'), formatCommitTitle(textAt(commit, 'commit', 'message')));
-  for (const pullRequest of pulls.ok ? listOf(pulls.value) : recordProblem(pulls.problem, 'pull-requests'))
-    titles.set(textAt(pullRequest, 'head', 'sha'), formatCommitTitle(textAt(pullRequest, 'title')));
-  const responses = await inBatches(
+  for (const commit of commits.ok ? asArray(commits.value) : recordProblem(commits.problem, 'contents'))
+    titles.set(getJsonString(commit, 'sha'), formatCommitTitle(getJsonString(commit, 'commit', 'message')));
+  for (const pullRequest of pulls.ok ? asArray(pulls.value) : recordProblem(pulls.problem, 'pull-requests'))
+    titles.set(getJsonString(pullRequest, 'head', 'sha'), formatCommitTitle(getJsonString(pullRequest, 'title')));
+  const responses = await mapInBatches(
     [...titles.keys()].filter((sha) => sha !== null),
-    async (sha) => ({ sha, read: await readStatuses(client, { owner, repo, sha }, 'all') }),
+    async (sha) => ({ sha, read: await fetchCommitStatuses(client, { owner, repo, sha }, 'all') }),
     ({ read }) => !read.ok && read.problem.kind !== 'not-found',
   );
   const rollouts = responses.flatMap(({ sha, read }) =>
@@ -300,13 +332,13 @@ const fetchRepositoryHistory = async (
 const fetchRolloutHistory = async (
   client: GitHubClient | null,
   sources: readonly HistorySource[],
-): Promise<Omit<History, 'key'>> => {
+): Promise<Omit<StatusPageHistory, 'key'>> => {
   if (sources.length === 0) return { rollouts: [], reach: null, problems: [] };
   const names = sources.map(({ owner, repo, branch }) => `${owner}/${repo}${branch === null ? '' : `@${branch}`}`);
   const reach = `the last ${MAX_HISTORY_COMMITS} commits and ${MAX_HISTORY_PULL_REQUESTS} pull requests of ${names.join(', ')}`;
   if (client === null)
     return { rollouts: [], reach, problems: ['Past rollouts are missing: they need `github-token`.'] };
-  const histories = await inBatches(sources, (source) => fetchRepositoryHistory(client, source));
+  const histories = await mapInBatches(sources, (source) => fetchRepositoryHistory(client, source));
   return {
     rollouts: histories.flatMap(({ rollouts }) => rollouts),
     reach,

@@ -1,24 +1,40 @@
 import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
-import { problemText } from '../../github/client.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { fitName } from '../../kube/objects/fencing-tokens.ts';
-import { pinnedId } from '../../kube/objects/image-id.ts';
-import { isSameImage, repositoryOf } from '../../kube/objects/image-name.ts';
-import { entriesOf, knativeRef, REVISION } from '../../kube/objects/knative.ts';
-import { DEPLOYMENT, type KubeObject, listRef, objectRef, POD, REPLICA_SET } from '../../kube/objects/objects.ts';
+import { describeGitHubProblem } from '../../github/client.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import { getPinnedImageId } from '../../kube/objects/image-id.ts';
+import { getImageRepository, isSameImage } from '../../kube/objects/image-name.ts';
+import {
+  buildKnativeServiceRef,
+  KNATIVE_REVISION_KIND,
+  parseKnativeTrafficEntries,
+} from '../../kube/objects/knative.ts';
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  type KubeObject,
+  POD,
+  REPLICA_SET,
+} from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Reporter } from '../../ports/reporter.ts';
-import type { Outcome } from '../../rollout/model/outcome.ts';
-import type { ContainerImage, Run } from '../../rollout/model/plan.ts';
+import type { RunOutcome } from '../../rollout/model/outcome.ts';
+import type { ContainerImage, RunInfo } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
-import { currentReplicaSet } from '../../workloads/deployment/canary/arms.ts';
-import { controllerUid } from '../../workloads/deployment/read/discovery.ts';
-import { selectorText } from '../../workloads/deployment/read/selectors.ts';
-import { type Container, containersOf, deploymentOf, items } from '../../workloads/deployment/read/shape.ts';
-import { stableFinder } from './find-stable.ts';
+import { asRecord, asString } from '../../util/shape.ts';
+import { findCurrentReplicaSet } from '../../workloads/deployment/canary/arms.ts';
+import { getControllerUid } from '../../workloads/deployment/read/discovery.ts';
+import { toLabelSelectorQuery } from '../../workloads/deployment/read/selectors.ts';
+import {
+  asRecordArray,
+  type ContainerEntry,
+  listPodSpecContainers,
+  parseDeployment,
+} from '../../workloads/deployment/read/shape.ts';
+import { createStableWorkloadFinder } from './find-stable.ts';
 
-type DeploymentSite = Pick<Run, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
+type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
 
 export interface RecordOptions {
   readonly client: GitHubClient | null;
@@ -64,7 +80,7 @@ const getReleaseFromRollout = (
  * A first release, or a run that finds nothing to change, also writes a deployment record. Re-running the job therefore
  * makes up for a record that failed.
  */
-const getReleaseWithoutRollout = (outcome: Outcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
+const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
   const { namespace, deployment, images } = outcome.subject;
   const isReleased = ({ image }: RunningImage): boolean =>
@@ -85,13 +101,13 @@ const buildDeploymentRecord = (
   const tag = /:([^:/]+)$/.exec(image.replace(/@.*/, ''))?.[1];
   return {
     org,
-    name: repositoryOf(image),
+    name: getImageRepository(image),
     digest,
     ...(tag === undefined ? {} : { version: tag.slice(0, 100) }),
     status: 'deployed',
     logical_environment: place.environment,
     ...(place.cluster === undefined ? {} : { cluster: place.cluster }),
-    deployment_name: fitName(`${namespace}/${deployment}/${container}`, 256),
+    deployment_name: truncateNameWithHash(`${namespace}/${deployment}/${container}`, 256),
     github_repository: repository,
   };
 };
@@ -102,7 +118,7 @@ const buildDeploymentRecord = (
  * descriptions of Enterprise Server 3.17 to 3.19, but is still tried, because a later version may have it.
  */
 const describeDeploymentRecordError = (problem: GitHubProblem, isEnterpriseServer: boolean): string => {
-  if (problem.kind !== 'not-found') return problemText(problem, 'artifact-metadata: write');
+  if (problem.kind !== 'not-found') return describeGitHubProblem(problem, 'artifact-metadata: write');
   const responseText = `GitHub returned 404 (${problem.message})`;
   return isEnterpriseServer
     ? `${responseText}. GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository owned by an organisation, and may need an attestation of the image`
@@ -134,7 +150,7 @@ const sendDeploymentRecords = async (
     );
     if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isServer));
     info(
-      `Deployment record: ${release.place.environment} runs ${repositoryOf(runningImage.image)}@${runningImage.digest}`,
+      `Deployment record: ${release.place.environment} runs ${getImageRepository(runningImage.image)}@${runningImage.digest}`,
     );
   };
   await Promise.all(result.value.filter(release.isReleased).map(sendRecord));
@@ -144,7 +160,7 @@ const sendDeploymentRecords = async (
  * Creates the reporter that records in GitHub which images run after each rollout that this job finishes. A sweep may
  * finish several rollouts.
  */
-export const createRecordReporter = (options: RecordOptions): Reporter => {
+export const createDeploymentRecordReporter = (options: RecordOptions): Reporter => {
   const records = new Map<string, Promise<void>>();
   const startRecording = (rollout: Rollout): void => {
     const [release, id] = [getReleaseFromRollout(rollout, options), rollout.plan.target.rolloutId];
@@ -198,18 +214,18 @@ const extractRegistryDigest = (id: string | null): string | null =>
 type ContainerImageId = readonly [container: unknown, id: string | null];
 
 const listPodImageIds = (pod: KubeObject): readonly ContainerImageId[] => {
-  const { containerStatuses = [], initContainerStatuses = [] } = asKind('Pod', pod).status ?? {};
+  const { containerStatuses = [], initContainerStatuses = [] } = asBuiltInKind('Pod', pod).status ?? {};
   return [...containerStatuses, ...initContainerStatuses].map(({ name, imageID }) => [name, imageID]);
 };
 
 const listRevisionImageIds = ({ status }: KubeObject): readonly ContainerImageId[] =>
   ['containerStatuses', 'initContainerStatuses']
-    .flatMap((list) => items(fieldsOf(status)[list]))
-    .map(({ name, imageDigest }) => [name, textOf(imageDigest)]);
+    .flatMap((list) => asRecordArray(asRecord(status)[list]))
+    .map(({ name, imageDigest }) => [name, asString(imageDigest)]);
 
 /** Returns each container's image with its digest. If nodes report different digests, the most common one is used. */
 const resolveRunningDigests = (
-  containers: readonly Container[],
+  containers: readonly ContainerEntry[],
   imageIds: readonly ContainerImageId[],
 ): readonly RunningImage[] =>
   containers.map(({ name, image }) => {
@@ -217,36 +233,40 @@ const resolveRunningDigests = (
       .flatMap(([container, id]) => (container === name ? (extractRegistryDigest(id) ?? []) : []))
       .sort();
     const [largestGroup] = [...Map.groupBy(digests, (digest) => digest).values()].sort((a, b) => b.length - a.length);
-    return { container: name, image, digest: extractRegistryDigest(pinnedId(image)) ?? largestGroup?.[0] ?? null };
+    return {
+      container: name,
+      image,
+      digest: extractRegistryDigest(getPinnedImageId(image)) ?? largestGroup?.[0] ?? null,
+    };
   });
 
 const readDeploymentImages: RunningImagesReader = async (cluster, { namespace, deployment, isOwn }, signal) => {
   const result = await (isOwn
-    ? cluster.read(objectRef(DEPLOYMENT, namespace, deployment), signal)
-    : stableFinder(cluster, signal)(namespace, deployment));
+    ? cluster.read(createObjectRef(DEPLOYMENT, namespace, deployment), signal)
+    : createStableWorkloadFinder(cluster, signal)(namespace, deployment));
   if (result.kind !== 'ok') return result;
-  const { selector, containers, uid } = deploymentOf(result.value);
+  const { selector, containers, uid } = parseDeployment(result.value);
   const [replicaSets, pods] = await Promise.all([
-    cluster.list(listRef(REPLICA_SET, namespace, selectorText(selector)), signal),
-    cluster.list(listRef(POD, namespace, selectorText(selector)), signal),
+    cluster.list(createListRef(REPLICA_SET, namespace, toLabelSelectorQuery(selector)), signal),
+    cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(selector)), signal),
   ]);
   if (replicaSets.kind !== 'ok') return replicaSets;
   if (pods.kind !== 'ok') return pods;
   const currentOwnerUid =
-    currentReplicaSet(replicaSets.value.filter((set) => controllerUid(set) === uid))?.metadata.uid ?? uid;
-  const currentPods = pods.value.filter((pod) => controllerUid(pod) === currentOwnerUid);
+    findCurrentReplicaSet(replicaSets.value.filter((set) => getControllerUid(set) === uid))?.metadata.uid ?? uid;
+  const currentPods = pods.value.filter((pod) => getControllerUid(pod) === currentOwnerUid);
   return { kind: 'ok', value: resolveRunningDigests(containers, currentPods.flatMap(listPodImageIds)) };
 };
 
 const readKnativeServiceImages: RunningImagesReader = async (cluster, workload, signal) => {
-  const service = await cluster.read(knativeRef(workload), signal);
+  const service = await cluster.read(buildKnativeServiceRef(workload), signal);
   if (service.kind !== 'ok') return service;
-  const traffic = entriesOf(fieldsOf(service.value['status'])['traffic']) ?? [];
+  const traffic = parseKnativeTrafficEntries(asRecord(service.value['status'])['traffic']) ?? [];
   const name = traffic.toSorted((a, b) => b.percent - a.percent)[0]?.revision ?? '';
   if (name === '') return { kind: 'missing', message: 'its status names no revision that has traffic' };
-  const revision = await cluster.read(objectRef(REVISION, workload.namespace, name), signal);
+  const revision = await cluster.read(createObjectRef(KNATIVE_REVISION_KIND, workload.namespace, name), signal);
   if (revision.kind !== 'ok') return revision;
-  const containers = containersOf(fieldsOf(revision.value['spec']));
+  const containers = listPodSpecContainers(asRecord(revision.value['spec']));
   return { kind: 'ok', value: resolveRunningDigests(containers, listRevisionImageIds(revision.value)) };
 };
 

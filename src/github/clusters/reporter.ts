@@ -1,18 +1,45 @@
 import type { Reporter } from '../../ports/reporter.ts';
-import { type ControllerStatus, STANDINGS, situationOf, statusOfRelease, worstOf } from '../../report/clusters.ts';
+import {
+  type ClusterReleaseStatus,
+  findWorstReleaseStatus,
+  getClusterReleaseStatus,
+  RELEASE_STATUS_DISPLAY,
+  toReportSubject,
+} from '../../report/clusters.ts';
 import { withDocsLinks } from '../../report/docs-links.ts';
-import { statusDescription } from '../../report/headline.ts';
-import { rolloutOf, type Situation } from '../../report/subject.ts';
-import type { Outcome } from '../../rollout/model/outcome.ts';
+import { formatCommitStatusDescription } from '../../report/headline.ts';
+import { findReportedRollout, type ReportSubject } from '../../report/subject.ts';
+import type { RunOutcome } from '../../rollout/model/outcome.ts';
 import { type Ms, ok, type Result } from '../../util/units.ts';
-import { createTrouble, type GitHubClient, type GitHubProblem } from '../client.ts';
-import { commentFinder, type Found, findPlace, isLockHeld, NO_PULL_REQUEST, type Place, put } from '../comment.ts';
-import { type RunContext, resolveContext } from '../context.ts';
-import { latestOnly } from '../latest-only.ts';
-import { placeOf, type ReportTarget, targetOf } from '../report-target.ts';
-import { type Commit, type CommitStatusRead, contextOf, readStatuses, statusSeen, withStatus } from '../status.ts';
-import { statusText, withoutSubject } from '../status-text.ts';
-import { type Drawn, type Group, groupOf, type Lists, statusIn } from './groups.ts';
+import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from '../client.ts';
+import {
+  createCommentFinder,
+  type ExistingComment,
+  findPullRequestToComment,
+  isLockHeld,
+  NO_PULL_REQUEST_WARNING,
+  type PullRequestRef,
+  upsertComment,
+} from '../comment.ts';
+import { type RunContext, resolvePullRequestHead } from '../context.ts';
+import { createCoalescingWriter } from '../latest-only.ts';
+import { findRunContextForReport, type ReportTarget, resolveReportTarget } from '../report-target.ts';
+import {
+  buildCommitStatusName,
+  type CommitRef,
+  type CommitStatus,
+  fetchCommitStatuses,
+  parseCommitStatus,
+  withStatusFragment,
+} from '../status.ts';
+import { toCommitStatusDescription, withoutDeploymentPrefix } from '../status-text.ts';
+import {
+  type CombinedReport,
+  createReleaseGroup,
+  findLatestCommitStatus,
+  type ReleaseGroup,
+  type ReleaseGroupLists,
+} from './groups.ts';
 
 interface ThrottledWriter<Value> {
   /** Writes the value immediately, and discards any pending value. */
@@ -24,7 +51,7 @@ interface ThrottledWriter<Value> {
 }
 
 const createThrottledWriter = <Value>(write: (value: Value) => Promise<void>, pauseMs: Ms): ThrottledWriter<Value> => {
-  const submit = latestOnly(write);
+  const submit = createCoalescingWriter(write);
   let currentWrite = Promise.resolve();
   let pendingWrite: { value: Value; readonly timer: NodeJS.Timeout } | null = null;
   const writeNow = (value: Value): void => {
@@ -47,41 +74,43 @@ const createThrottledWriter = <Value>(write: (value: Value) => Promise<void>, pa
   };
 };
 
-export interface ClustersOptions extends Omit<WriterOptions, 'commented'>, Lists {
+export interface CombinedReporterOptions extends Omit<WriterOptions, 'commented'>, ReleaseGroupLists {
   readonly context: RunContext;
   readonly target: ReportTarget;
   /** The reporter for this cluster's own comment, which is the fallback if the shared report cannot be written. */
   readonly own: Reporter | null;
   /** Returns true if the outcome should be reported on GitHub. */
-  readonly isNews: (outcome: Outcome) => boolean;
+  readonly isNews: (outcome: RunOutcome) => boolean;
   readonly now: () => Ms;
 }
 
-export interface ClustersReporter extends Reporter {
+export interface CombinedReporter extends Reporter {
   url(): string | null;
   /** Wraps a reporter so that it handles only the releases that are not part of the combined report. */
   unlessShared(reporter: Reporter): Reporter;
 }
 
 interface GroupMembership {
-  readonly group: Group;
+  readonly group: ReleaseGroup;
   readonly cluster: string;
   /** The name of this release's own commit status. */
   readonly context: string;
-  readonly standing: ControllerStatus;
+  readonly standing: ClusterReleaseStatus;
 }
 
 /**
  * Returns null if the release is not part of a combined report. A rollout uses the `clusters` and `services` saved in
  * its plan. Before a rollout exists, this run's inputs apply.
  */
-const findGroupMembership = (subject: Situation, options: ClustersOptions): GroupMembership | null => {
-  const { namespace, deployment, cluster } = targetOf(subject, options.target);
+const findGroupMembership = (subject: ReportSubject, options: CombinedReporterOptions): GroupMembership | null => {
+  const { namespace, deployment, cluster } = resolveReportTarget(subject, options.target);
   if (namespace === null || deployment === '' || cluster === undefined) return null;
   const member = { namespace, deployment, cluster };
-  const group = groupOf(member, rolloutOf(subject)?.plan.run ?? options);
-  const standing = group === null ? null : statusOfRelease(subject);
-  return group === null || standing === null ? null : { group, cluster, context: contextOf(member), standing };
+  const group = createReleaseGroup(member, findReportedRollout(subject)?.plan.run ?? options);
+  const standing = group === null ? null : getClusterReleaseStatus(subject);
+  return group === null || standing === null
+    ? null
+    : { group, cluster, context: buildCommitStatusName(member), standing };
 };
 
 /**
@@ -92,21 +121,24 @@ const UPDATE_INTERVAL_PER_JOB_MS: Ms = 30_000;
 
 interface RowWriter {
   readonly turns: ThrottledWriter<RowUpdate>;
-  readonly standing: ControllerStatus;
+  readonly standing: ClusterReleaseStatus;
 }
 
 /**
  * Creates the reporter for this cluster's or service's row in the shared comment. It also sets the combined commit
  * status, which shows the worst row.
  */
-export const createClustersReporter = (options: ClustersOptions): ClustersReporter => {
+export const createCombinedReporter = (options: CombinedReporterOptions): CombinedReporter => {
   const rows = new Map<string, RowWriter>();
   let url: string | null = null;
   const onCommentWritten = (commentUrl: string | null): void => {
     url = commentUrl;
   };
-  const updateRow = (subject: Situation, writeOwnComment: RowUpdate['alone']): void => {
-    const [membership, place] = [findGroupMembership(subject, options), placeOf(subject, options.context)];
+  const updateRow = (subject: ReportSubject, writeOwnComment: RowUpdate['alone']): void => {
+    const [membership, place] = [
+      findGroupMembership(subject, options),
+      findRunContextForReport(subject, options.context),
+    ];
     if (membership === null || place === null) return;
     const { group, cluster, context, standing } = membership;
     const key = JSON.stringify([place.sha, group.context, context]);
@@ -118,7 +150,7 @@ export const createClustersReporter = (options: ClustersOptions): ClustersReport
         UPDATE_INTERVAL_PER_JOB_MS * group.parallel,
       );
     rows.set(key, { turns, standing });
-    const line = statusDescription(subject, options.now(), cluster);
+    const line = formatCommitStatusDescription(subject, options.now(), cluster);
     const statusUpdate = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
     const isLast = subject.kind !== 'running';
     turns[isLast || standing !== previousRow?.standing ? 'now' : 'soon']({
@@ -130,7 +162,7 @@ export const createClustersReporter = (options: ClustersOptions): ClustersReport
   return {
     name: 'report of all clusters',
     report: async (rollout, journal) =>
-      updateRow(situationOf(rollout), async () => options.own?.report(rollout, journal)),
+      updateRow(toReportSubject(rollout), async () => options.own?.report(rollout, journal)),
     conclude: async (outcome, ...rest) => {
       if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
       // Waits for all rows, including those of other rollouts that this run ended in a sweep or replaced with this
@@ -143,13 +175,14 @@ export const createClustersReporter = (options: ClustersOptions): ClustersReport
   };
 };
 
-const withoutSharedReports = (isShared: (subject: Situation) => boolean, reporter: Reporter): Reporter => ({
+const withoutSharedReports = (isShared: (subject: ReportSubject) => boolean, reporter: Reporter): Reporter => ({
   ...reporter,
-  report: async (rollout, journal) => (isShared(situationOf(rollout)) ? undefined : reporter.report(rollout, journal)),
+  report: async (rollout, journal) =>
+    isShared(toReportSubject(rollout)) ? undefined : reporter.report(rollout, journal),
   conclude: async (outcome, ...rest) => (isShared(outcome) ? undefined : reporter.conclude(outcome, ...rest)),
 });
 
-type CommentWriteResult = Promise<Result<Found | null, GitHubProblem>>;
+type CommentWriteResult = Promise<Result<ExistingComment | null, GitHubProblem>>;
 
 /** Writes the shared comment. `isLast` is true for this run's final write. */
 type WriteSharedComment = (text: string, isLast: boolean) => CommentWriteResult;
@@ -159,10 +192,10 @@ type WriteSharedComment = (text: string, isLast: boolean) => CommentWriteResult;
  * comments afterwards and keeps only the oldest. GitHub may not list a new comment immediately, so each job checks
  * again before its final write.
  */
-const createSharedCommentWriter = (client: GitHubClient, place: Place, marker: string): WriteSharedComment => {
-  const findComments = commentFinder(client);
+const createSharedCommentWriter = (client: GitHubClient, place: PullRequestRef, marker: string): WriteSharedComment => {
+  const findComments = createCommentFinder(client);
   const { owner, repo } = place;
-  let comment: Found | null = null;
+  let comment: ExistingComment | null = null;
   const keepOldestComment = async (): CommentWriteResult => {
     const comments = await findComments(place, marker);
     if (!comments.ok) return comment === null ? comments : ok(comment);
@@ -175,14 +208,14 @@ const createSharedCommentWriter = (client: GitHubClient, place: Place, marker: s
     const body = `${marker}\n${text}`;
     const existingComment = comment === null || isLast ? await keepOldestComment() : ok(comment);
     if (!existingComment.ok) return existingComment;
-    const writeResult = await put(client, place, existingComment.value, body);
+    const writeResult = await upsertComment(client, place, existingComment.value, body);
     if (!writeResult.ok) return writeResult;
     comment = writeResult.value;
     if (comment?.id === existingComment.value?.id) return writeResult;
     const oldestComment = await keepOldestComment();
     if (!oldestComment.ok || oldestComment.value?.id === comment?.id) return writeResult;
     comment = oldestComment.value;
-    return put(client, place, comment, body);
+    return upsertComment(client, place, comment, body);
   };
 };
 
@@ -205,18 +238,18 @@ type WriteGroupComment = (context: RunContext, text: string, isLast: boolean) =>
 
 const createGroupCommentWriter = (
   { client, comment, warn, commented }: WriterOptions,
-  group: Group,
+  group: ReleaseGroup,
 ): WriteGroupComment => {
-  const errors = createTrouble('comment on the pull request', 'pull-requests: write', warn);
+  const errors = createGitHubErrorTracker('comment on the pull request', 'pull-requests: write', warn);
   let write: WriteSharedComment | null = null;
   let isCommentSkipped = comment === 'false';
   return async (context, text, isLast) => {
     if (isCommentSkipped || errors.isHopeless()) return;
     if (write === null) {
-      const place = await findPlace(client, context);
+      const place = await findPullRequestToComment(client, context);
       if (!place.ok) return errors.meet(place.problem);
       isCommentSkipped = place.value === null;
-      if (place.value === null) return comment === 'true' ? errors.say(NO_PULL_REQUEST) : undefined;
+      if (place.value === null) return comment === 'true' ? errors.say(NO_PULL_REQUEST_WARNING) : undefined;
       write = createSharedCommentWriter(client, place.value, group.marker(context.sha ?? ''));
     }
     const writeResult = await write(text, isLast);
@@ -231,17 +264,17 @@ const STALE_REPORT_WARNING =
 const createRowWriter = (
   options: WriterOptions,
   place: RunContext,
-  group: Group,
+  group: ReleaseGroup,
 ): ((update: RowUpdate) => Promise<void>) => {
   const { client, warn } = options;
-  const errors = createTrouble(`update the report of all ${group.kind}`, 'statuses: write', warn);
+  const errors = createGitHubErrorTracker(`update the report of all ${group.kind}`, 'statuses: write', warn);
   const write = createGroupCommentWriter(options, group);
   let context = place;
   let lastWrittenLine = '';
   return async ({ word, isLast, alone }) => {
     if (errors.isHopeless()) return alone();
     if (word.line === lastWrittenLine) return;
-    context = await resolveContext(client, context);
+    context = await resolvePullRequestHead(client, context);
     const { repository, sha } = context;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
@@ -258,7 +291,7 @@ const createRowWriter = (
 /** A commit status to post, either for one cluster or service or for the whole group. */
 interface StatusUpdate {
   readonly context: string;
-  readonly standing: ControllerStatus;
+  readonly standing: ClusterReleaseStatus;
   readonly line: string;
   readonly runUrl: string | null;
   /** True if the status only reports that another run holds the lock. It must not overwrite that run's status. */
@@ -267,8 +300,8 @@ interface StatusUpdate {
 
 interface GroupReportTarget {
   readonly client: GitHubClient;
-  readonly commit: Commit;
-  readonly group: Group;
+  readonly commit: CommitRef;
+  readonly group: ReleaseGroup;
   /** Writes the shared comment. It handles its own errors, because the commit statuses do not depend on the comment. */
   readonly comment: (text: string) => Promise<void>;
 }
@@ -278,25 +311,31 @@ type GitHubResult<Value> = Promise<Result<Value, GitHubProblem>>;
 const postCommitStatus = async (
   { client, commit }: GroupReportTarget,
   statusUpdate: StatusUpdate,
-): GitHubResult<CommitStatusRead> => {
+): GitHubResult<CommitStatus> => {
   const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
     ...commit,
     context: statusUpdate.context,
-    state: STANDINGS[statusUpdate.standing].state,
-    description: statusText(statusUpdate.line),
-    ...(statusUpdate.runUrl === null ? {} : { target_url: withStatus(statusUpdate.runUrl, statusUpdate.standing) }),
+    state: RELEASE_STATUS_DISPLAY[statusUpdate.standing].state,
+    description: toCommitStatusDescription(statusUpdate.line),
+    ...(statusUpdate.runUrl === null
+      ? {}
+      : { target_url: withStatusFragment(statusUpdate.runUrl, statusUpdate.standing) }),
   });
-  return response.ok ? ok(statusSeen(response.value)) : response;
+  return response.ok ? ok(parseCommitStatus(response.value)) : response;
 };
 
 /** The combined commit status links to the workflow run of the worst row. */
-const buildCombinedStatus = ({ context }: Group, { rows, line }: Drawn, runUrl: string | null): StatusUpdate => {
-  const standing = worstOf(rows);
+const buildCombinedStatus = (
+  { context }: ReleaseGroup,
+  { rows, line }: CombinedReport,
+  runUrl: string | null,
+): StatusUpdate => {
+  const standing = findWorstReleaseStatus(rows);
   return { context, standing, line, runUrl: rows.find((row) => row.standing === standing)?.runUrl ?? runUrl };
 };
 
-const isStatusUpToDate = (status: CommitStatusRead | undefined, { standing, line }: StatusUpdate): boolean =>
-  status?.standing === standing && status.text === withoutSubject(line);
+const isStatusUpToDate = (status: CommitStatus | undefined, { standing, line }: StatusUpdate): boolean =>
+  status?.standing === standing && status.text === withoutDeploymentPrefix(line);
 
 /** The combined report is rendered again only if another job updated its status during the previous round. */
 const MAX_RENDER_ROUNDS = 10;
@@ -313,9 +352,9 @@ const publishRowAndCombinedReport = async (
 ): GitHubResult<boolean> => {
   const { client, commit, group } = target;
   if (statusUpdate.isOnlyIfNew === true) {
-    const existingStatuses = await readStatuses(client, commit, 'latest');
+    const existingStatuses = await fetchCommitStatuses(client, commit, 'latest');
     if (!existingStatuses.ok) return existingStatuses;
-    if (statusIn(existingStatuses.value, statusUpdate.context) !== undefined) return ok(true);
+    if (findLatestCommitStatus(existingStatuses.value, statusUpdate.context) !== undefined) return ok(true);
   }
   const ownStatus = await postCommitStatus(target, statusUpdate);
   if (!ownStatus.ok) return ownStatus;
@@ -323,14 +362,14 @@ const publishRowAndCombinedReport = async (
   const writtenStatuses = [ownStatus.value];
   let lastRenderedText = '';
   for (let round = 0; round < MAX_RENDER_ROUNDS; round += 1) {
-    const fetchedStatuses = await readStatuses(client, commit, 'latest');
+    const fetchedStatuses = await fetchCommitStatuses(client, commit, 'latest');
     if (!fetchedStatuses.ok) return fetchedStatuses;
     const statuses = [...writtenStatuses, ...fetchedStatuses.value];
     const report = group.draw(commit.sha, statuses);
     const text = report.comment;
     if (text === lastRenderedText) return ok(true);
     const combinedStatus = buildCombinedStatus(group, report, statusUpdate.runUrl);
-    const hasStatusChanged = !isStatusUpToDate(statusIn(statuses, group.context), combinedStatus);
+    const hasStatusChanged = !isStatusUpToDate(findLatestCommitStatus(statuses, group.context), combinedStatus);
     const [postResult] = await Promise.all([
       hasStatusChanged ? postCommitStatus(target, combinedStatus) : null,
       target.comment(text),

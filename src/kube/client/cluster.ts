@@ -1,35 +1,43 @@
 import type { IncomingMessage } from 'node:http';
 import type { Finding } from '../../findings/finding.ts';
-import type { AccessQuestion, CallResult, Cluster, ServedKind, WatchEvent } from '../../ports/cluster.ts';
-import { type Fields, isFields, parseJson } from '../../util/shape.ts';
+import type { AccessReviewRequest, CallResult, Cluster, ServedKind, WatchEvent } from '../../ports/cluster.ts';
+import { isRecord, parseJson, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, type Result } from '../../util/units.ts';
-import type { Problem } from '../kubeconfig/document.ts';
+import type { KubeconfigProblem } from '../kubeconfig/document.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
-import { loadKubeconfig, shown } from '../kubeconfig/load.ts';
-import { asGoWrites } from '../objects/json-patch.ts';
+import { loadKubeconfig, quoteNameIfPrintable } from '../kubeconfig/load.ts';
+import { toGoEscapedJson } from '../objects/json-patch.ts';
 import {
-  groupOf,
+  getApiGroup,
   isListRef,
   type KubeObject,
   type ListRef,
   type Metadata,
   type ReadRef,
-  type Request,
   type ResourceKind,
+  type WriteRequest,
 } from '../objects/objects.ts';
 import {
-  createPath,
-  discoveryPath,
-  listPath,
-  logPath,
-  objectPath,
-  podPath,
-  servicePath,
-  versionPath,
+  buildCreatePath,
+  buildGroupDiscoveryPath,
+  buildListPath,
+  buildObjectPath,
+  buildPodLogPath,
+  buildPodProxyPath,
+  buildServiceProxyPath,
+  buildVersionDiscoveryPath,
 } from './paths.ts';
-import { podRequester } from './pod-request.ts';
-import { jsonOf, problemOf, type RequestJson, statusIn } from './responses.ts';
-import { type Call, type ClusterOptions, createSender, get, open, type Sender, type Session } from './sender.ts';
+import { createPodRequester } from './pod-request.ts';
+import { parseKubeStatus, type RequestJson, toCallProblem, toJsonCallResult } from './responses.ts';
+import {
+  type ApiCall,
+  type ApiSender,
+  type ApiSession,
+  buildGetCall,
+  type ClusterOptions,
+  createApiSender,
+  openApiResponseStream,
+} from './sender.ts';
 
 // Implements the `Cluster` port with HTTP requests to the Kubernetes API server.
 
@@ -54,8 +62,8 @@ export interface ConnectedCluster extends Cluster {
  * Creates a client for the API server in the kubeconfig, without sending a request. The client's methods return errors
  * instead of rejecting.
  */
-export const connect = (options: ClusterOptions): Result<ConnectedCluster, Problem> => {
-  const senderResult = createSender(options);
+export const createClusterClient = (options: ClusterOptions): Result<ConnectedCluster, KubeconfigProblem> => {
+  const senderResult = createApiSender(options);
   if (!senderResult.ok) return senderResult;
   const sender = senderResult.value;
   const requestJson: RequestJson = (call, signal) => sendJsonRequest(sender, call, signal);
@@ -71,7 +79,7 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
     },
     read: async (ref, signal) =>
       stripResultToNameIfRequested(
-        toKubeObjectResult(await requestJson(get(objectPath(ref), buildAcceptHeader(ref)), signal), ref),
+        toKubeObjectResult(await requestJson(buildGetCall(buildObjectPath(ref), buildAcceptHeader(ref)), signal), ref),
         ref,
       ),
     list: (ref, signal) => listAllObjects(requestJson, ref, signal),
@@ -81,19 +89,19 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
       return toKubeObjectResult(await requestJson(call, signal), request.ref);
     },
     proxy: (service, path, signal, headers = []) =>
-      fetchThroughApiProxy(sender, { ...get(servicePath(service, path), '*/*'), headers }, signal),
+      fetchThroughApiProxy(sender, { ...buildGetCall(buildServiceProxyPath(service, path), '*/*'), headers }, signal),
     podProxy: async (pod, path, signal) => {
-      const proxyPath = podPath(pod, path);
+      const proxyPath = buildPodProxyPath(pod, path);
       if (proxyPath === null)
         return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
-      const call: Call = {
-        ...get(proxyPath, PROMETHEUS_TEXT_ACCEPT),
+      const call: ApiCall = {
+        ...buildGetCall(proxyPath, PROMETHEUS_TEXT_ACCEPT),
         isOnce: true,
         largestBytes: MAX_POD_RESPONSE_BYTES,
       };
       return fetchThroughApiProxy(sender, call, signal);
     },
-    podRequest: podRequester(sender, options),
+    podRequest: createPodRequester(sender, options),
     can: (questions, signal) => runAccessReviews(requestJson, questions, signal),
     discover: (types, signal) => discoverServedVersions(requestJson, types, signal),
     kinds: async (apiVersions, signal) => {
@@ -111,18 +119,18 @@ export const connect = (options: ClusterOptions): Result<ConnectedCluster, Probl
         limitBytes: MAX_LOG_BYTES,
         ...sinceOptions,
       };
-      return fetchResponseText(sender, get(logPath(pod, query), '*/*'), signal);
+      return fetchResponseText(sender, buildGetCall(buildPodLogPath(pod, query), '*/*'), signal);
     },
     credentialsExpireAt: () => sender.session().expiresAt,
   });
 };
 
 const describeClusterSource = ({ server, context, origin }: LoadedKubeconfig): string =>
-  `cluster ${server}, from ${origin}${shown(context) === '' ? '' : ` (context${shown(context)})`}`;
+  `cluster ${server}, from ${origin}${quoteNameIfPrintable(context) === '' ? '' : ` (context${quoteNameIfPrintable(context)})`}`;
 
-const sendJsonRequest = async (sender: Sender, call: Call, signal: AbortSignal): ReturnType<RequestJson> => {
+const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
-  if (outcome.kind === 'answer') return jsonOf(call, outcome.answer, sender.session().redact);
+  if (outcome.kind === 'answer') return toJsonCallResult(call, outcome.answer, sender.session().redact);
   const { transient, ...problem } = outcome;
   return { ...problem, ...(!transient && { isLasting: true }) };
 };
@@ -188,7 +196,7 @@ const fetchAllListPages = async (
   let token: string | null = null;
   do {
     const page: CallResult<Readonly<Record<string, unknown>>> = await requestJson(
-      get(listPath(ref, { limit: PAGE_SIZE, continue: token }), buildAcceptHeader(ref)),
+      buildGetCall(buildListPath(ref, { limit: PAGE_SIZE, continue: token }), buildAcceptHeader(ref)),
       signal,
     );
     if (page.kind !== 'ok') return page;
@@ -205,7 +213,7 @@ const readContinueToken = (metadata: unknown): string | null =>
     ? metadata.continue || null
     : null;
 
-const buildWriteCall = (request: Request, dryRun: boolean): Call => {
+const buildWriteCall = (request: WriteRequest, dryRun: boolean): ApiCall => {
   const mediaTypes = { contentType: request.contentType, accept: 'application/json' };
   const query = {
     fieldManager: request.manager ?? FIELD_MANAGER,
@@ -213,20 +221,20 @@ const buildWriteCall = (request: Request, dryRun: boolean): Call => {
     fieldValidation: request.isLenient ? 'Ignore' : 'Strict',
     dryRun: dryRun ? 'All' : null,
   };
-  const body = asGoWrites(request.body);
+  const body = toGoEscapedJson(request.body);
   switch (request.verb) {
     case 'create':
-      return { ...mediaTypes, method: 'POST', path: createPath(request.ref, query), body };
+      return { ...mediaTypes, method: 'POST', path: buildCreatePath(request.ref, query), body };
     case 'patch':
-      return { ...mediaTypes, method: 'PATCH', path: objectPath(request.ref, query, request.subresource), body };
+      return { ...mediaTypes, method: 'PATCH', path: buildObjectPath(request.ref, query, request.subresource), body };
     case 'update':
-      return { ...mediaTypes, method: 'PUT', path: objectPath(request.ref, query), body };
+      return { ...mediaTypes, method: 'PUT', path: buildObjectPath(request.ref, query), body };
     case 'delete':
       return {
         ...mediaTypes,
         method: 'DELETE',
         contentType: 'application/json',
-        path: objectPath(request.ref),
+        path: buildObjectPath(request.ref),
         body: JSON.stringify(buildDeleteOptions(request.body, dryRun)),
       };
   }
@@ -245,23 +253,29 @@ const buildDeleteOptions = (body: Json, dryRun: boolean): Json => ({
  * server itself, and is returned as an error.
  */
 const fetchThroughApiProxy = async (
-  sender: Sender,
-  call: Call,
+  sender: ApiSender,
+  call: ApiCall,
   signal: AbortSignal,
 ): Promise<CallResult<{ readonly status: number; readonly body: string; readonly retryAfterMs: number | null }>> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'unreachable')
     return { kind: 'unreachable', message: outcome.message, ...(outcome.isTooLarge && { isTooLarge: true }) };
   const { answer } = outcome;
-  const isFromApiServer = answer.status === 401 || statusIn(answer.body) !== null;
-  return isFromApiServer ? problemOf(call, answer, sender.session().redact) : { kind: 'ok', value: answer };
+  const isFromApiServer = answer.status === 401 || parseKubeStatus(answer.body) !== null;
+  return isFromApiServer ? toCallProblem(call, answer, sender.session().redact) : { kind: 'ok', value: answer };
 };
 
-const fetchResponseText = async (sender: Sender, call: Call, signal: AbortSignal): Promise<CallResult<string>> => {
+const fetchResponseText = async (
+  sender: ApiSender,
+  call: ApiCall,
+  signal: AbortSignal,
+): Promise<CallResult<string>> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'unreachable') return { kind: 'unreachable', message: outcome.message };
   const { answer } = outcome;
-  return answer.status === 200 ? { kind: 'ok', value: answer.body } : problemOf(call, answer, sender.session().redact);
+  return answer.status === 200
+    ? { kind: 'ok', value: answer.body }
+    : toCallProblem(call, answer, sender.session().redact);
 };
 
 /** The API server ends a watch after this long. A load balancer that cuts idle connections may end it earlier. */
@@ -272,16 +286,16 @@ const WATCH_TIMEOUT_SECONDS = 240;
  * server closes or rejects it, or the connection breaks. The caller must then wait before it lists again.
  */
 export async function* watchObjects(
-  session: Session,
+  session: ApiSession,
   options: ClusterOptions,
   ref: ListRef,
   signal: AbortSignal,
 ): AsyncGenerator<WatchEvent> {
-  const path = listPath(ref, { watch: '1', timeoutSeconds: WATCH_TIMEOUT_SECONDS });
+  const path = buildListPath(ref, { watch: '1', timeoutSeconds: WATCH_TIMEOUT_SECONDS });
   options.onRequest?.('api');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_TIMEOUT_SECONDS + 30) * 1000)]);
   try {
-    const response = await open(session.loaded, get(path), options.userAgent, deadline);
+    const response = await openApiResponseStream(session.loaded, buildGetCall(path), options.userAgent, deadline);
     if (response.statusCode !== 200) {
       response.destroy();
       return;
@@ -335,7 +349,8 @@ const MAX_PARALLEL_ACCESS_REVIEWS = 8;
 /** This path returns an APIGroupList, which has every API group and its versions, but not their resources. */
 const API_GROUP_LIST_PATH = '/apis';
 
-const asRecordArray = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isFields) : []);
+const asRecordArray = (value: unknown): readonly UnknownRecord[] =>
+  Array.isArray(value) ? value.filter(isRecord) : [];
 
 /**
  * Sends one SelfSubjectAccessReview for each permission, and stops at the first error. A resource may include a
@@ -343,7 +358,7 @@ const asRecordArray = (value: unknown): readonly Fields[] => (Array.isArray(valu
  */
 const runAccessReviews = async (
   requestJson: RequestJson,
-  questions: readonly AccessQuestion[],
+  questions: readonly AccessReviewRequest[],
   signal: AbortSignal,
 ): Promise<CallResult<readonly boolean[]>> => {
   const decisions: boolean[] = [];
@@ -359,7 +374,7 @@ const runAccessReviews = async (
 
 const runAccessReview = async (
   requestJson: RequestJson,
-  question: AccessQuestion,
+  question: AccessReviewRequest,
   signal: AbortSignal,
 ): Promise<CallResult<boolean>> => {
   const [resource = '', subresource] = question.resource.split('/');
@@ -389,12 +404,12 @@ const runAccessReview = async (
   );
   if (result.kind !== 'ok') return result;
   const { status } = result.value;
-  return { kind: 'ok', value: isFields(status) && status['allowed'] === true };
+  return { kind: 'ok', value: isRecord(status) && status['allowed'] === true };
 };
 
 type ResourceType = Pick<ResourceKind, 'apiVersion' | 'plural'>;
 
-const parseApiGroup = (apiVersion: string): string => groupOf({ apiVersion });
+const parseApiGroup = (apiVersion: string): string => getApiGroup({ apiVersion });
 
 /** For each resource, lists the versions of its API group that serve it, with the server's preferred version first. */
 const discoverServedVersions = async (
@@ -440,17 +455,17 @@ const fetchGroupVersions = async (
   signal: AbortSignal,
 ): Promise<CallResult<readonly string[]>> => {
   const namedGroups = groups.filter((group) => group !== '');
-  const fetchDiscoveryDocument = async (path: string): Promise<CallResult<Fields>> => {
-    const result = await requestJson(get(path), signal);
+  const fetchDiscoveryDocument = async (path: string): Promise<CallResult<UnknownRecord>> => {
+    const result = await requestJson(buildGetCall(path), signal);
     return result.kind === 'missing' ? { kind: 'ok', value: {} } : result;
   };
   const documents = await collectCallResults([
     groups.includes('')
-      ? fetchDiscoveryDocument(discoveryPath(''))
-      : Promise.resolve<CallResult<Fields>>({ kind: 'ok', value: {} }),
+      ? fetchDiscoveryDocument(buildGroupDiscoveryPath(''))
+      : Promise.resolve<CallResult<UnknownRecord>>({ kind: 'ok', value: {} }),
     ...(namedGroups.length > 1
       ? [fetchDiscoveryDocument(API_GROUP_LIST_PATH)]
-      : namedGroups.map((group) => fetchDiscoveryDocument(discoveryPath(group)))),
+      : namedGroups.map((group) => fetchDiscoveryDocument(buildGroupDiscoveryPath(group)))),
   ]);
   if (documents.kind !== 'ok') return documents;
   const [core = {}, ...others] = documents.value;
@@ -465,9 +480,9 @@ const fetchGroupVersions = async (
  * Reads the versions from a discovery document, which is an APIVersions for the core group and an APIGroup for any
  * other group.
  */
-const readGroupVersions = (group: string, document: Fields): readonly string[] => {
+const readGroupVersions = (group: string, document: UnknownRecord): readonly string[] => {
   if (group === '') return Array.isArray(document['versions']) ? document['versions'].map(String) : [];
-  const preferred = isFields(document['preferredVersion']) ? document['preferredVersion'] : {};
+  const preferred = isRecord(document['preferredVersion']) ? document['preferredVersion'] : {};
   const versions = [preferred, ...asRecordArray(document['versions'])].map((version) =>
     String(version['groupVersion'] ?? ''),
   );
@@ -480,7 +495,7 @@ const fetchServedKinds = async (
   version: string,
   signal: AbortSignal,
 ): Promise<CallResult<readonly ServedKind[]>> => {
-  const result = await requestJson(get(versionPath(version)), signal);
+  const result = await requestJson(buildGetCall(buildVersionDiscoveryPath(version)), signal);
   if (result.kind === 'missing') return { kind: 'ok', value: [] };
   if (result.kind !== 'ok') return result;
   const kinds = asRecordArray(result.value['resources'])

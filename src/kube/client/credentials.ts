@@ -3,10 +3,10 @@ import { spawn, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
-import type { Environment } from '../kubeconfig/files.ts';
-import { type LoadedKubeconfig, OWN_PROVIDER } from '../kubeconfig/load.ts';
-import { decodedText } from '../kubeconfig/text.ts';
-import type { OwnCredential } from '../kubeconfig/user.ts';
+import type { ProcessEnvironment } from '../kubeconfig/files.ts';
+import { type LoadedKubeconfig, OWN_AUTH_PROVIDER } from '../kubeconfig/load.ts';
+import { decodeTextFile } from '../kubeconfig/text.ts';
+import type { RenewableCredential } from '../kubeconfig/user.ts';
 
 /** A credential plugin that runs for this long is assumed to be hung or waiting for user input. */
 const PLUGIN_TIMEOUT_MS = 30_000;
@@ -42,9 +42,9 @@ export class CredentialError extends Error {
  * Renewal starts a minute before expiry, and the old credential is used meanwhile. Requests therefore do not wait for a
  * plugin, and a failed renewal is harmless while the old credential is valid. `now` returns epoch milliseconds.
  */
-export const credentialReader = (
-  source: OwnCredential,
-  environment: Environment,
+export const createCredentialReader = (
+  source: RenewableCredential,
+  environment: ProcessEnvironment,
   now: () => number = Date.now,
   initialCredential: Credential | null = null,
 ): (() => Promise<Credential>) => {
@@ -85,9 +85,12 @@ export const credentialReader = (
  * Registers the credential as an authenticator, so that @kubernetes/client-node applies it together with its other
  * request options.
  */
-export const useCredential = (kubeconfig: LoadedKubeconfig, getCredential: () => Promise<Credential>): void => {
+export const registerCredentialProvider = (
+  kubeconfig: LoadedKubeconfig,
+  getCredential: () => Promise<Credential>,
+): void => {
   kubeconfig.config.addAuthenticator({
-    isAuthProvider: (user) => user.authProvider?.name === OWN_PROVIDER,
+    isAuthProvider: (user) => user.authProvider?.name === OWN_AUTH_PROVIDER,
     applyAuthentication: async (_user, options: RequestOptions) => {
       const { token, cert, key } = await getCredential();
       if (token !== null) options.headers = { ...options.headers, Authorization: `Bearer ${token}` };
@@ -98,7 +101,7 @@ export const useCredential = (kubeconfig: LoadedKubeconfig, getCredential: () =>
 };
 
 /** The error does not quote the `tokenFile` path, because users sometimes put the token itself there. */
-const readTokenFile = ({ path, spare }: OwnCredential & { readonly kind: 'token-file' }): Credential => {
+const readTokenFile = ({ path, spare }: RenewableCredential & { readonly kind: 'token-file' }): Credential => {
   const token = readFileTextOrEmpty(path) || spare;
   if (token === null) throw new CredentialError("the kubeconfig's tokenFile cannot be read, or is empty", false);
   return { token, cert: null, key: null, expiresAt: null };
@@ -107,13 +110,13 @@ const readTokenFile = ({ path, spare }: OwnCredential & { readonly kind: 'token-
 const readFileTextOrEmpty = (path: string): string => {
   try {
     const bytes = readFileSync(path);
-    return (decodedText(bytes) ?? bytes.toString('utf8')).trim();
+    return (decodeTextFile(bytes) ?? bytes.toString('utf8')).trim();
   } catch {
     return '';
   }
 };
 
-type ExecPlugin = OwnCredential & { readonly kind: 'exec' };
+type ExecPlugin = RenewableCredential & { readonly kind: 'exec' };
 
 /**
  * Builds an exec plugin's environment. `KUBERNETES_EXEC_INFO` overrides any variable of that name, and includes the
@@ -123,7 +126,7 @@ type ExecPlugin = OwnCredential & { readonly kind: 'exec' };
  */
 const buildPluginEnvironment = (
   exec: ExecPlugin,
-  environment: Environment,
+  environment: ProcessEnvironment,
   interactive: boolean,
 ): NodeJS.ProcessEnv => {
   const spec = { interactive, ...(exec.cluster === null ? {} : { cluster: exec.cluster }) };
@@ -131,7 +134,7 @@ const buildPluginEnvironment = (
   return { ...environment, ...exec.env, KUBERNETES_EXEC_INFO: JSON.stringify(info) };
 };
 
-const runCredentialPlugin = async (exec: ExecPlugin, environment: Environment): Promise<Credential> =>
+const runCredentialPlugin = async (exec: ExecPlugin, environment: ProcessEnvironment): Promise<Credential> =>
   parseExecCredential(await capturePluginOutput(exec, buildPluginEnvironment(exec, environment, false)), exec);
 
 /**
@@ -139,7 +142,7 @@ const runCredentialPlugin = async (exec: ExecPlugin, environment: Environment): 
  * browser login. The call blocks, which is safe before the first API request. Returns null if the plugin fails, and the
  * first request then reports the cause.
  */
-export const loginAtTerminal = (exec: ExecPlugin, environment: Environment): Credential | null => {
+export const runPluginInteractively = (exec: ExecPlugin, environment: ProcessEnvironment): Credential | null => {
   const interactive = exec.refusesInput !== true;
   const { status, stdout } = spawnSync(exec.command, [...exec.args], {
     env: buildPluginEnvironment(exec, environment, interactive),
@@ -247,7 +250,7 @@ const formatRedactedDetail = (text: string): string => {
 };
 
 /** Returns the expiry time of a PEM client certificate in epoch milliseconds, or null if it cannot be parsed. */
-export const certificateExpiresAt = (pem: string | Buffer): number | null => {
+export const readCertificateExpiry = (pem: string | Buffer): number | null => {
   try {
     const expiryMs = Date.parse(new X509Certificate(pem).validTo);
     return Number.isNaN(expiryMs) ? null : expiryMs;

@@ -1,16 +1,16 @@
 // Wraps the cluster client so that every delete is logged and has a UID precondition. The precondition prevents
 // deleting a newer object with the same name.
 import type { Cluster } from '../../ports/cluster.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
-import { refText } from '../objects/objects.ts';
+import { asRecord, asString } from '../../util/shape.ts';
+import { formatObjectRef } from '../objects/objects.ts';
 
 export const withGuardedDeletes = <Client extends Cluster>(cluster: Client, log: (text: string) => void): Client => {
   const sendWithDeleteGuard: Cluster['send'] = async (request, options) => {
     if (request.verb !== 'delete' || options.dryRun) return cluster.send(request, options);
-    const uid = textOf(fieldsOf(fieldsOf(request.body)['preconditions'])['uid']);
+    const uid = asString(asRecord(asRecord(request.body)['preconditions'])['uid']);
     if (!uid) return { kind: 'invalid', message: 'the action deletes only objects whose UID it knows', causes: [] };
     const result = await cluster.send(request, options);
-    if (result.kind === 'ok') log(`Deleted ${refText(request.ref)} (UID ${uid})`);
+    if (result.kind === 'ok') log(`Deleted ${formatObjectRef(request.ref)} (UID ${uid})`);
     return result;
   };
   return { ...cluster, send: sendWithDeleteGuard };

@@ -1,7 +1,7 @@
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster, WatchEvent } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
-import { type KubeObject, listRef, type ObjectRef } from '../objects/objects.ts';
+import { createListRef, type KubeObject, type ObjectRef } from '../objects/objects.ts';
 
 /**
  * The poll interval if a watch is unavailable. This makes 15 requests a minute, which is the unused part of a held
@@ -42,7 +42,7 @@ interface FollowObjectOptions {
  * The object is watched by name, so an RBAC rule limited by `resourceNames` is enough:
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources
  */
-export async function* follow(options: FollowObjectOptions): AsyncGenerator<KubeObject | null> {
+export async function* followObjectChanges(options: FollowObjectOptions): AsyncGenerator<KubeObject | null> {
   while (!options.signal.aborted) {
     const wasHealthy = yield* watchUntilClosed(options);
     if (!wasHealthy) yield* pollUntilWatchRetry(options);
@@ -53,7 +53,7 @@ export async function* follow(options: FollowObjectOptions): AsyncGenerator<Kube
 async function* watchUntilClosed(options: FollowObjectOptions): AsyncGenerator<KubeObject | null, boolean> {
   const { cluster, ref, clock, signal } = options;
   const watchAbort = new AbortController();
-  const listByName = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
+  const listByName = { ...createListRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
   const openedAt = clock.now();
   const events = cluster.watch(listByName, AbortSignal.any([signal, watchAbort.signal]))[Symbol.asyncIterator]();
   let nextEvent = readNextWatchEvent(events);

@@ -23,30 +23,31 @@ const withQueryString = (path: string, query: Query): string => {
 };
 
 /** An empty namespace addresses a cluster-scoped object. */
-export const objectPath = (ref: ObjectRef, query: Query = {}, subresource?: 'status'): string =>
+export const buildObjectPath = (ref: ObjectRef, query: Query = {}, subresource?: 'status'): string =>
   withQueryString(
     `${buildCollectionPath(ref)}/${encodeURIComponent(ref.name)}${subresource === undefined ? '' : `/${subresource}`}`,
     query,
   );
 
 /** A new object is POSTed to the path of its collection. */
-export const createPath = (ref: ObjectRef, query: Query): string => withQueryString(buildCollectionPath(ref), query);
+export const buildCreatePath = (ref: ObjectRef, query: Query): string =>
+  withQueryString(buildCollectionPath(ref), query);
 
-export const listPath = (ref: ListRef, query: Query): string =>
+export const buildListPath = (ref: ListRef, query: Query): string =>
   withQueryString(buildCollectionPath(ref), {
     labelSelector: ref.labelSelector === '' ? null : ref.labelSelector,
     fieldSelector: ref.fieldSelector ?? null,
     ...query,
   });
 
-export const logPath = (pod: ObjectRef, query: Query): string =>
+export const buildPodLogPath = (pod: ObjectRef, query: Query): string =>
   withQueryString(`${buildCollectionPath(pod)}/${encodeURIComponent(pod.name)}/log`, query);
 
 /**
  * Builds the API server's proxy path to a Service. `path` starts with a slash and may include a query string.
  * https://kubernetes.io/docs/tasks/access-application-cluster/access-cluster-services/
  */
-export const servicePath = (
+export const buildServiceProxyPath = (
   service: { readonly namespace: string; readonly name: string; readonly port: string; readonly scheme?: 'https' },
   path: string,
 ): string => {
@@ -60,7 +61,7 @@ export const servicePath = (
  * escape the pod's proxy path, because `..` in a URL is resolved before the request is sent.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/
  */
-export const podPath = (
+export const buildPodProxyPath = (
   pod: { readonly namespace: string; readonly name: string; readonly port: number; readonly scheme: 'http' | 'https' },
   path: string,
 ): string | null => {
@@ -74,5 +75,6 @@ export const podPath = (
 };
 
 /** Builds the discovery path of an API group. The core group's name is the empty string. */
-export const discoveryPath = (group: string): string => (group === '' ? '/api' : `/apis/${encodeURIComponent(group)}`);
-export const versionPath = (apiVersion: string): string => buildGroupVersionPath(apiVersion);
+export const buildGroupDiscoveryPath = (group: string): string =>
+  group === '' ? '/api' : `/apis/${encodeURIComponent(group)}`;
+export const buildVersionDiscoveryPath = (apiVersion: string): string => buildGroupVersionPath(apiVersion);

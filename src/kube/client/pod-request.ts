@@ -1,11 +1,17 @@
 // Sends a generated request to a pod through the API server's proxy.
 import type { IncomingMessage } from 'node:http';
 import type { Cluster } from '../../ports/cluster.ts';
-import { errorText } from '../../util/format.ts';
-import { retryAfterMs } from '../../util/retry-after.ts';
-import { podPath } from './paths.ts';
-import { problemOf, statusIn } from './responses.ts';
-import { type Call, type ClusterOptions, isConnectionReset, open, type Sender } from './sender.ts';
+import { getErrorMessage } from '../../util/format.ts';
+import { parseRetryAfter } from '../../util/retry-after.ts';
+import { buildPodProxyPath } from './paths.ts';
+import { parseKubeStatus, toCallProblem } from './responses.ts';
+import {
+  type ApiCall,
+  type ApiSender,
+  type ClusterOptions,
+  isConnectionReset,
+  openApiResponseStream,
+} from './sender.ts';
 
 /** Reading stops at this size, so that the rest of a large response does not pass through the API server. */
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -34,31 +40,31 @@ const readBodySizeAndPrefix = async (response: IncomingMessage): Promise<{ bytes
 };
 
 /** Bypasses `sender.send`, which would mistake the app's 401 for expired cluster credentials and resend the request. */
-export const podRequester =
-  (sender: Sender, options: ClusterOptions): Cluster['podRequest'] =>
+export const createPodRequester =
+  (sender: ApiSender, options: ClusterOptions): Cluster['podRequest'] =>
   async (pod, { method, path: requestPath, headers, body }, signal) => {
-    const path = podPath(pod, requestPath);
+    const path = buildPodProxyPath(pod, requestPath);
     if (path === null) return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
     const accept = headers.find(([name]) => name.toLowerCase() === 'accept')?.[1] ?? '*/*';
-    const call: Call = { method, path, headers, body, accept, contentType: null };
+    const call: ApiCall = { method, path, headers, body, accept, contentType: null };
     const { loaded, redact } = sender.session();
     options.onRequest?.('proxied');
     try {
-      const response = await open(loaded, call, options.userAgent, signal);
+      const response = await openApiResponseStream(loaded, call, options.userAgent, signal);
       const [status, responseBody] = [response.statusCode ?? 0, await readBodySizeAndPrefix(response)];
       signal.throwIfAborted();
-      const apiServerStatus = responseBody !== null && status >= 400 ? statusIn(responseBody.start) : null;
+      const apiServerStatus = responseBody !== null && status >= 400 ? parseKubeStatus(responseBody.start) : null;
       if (responseBody === null || apiServerStatus?.message.startsWith(POD_UNREACHABLE_MESSAGE))
         return { kind: 'ok', value: null };
       if (apiServerStatus === null) return { kind: 'ok', value: { status, bytes: responseBody.bytes } };
-      const retryDelayMs = retryAfterMs(response.headers['retry-after'] ?? null, Date.now());
-      return problemOf(call, { status, body: responseBody.start, retryAfterMs: retryDelayMs }, redact);
+      const retryDelayMs = parseRetryAfter(response.headers['retry-after'] ?? null, Date.now());
+      return toCallProblem(call, { status, body: responseBody.start, retryAfterMs: retryDelayMs }, redact);
     } catch (error) {
       // A connection reset counts as a failure of the pod. The API server buffers a response with Content-Length for
       // 200ms, and closes the connection without headers if the pod disconnects meanwhile (k8s.io/apimachinery v0.36.1,
       // pkg/util/proxy/upgradeaware.go, `defaultFlushInterval`). An API server outage looks the same, but it affects
       // both versions, and listing the pods then fails too.
       if (isConnectionReset(error)) return { kind: 'ok', value: null };
-      return { kind: 'unreachable', message: redact(`${loaded.server}: ${errorText(error)}`) };
+      return { kind: 'unreachable', message: redact(`${loaded.server}: ${getErrorMessage(error)}`) };
     }
   };

@@ -1,8 +1,8 @@
 // Maps API server responses to `CallResult`s.
 
 import type { CallProblem, CallResult } from '../../ports/cluster.ts';
-import { type Fields, isFields, parseJson } from '../../util/shape.ts';
-import type { Answer, Call } from './sender.ts';
+import { isRecord, parseJson, type UnknownRecord } from '../../util/shape.ts';
+import type { ApiCall, ApiResponse } from './sender.ts';
 
 interface StatusCause {
   readonly field: string;
@@ -25,11 +25,11 @@ const sanitizeStatusMessage = (message: unknown): string =>
   typeof message === 'string' ? message.replace(QUOTED_OBJECT, '').slice(0, 2000) : '';
 
 /** Parses a response body as a Kubernetes Status object. Returns null if the body is anything else. */
-export const statusIn = (body: string): StatusBody | null => {
+export const parseKubeStatus = (body: string): StatusBody | null => {
   const content = parseJson(body);
-  if (!isFields(content) || content['kind'] !== 'Status' || content['apiVersion'] !== 'v1') return null;
-  const details = isFields(content['details']) ? content['details'] : {};
-  const causes = Array.isArray(details['causes']) ? details['causes'].filter(isFields) : [];
+  if (!isRecord(content) || content['kind'] !== 'Status' || content['apiVersion'] !== 'v1') return null;
+  const details = isRecord(content['details']) ? content['details'] : {};
+  const causes = Array.isArray(details['causes']) ? details['causes'].filter(isRecord) : [];
   return {
     message: sanitizeStatusMessage(content['message']),
     causes: causes.map((cause) => ({
@@ -52,8 +52,8 @@ const buildConflictProblem = (message: string, status: StatusBody | null): CallP
 };
 
 /** Converts an API server's error response to a `CallProblem`. `redact` removes credentials from the message. */
-export const problemOf = (call: Call, response: Answer, redact: (text: string) => string): CallProblem => {
-  const status = statusIn(response.body);
+export const toCallProblem = (call: ApiCall, response: ApiResponse, redact: (text: string) => string): CallProblem => {
+  const status = parseKubeStatus(response.body);
   const serverMessage = redact(status?.message ?? '');
   const message = serverMessage === '' ? `the API server returned HTTP ${response.status}` : serverMessage;
   const authHint = response.authHint === undefined ? '' : `. ${response.authHint}`;
@@ -86,13 +86,13 @@ export const problemOf = (call: Call, response: Answer, redact: (text: string) =
  *
  * An admission webhook may also return 422 without causes, but its message names the webhook.
  */
-const isFailedPatchTest = (call: Call, status: StatusBody | null): boolean =>
+const isFailedPatchTest = (call: ApiCall, status: StatusBody | null): boolean =>
   call.contentType === 'application/json-patch+json' &&
   status !== null &&
   status.causes.length === 0 &&
   !status.message.startsWith('admission webhook');
 
-const classifyOtherHttpError = (response: Answer, message: string, status: StatusBody | null): CallProblem => {
+const classifyOtherHttpError = (response: ApiResponse, message: string, status: StatusBody | null): CallProblem => {
   if (response.status === 503 && response.retryAfterMs !== null) {
     return { kind: 'throttled', message, retryAfterMs: response.retryAfterMs };
   }
@@ -107,13 +107,17 @@ const classifyOtherHttpError = (response: Answer, message: string, status: Statu
 };
 
 /** Sends an API request and parses the response as a JSON object. */
-export type RequestJson = (call: Call, signal: AbortSignal) => Promise<CallResult<Fields>>;
+export type RequestJson = (call: ApiCall, signal: AbortSignal) => Promise<CallResult<UnknownRecord>>;
 
 /** Returns the JSON body of a successful API response, and otherwise the error. */
-export const jsonOf = (call: Call, response: Answer, redact: (text: string) => string): CallResult<Fields> => {
-  if (response.status < 200 || response.status >= 300) return problemOf(call, response, redact);
+export const toJsonCallResult = (
+  call: ApiCall,
+  response: ApiResponse,
+  redact: (text: string) => string,
+): CallResult<UnknownRecord> => {
+  if (response.status < 200 || response.status >= 300) return toCallProblem(call, response, redact);
   const value = parseJson(response.body);
-  return isFields(value)
+  return isRecord(value)
     ? { kind: 'ok', value }
     : { kind: 'unreachable', message: 'the server is not a Kubernetes API server: the response is not a JSON object' };
 };

@@ -1,19 +1,19 @@
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
 import type { LocalFault } from '../../ports/cluster.ts';
-import { tokenExpiresAt } from '../../util/jwt.ts';
-import { redactor } from '../../util/redact.ts';
-import { retryAfterMs } from '../../util/retry-after.ts';
+import { readJwtExpiry } from '../../util/jwt.ts';
+import { createSecretRedactor } from '../../util/redact.ts';
+import { parseRetryAfter } from '../../util/retry-after.ts';
 import { ok, type Result } from '../../util/units.ts';
-import { credentialsIn } from '../kubeconfig/credentials.ts';
-import type { Problem } from '../kubeconfig/document.ts';
+import { listKubeconfigCredentials } from '../kubeconfig/credentials.ts';
+import type { KubeconfigProblem } from '../kubeconfig/document.ts';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../kubeconfig/load.ts';
 import {
   CredentialError,
-  certificateExpiresAt,
-  credentialReader,
-  loginAtTerminal,
-  useCredential,
+  createCredentialReader,
+  readCertificateExpiry,
+  registerCredentialProvider,
+  runPluginInteractively,
 } from './credentials.ts';
 
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
@@ -44,8 +44,8 @@ export interface ClusterOptions extends KubeconfigOptions {
   readonly isInteractive?: boolean;
 }
 
-export type Outcome =
-  | { readonly kind: 'answer'; readonly answer: Answer }
+export type SendOutcome =
+  | { readonly kind: 'answer'; readonly answer: ApiResponse }
   | {
       readonly kind: 'unreachable';
       readonly message: string;
@@ -54,7 +54,7 @@ export type Outcome =
       readonly local?: LocalFault;
     };
 
-export interface Session {
+export interface ApiSession {
   readonly loaded: LoadedKubeconfig;
   /**
    * The credentials' expiry time in epoch milliseconds. Null if it is unknown, or if the credentials renew themselves.
@@ -63,16 +63,16 @@ export interface Session {
   readonly redact: (text: string) => string;
 }
 
-export interface Sender {
-  session(): Session;
+export interface ApiSender {
+  session(): ApiSession;
   /**
    * Sends an API request, and never rejects. Reads are retried. After a 401, the kubeconfig is reloaded and the request
    * is resent once.
    */
-  send(call: Call, signal: AbortSignal): Promise<Outcome>;
+  send(call: ApiCall, signal: AbortSignal): Promise<SendOutcome>;
 }
 
-export const createSender = (options: ClusterOptions): Result<Sender, Problem> => {
+export const createApiSender = (options: ClusterOptions): Result<ApiSender, KubeconfigProblem> => {
   const initialSession = createApiSession(options, options.isInteractive);
   if (!initialSession.ok) return initialSession;
   let session = initialSession.value;
@@ -86,7 +86,7 @@ export const createSender = (options: ClusterOptions): Result<Sender, Problem> =
     if (reloadedSession.ok && reloadedSession.value.loaded.server === server) session = reloadedSession.value;
     reloadAt = Date.now() + RELOAD_INTERVAL_MS;
   };
-  const sendWithCredentialReload = async (call: Call, signal: AbortSignal): Promise<Outcome> => {
+  const sendWithCredentialReload = async (call: ApiCall, signal: AbortSignal): Promise<SendOutcome> => {
     const expiresSoon = session.expiresAt !== null && Date.now() > session.expiresAt - RELOAD_EARLY_MS;
     if (expiresSoon && Date.now() > reloadAt) reloadKubeconfig();
     const usedSession = session;
@@ -110,37 +110,38 @@ export const createSender = (options: ClusterOptions): Result<Sender, Problem> =
  * A session has an expiry time only with a static token or client certificate. An exec plugin or a token file keeps
  * supplying new credentials.
  */
-const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Session, Problem> => {
+const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<ApiSession, KubeconfigProblem> => {
   const result = loadKubeconfig(options);
   if (!result.ok) return result;
   const kubeconfig = result.value;
   const secrets = new Set(kubeconfig.secrets);
   if (kubeconfig.own !== null) {
     const initialCredential =
-      mayPrompt && kubeconfig.own.kind === 'exec' ? loginAtTerminal(kubeconfig.own, options.environment) : null;
-    const readCredential = credentialReader(kubeconfig.own, options.environment, Date.now, initialCredential);
-    useCredential(kubeconfig, async () => {
+      mayPrompt && kubeconfig.own.kind === 'exec' ? runPluginInteractively(kubeconfig.own, options.environment) : null;
+    const readCredential = createCredentialReader(kubeconfig.own, options.environment, Date.now, initialCredential);
+    registerCredentialProvider(kubeconfig, async () => {
       const credential = await readCredential();
-      for (const secret of credentialsIn({ token: credential.token, key: credential.key })) secrets.add(secret);
+      for (const secret of listKubeconfigCredentials({ token: credential.token, key: credential.key }))
+        secrets.add(secret);
       return credential;
     });
   }
   return ok({
     loaded: kubeconfig,
     expiresAt: getStaticCredentialExpiry(kubeconfig),
-    redact: (text) => redactor([...secrets])(text),
+    redact: (text) => createSecretRedactor([...secrets])(text),
   });
 };
 
 const getStaticCredentialExpiry = ({ config, own }: LoadedKubeconfig): number | null => {
   if (own !== null) return null;
   const user = config.getCurrentUser();
-  if (user?.token) return tokenExpiresAt(user.token);
-  return user?.certData ? certificateExpiresAt(Buffer.from(user.certData, 'base64')) : null;
+  if (user?.token) return readJwtExpiry(user.token);
+  return user?.certData ? readCertificateExpiry(Buffer.from(user.certData, 'base64')) : null;
 };
 
 /** The API server reports only "Unauthorized", so the expiry time is taken from the credential itself. */
-const describeExpiredCredentials = ({ expiresAt }: Session): string | null => {
+const describeExpiredCredentials = ({ expiresAt }: ApiSession): string | null => {
   const expiry = new Date(expiresAt ?? Number.NaN);
   return expiry.getTime() <= Date.now()
     ? `The kubeconfig's credentials expired on ${expiry.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`
@@ -148,15 +149,15 @@ const describeExpiredCredentials = ({ expiresAt }: Session): string | null => {
 };
 
 const sendRequestOnce = async (
-  call: Call,
-  session: Session,
+  call: ApiCall,
+  session: ApiSession,
   options: ClusterOptions,
   signal: AbortSignal,
-): Promise<Outcome> => {
+): Promise<SendOutcome> => {
   options.onRequest?.(/\/(?:services|pods)\/[^/]+\/proxy\//.test(call.path) ? 'proxied' : 'api');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? REQUEST_TIMEOUT_MS)]);
   try {
-    const response = await exchange(session.loaded, call, options.userAgent, deadline);
+    const response = await fetchApiResponse(session.loaded, call, options.userAgent, deadline);
     const authHint = describeExpiredCredentials(session) ?? session.loaded.authHint;
     return {
       kind: 'answer',
@@ -173,11 +174,11 @@ const sendRequestOnce = async (
 
 /** Retries transient failures with backoff, and returns the outcome of the last attempt. */
 const sendWithRetries = async (
-  send: (call: Call, signal: AbortSignal) => Promise<Outcome>,
-  call: Call,
+  send: (call: ApiCall, signal: AbortSignal) => Promise<SendOutcome>,
+  call: ApiCall,
   signal: AbortSignal,
   deadlineMs: number,
-): Promise<Outcome> => {
+): Promise<SendOutcome> => {
   const giveUpAt = Date.now() + deadlineMs;
   for (let attempt = 1; ; attempt += 1) {
     const outcome = await send(call, signal);
@@ -192,7 +193,7 @@ const sendWithRetries = async (
  * Returns the delay that the API server requests before a retry, or 0 if it requests none. Returns null if the read
  * should not be retried.
  */
-const getRetryDelayMs = (outcome: Outcome): number | null => {
+const getRetryDelayMs = (outcome: SendOutcome): number | null => {
   if (outcome.kind === 'unreachable') return outcome.transient ? 0 : null;
   const { status, retryAfterMs } = outcome.answer;
   if (status !== 429 && status < 500) return null;
@@ -225,7 +226,7 @@ const MAX_BODY_BYTES = 64 * 1024 * 1024;
  */
 const IDLE_CONNECTION_TIMEOUT_MS = 20_000;
 
-export interface Call {
+export interface ApiCall {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** The request path, including the query string. */
   readonly path: string;
@@ -241,7 +242,7 @@ export interface Call {
   readonly headers?: readonly (readonly [name: string, value: string])[];
 }
 
-export const get = (path: string, accept = 'application/json'): Call => ({
+export const buildGetCall = (path: string, accept = 'application/json'): ApiCall => ({
   method: 'GET',
   path,
   contentType: null,
@@ -249,7 +250,7 @@ export const get = (path: string, accept = 'application/json'): Call => ({
   accept,
 });
 
-export interface Answer {
+export interface ApiResponse {
   /** For a 401, a hint about the likely problem with this type of credential. */
   readonly authHint?: string;
   readonly status: number;
@@ -281,26 +282,26 @@ export const isConnectionReset = (error: unknown): boolean => error instanceof R
  * Sends one request with the TLS, authentication and proxy settings of @kubernetes/client-node. Throws a TransportError
  * if no response arrives.
  */
-export const exchange = async (
+export const fetchApiResponse = async (
   kubeconfig: LoadedKubeconfig,
-  call: Call,
+  call: ApiCall,
   userAgent: string,
   signal: AbortSignal,
-): Promise<Answer> => {
-  const response = await open(kubeconfig, call, userAgent, signal);
+): Promise<ApiResponse> => {
+  const response = await openApiResponseStream(kubeconfig, call, userAgent, signal);
   try {
     const body = await readResponseText(response, call.largestBytes ?? MAX_BODY_BYTES);
     const retryAfter = response.headers['retry-after'] ?? null;
-    return { status: response.statusCode ?? 0, body, retryAfterMs: retryAfterMs(retryAfter, Date.now()) };
+    return { status: response.statusCode ?? 0, body, retryAfterMs: parseRetryAfter(retryAfter, Date.now()) };
   } catch (error) {
     throw asTransportError(error, signal);
   }
 };
 
 /** Sends a request and returns the response with its body unread, so that a watch can stream it. */
-export const open = async (
+export const openApiResponseStream = async (
   kubeconfig: LoadedKubeconfig,
-  call: Call,
+  call: ApiCall,
   userAgent: string,
   signal: AbortSignal,
 ): Promise<IncomingMessage> => {
@@ -319,7 +320,7 @@ export const open = async (
 
 const buildRequestOptions = async (
   kubeconfig: LoadedKubeconfig,
-  call: Call,
+  call: ApiCall,
   userAgent: string,
   signal: AbortSignal,
 ): Promise<RequestOptions> => {

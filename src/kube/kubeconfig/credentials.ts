@@ -1,4 +1,4 @@
-import { listOf } from '../../util/shape.ts';
+import { asArray } from '../../util/shape.ts';
 
 /** The search for secrets stops at this depth, which no real kubeconfig reaches. */
 const MAX_DEPTH = 20;
@@ -26,7 +26,8 @@ const NON_SECRET_PROVIDER_KEYS =
  * Lists every credential in a kubeconfig, or in part of one, in each form in which it could be printed. Misplaced
  * credentials are included, such as a token in `tokenFile` or a private key in `client-key`.
  */
-export const credentialsIn = (value: unknown): readonly string[] => collectSecretsRecursively(value, 0, new Set());
+export const listKubeconfigCredentials = (value: unknown): readonly string[] =>
+  collectSecretsRecursively(value, 0, new Set());
 
 /** `visited` prevents endless recursion, because YAML aliases can form cycles. */
 const collectSecretsRecursively = (value: unknown, depth: number, visited: Set<object>): readonly string[] => {
@@ -42,21 +43,21 @@ const collectSecretsRecursively = (value: unknown, depth: number, visited: Set<o
 };
 
 const listSecretsInField = (key: string, field: unknown): readonly string[] => {
-  if (key === 'env') return listOf(field).flatMap(listSecretsInEnvVariable);
-  if (key === 'args') return listSecretsInArguments(listOf(field).map(String));
+  if (key === 'env') return asArray(field).flatMap(listSecretsInEnvVariable);
+  if (key === 'args') return listSecretsInArguments(asArray(field).map(String));
   if (key === 'auth-provider') return listAuthProviderSecrets(field);
   const isScalar = typeof field === 'string' || typeof field === 'number';
   if (!isScalar || NON_SECRET_KEYS.test(key)) return [];
   const isSecret = FILE_PATH_KEYS.test(key) ? !LIKELY_FILE_PATH.test(String(field)) : SECRET_NAME.test(key);
   if (!isSecret) return [];
   const text = String(field);
-  return [...listPrintableSecretForms(text), ...(BEARER_PREFIX.test(text) ? [withoutBearer(text)] : [])];
+  return [...listPrintableSecretForms(text), ...(BEARER_PREFIX.test(text) ? [withoutBearerPrefix(text)] : [])];
 };
 
 const BEARER_PREFIX = /^\s*bearer\s+(?=\S)/i;
 
 /** Strips a leading `Bearer`. The bare token is the value that is sent, so it must be masked too. */
-export const withoutBearer = (token: string): string => token.replace(BEARER_PREFIX, '').trim();
+export const withoutBearerPrefix = (token: string): string => token.replace(BEARER_PREFIX, '').trim();
 
 /** Checks one `{name, value}` entry of an exec plugin's `env` for a secret. */
 const listSecretsInEnvVariable = (entry: unknown): readonly string[] => {

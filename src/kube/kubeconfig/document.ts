@@ -5,33 +5,35 @@ import { isMap, parseAllDocuments } from 'yaml';
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
-export type Fields = Readonly<Record<string, unknown>>;
+export type KubeconfigFields = Readonly<Record<string, unknown>>;
 
 export interface KubeconfigDocument {
-  readonly clusters: readonly Fields[];
-  readonly users: readonly Fields[];
-  readonly contexts: readonly Fields[];
+  readonly clusters: readonly KubeconfigFields[];
+  readonly users: readonly KubeconfigFields[];
+  readonly contexts: readonly KubeconfigFields[];
   readonly currentContext: string | null;
   /** True if the file has further YAML documents, which are ignored. */
   readonly hasMore?: boolean;
 }
 
-export interface Problem {
+export interface KubeconfigProblem {
   readonly rule: RuleId;
   readonly message: string;
   /** The advice for the user. If unset, the default advice for an unreachable cluster is shown. */
   readonly advice?: string;
 }
 
-export const invalid = (rule: RuleId, message: string): Result<never, Problem> => problem({ rule, message });
+export const createKubeconfigError = (rule: RuleId, message: string): Result<never, KubeconfigProblem> =>
+  problem({ rule, message });
 
-export const fields = (value: unknown): Fields =>
+export const asKubeconfigFields = (value: unknown): KubeconfigFields =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {};
-export const entries = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.map(fields) : []);
+export const asKubeconfigEntries = (value: unknown): readonly KubeconfigFields[] =>
+  Array.isArray(value) ? value.map(asKubeconfigFields) : [];
 /**
  * Accepts numbers as strings, because a name or password may be all digits and lack the quotes that kubectl requires.
  */
-export const textOf = (value: unknown): string =>
+export const asKubeconfigString = (value: unknown): string =>
   typeof value === 'number' ? String(value) : typeof value === 'string' ? value : '';
 
 /**
@@ -46,27 +48,33 @@ export const readKubeconfigDocument = (
   text: string,
   directory: string | null,
   where: string,
-): Result<KubeconfigDocument, Problem> => {
+): Result<KubeconfigDocument, KubeconfigProblem> => {
   const content = parseFirstYamlDocument(text);
-  if (!content.ok) return invalid('kubeconfig-unreadable', `Cannot parse ${where} as YAML${content.problem}`);
+  if (!content.ok)
+    return createKubeconfigError('kubeconfig-unreadable', `Cannot parse ${where} as YAML${content.problem}`);
   const { first, hasMore } = content.value;
   if (first !== null && typeof first !== 'object') {
-    return invalid('kubeconfig-wrong-content', `Expected a kubeconfig in ${where}, but found a single value`);
+    return createKubeconfigError(
+      'kubeconfig-wrong-content',
+      `Expected a kubeconfig in ${where}, but found a single value`,
+    );
   }
-  const root = fields(first);
+  const root = asKubeconfigFields(first);
   if (root['kind'] === 'Secret' && root['clusters'] === undefined) {
-    return invalid(
+    return createKubeconfigError(
       'kubeconfig-wrong-content',
       `Expected a kubeconfig in ${where}, but found a Kubernetes Secret. Build a kubeconfig from its token, as the quick start does, or extract the one in its \`data\``,
     );
   }
   return ok({
-    clusters: entries(root['clusters']).map((entry) =>
+    clusters: asKubeconfigEntries(root['clusters']).map((entry) =>
       updateEntrySection(entry, 'cluster', createClusterPathResolver(directory)),
     ),
-    users: entries(root['users']).map((entry) => updateEntrySection(entry, 'user', createUserPathResolver(directory))),
-    contexts: entries(root['contexts']),
-    currentContext: textOf(root['current-context']) || null,
+    users: asKubeconfigEntries(root['users']).map((entry) =>
+      updateEntrySection(entry, 'user', createUserPathResolver(directory)),
+    ),
+    contexts: asKubeconfigEntries(root['contexts']),
+    currentContext: asKubeconfigString(root['current-context']) || null,
     hasMore,
   });
 };
@@ -96,7 +104,7 @@ const formatErrorLineHint = (line: number, text: string): string =>
  * If two files define the same name, the first file's entry is used whole. The first `current-context` that is set also
  * wins (client-go v0.36.3, tools/clientcmd/loader.go, `ClientConfigLoadingRules.Load`).
  */
-export const mergedDocuments = (documents: readonly KubeconfigDocument[]): KubeconfigDocument => ({
+export const mergeKubeconfigDocuments = (documents: readonly KubeconfigDocument[]): KubeconfigDocument => ({
   clusters: documents.flatMap(({ clusters }) => clusters),
   users: documents.flatMap(({ users }) => users),
   contexts: documents.flatMap(({ contexts }) => contexts),
@@ -104,11 +112,15 @@ export const mergedDocuments = (documents: readonly KubeconfigDocument[]): Kubec
   hasMore: documents.some(({ hasMore }) => hasMore),
 });
 
-export const isEmptyDocument = (document: KubeconfigDocument): boolean =>
+export const isEmptyKubeconfig = (document: KubeconfigDocument): boolean =>
   document.clusters.length + document.users.length + document.contexts.length === 0 && document.currentContext === null;
 
-const updateEntrySection = (entry: Fields, sectionKey: string, change: (section: Fields) => Fields): Fields => {
-  const section = fields(entry[sectionKey]);
+const updateEntrySection = (
+  entry: KubeconfigFields,
+  sectionKey: string,
+  change: (section: KubeconfigFields) => KubeconfigFields,
+): KubeconfigFields => {
+  const section = asKubeconfigFields(entry[sectionKey]);
   return { ...entry, [sectionKey]: { ...section, ...change(section) } };
 };
 
@@ -116,17 +128,21 @@ const updateEntrySection = (entry: Fields, sectionKey: string, change: (section:
  * Paths in a kubeconfig are relative to that file's directory (client-go v0.36.3, tools/clientcmd/loader.go,
  * `ResolveLocalPaths`).
  */
-const resolveRelativePaths = (section: Fields, keys: readonly string[], directory: string | null): Fields =>
+const resolveRelativePaths = (
+  section: KubeconfigFields,
+  keys: readonly string[],
+  directory: string | null,
+): KubeconfigFields =>
   Object.fromEntries(
     keys.flatMap((key) => {
-      const path = textOf(section[key]);
+      const path = asKubeconfigString(section[key]);
       return path === '' || directory === null || isAbsolute(path) ? [] : [[key, join(directory, path)]];
     }),
   );
 
 const createClusterPathResolver =
   (directory: string | null) =>
-  (cluster: Fields): Fields =>
+  (cluster: KubeconfigFields): KubeconfigFields =>
     resolveRelativePaths(cluster, ['certificate-authority'], directory);
 
 /**
@@ -134,9 +150,11 @@ const createClusterPathResolver =
  */
 const createUserPathResolver =
   (directory: string | null) =>
-  (user: Fields): Fields => {
-    const exec = fields(user['exec']);
-    const command = textOf(exec['command']).includes(sep) ? resolveRelativePaths(exec, ['command'], directory) : {};
+  (user: KubeconfigFields): KubeconfigFields => {
+    const exec = asKubeconfigFields(user['exec']);
+    const command = asKubeconfigString(exec['command']).includes(sep)
+      ? resolveRelativePaths(exec, ['command'], directory)
+      : {};
     return {
       ...resolveRelativePaths(user, ['client-certificate', 'client-key', 'tokenFile'], directory),
       ...('exec' in user ? { exec: { ...exec, ...command } } : {}),

@@ -1,7 +1,11 @@
-import type { Fields } from './document.ts';
+import type { KubeconfigFields } from './document.ts';
 
 /** Serialises a kubeconfig with a single context. The paths in `cluster` and `user` must already be absolute. */
-export const exportKubeconfig = (cluster: Fields, user: Fields, namespace: string): string => {
+export const formatSingleContextKubeconfig = (
+  cluster: KubeconfigFields,
+  user: KubeconfigFields,
+  namespace: string,
+): string => {
   const name = 'canary-rollout';
   return JSON.stringify({
     apiVersion: 'v1',

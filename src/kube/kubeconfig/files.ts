@@ -5,18 +5,18 @@ import { devNull } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { ok, type Result } from '../../util/units.ts';
 import {
-  invalid,
-  isEmptyDocument,
+  createKubeconfigError,
+  isEmptyKubeconfig,
   type KubeconfigDocument,
-  mergedDocuments,
-  type Problem,
+  type KubeconfigProblem,
+  mergeKubeconfigDocuments,
   readKubeconfigDocument,
 } from './document.ts';
-import { decodedText, kubeconfigText } from './text.ts';
+import { classifyKubeconfigInput, decodeTextFile } from './text.ts';
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type ProcessEnvironment = Readonly<Record<string, string | undefined>>;
 
-export interface Sources {
+export interface KubeconfigSources {
   /**
    * The kubeconfig's path or content. If null, `$KUBECONFIG`, `~/.kube/config` and the pod's ServiceAccount are tried
    * in that order.
@@ -24,7 +24,7 @@ export interface Sources {
   readonly kubeconfig: string | null;
   /** The context to use. If null, the kubeconfig's `current-context` is used. */
   readonly context: string | null;
-  readonly environment: Environment;
+  readonly environment: ProcessEnvironment;
   /** The directory in which the ServiceAccount token is mounted. Only tests override it. */
   readonly serviceAccount?: string;
 }
@@ -35,10 +35,10 @@ export interface FoundKubeconfig {
   readonly origin: string;
 }
 
-type KubeconfigResult = Result<FoundKubeconfig, Problem>;
+type KubeconfigResult = Result<FoundKubeconfig, KubeconfigProblem>;
 
 /** The default kubeconfig, which was not written for this particular release. */
-export const HOME_CONFIG = '~/.kube/config';
+export const HOME_KUBECONFIG = '~/.kube/config';
 const SERVICE_ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
 const STORE_SECRET_ADVICE = 'Set the secret directly from the file: gh secret set KUBECONFIG < FILE';
 const NOT_FOUND_MESSAGE =
@@ -52,7 +52,7 @@ const NOT_FOUND_MESSAGE =
  * step that failed to write its file cannot send a release to the wrong cluster. `KUBECONFIG=/dev/null` selects the
  * pod's cluster explicitly.
  */
-export const findKubeconfig = (sources: Sources): KubeconfigResult => {
+export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
   const kubeconfigVariable = (sources.environment['KUBECONFIG'] ?? '').trim();
   if (sources.kubeconfig !== null) return readKubeconfigFromValue(sources.kubeconfig, 'the kubeconfig input', sources);
   if (kubeconfigVariable.replaceAll(delimiter, '') !== '')
@@ -63,8 +63,8 @@ export const findKubeconfig = (sources: Sources): KubeconfigResult => {
     homeKubeconfig !== null && (sources.context ?? homeKubeconfig.value.document.currentContext) !== null;
   const inClusterKubeconfig = hasContext ? null : buildInClusterKubeconfig(sources);
   if (inClusterKubeconfig !== null) return ok(inClusterKubeconfig);
-  return homeKubeconfig === null || isEmptyDocument(homeKubeconfig.value.document)
-    ? invalid('kubeconfig-missing', formatKubeconfigNotFound(sources.environment))
+  return homeKubeconfig === null || isEmptyKubeconfig(homeKubeconfig.value.document)
+    ? createKubeconfigError('kubeconfig-missing', formatKubeconfigNotFound(sources.environment))
     : homeKubeconfig;
 };
 
@@ -72,7 +72,7 @@ export const findKubeconfig = (sources: Sources): KubeconfigResult => {
  * Other actions read variables such as `KUBE_CONFIG`. Such a variable is only suggested and never used automatically,
  * because it may be for a different cluster.
  */
-const formatKubeconfigNotFound = (environment: Environment): string => {
+const formatKubeconfigNotFound = (environment: ProcessEnvironment): string => {
   const name = Object.keys(environment).find(
     (variableName) => /^(?:KUBE_CONFIG|KUBE_?CONFIG_[A-Z0-9_]{1,20})$/.test(variableName) && environment[variableName],
   );
@@ -85,17 +85,20 @@ const formatKubeconfigNotFound = (environment: Environment): string => {
 const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
 
 /** Errors never quote the input, even if it looks like a path, because it may be the secret itself in any form. */
-const readKubeconfigFromValue = (input: string, origin: string, sources: Sources): KubeconfigResult => {
+const readKubeconfigFromValue = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
   const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
   const value = name === undefined ? undefined : sources.environment[name];
   if (name !== undefined && value) return readKubeconfigFromValue(value, `$${name}`, { ...sources, environment: {} });
   if (name !== undefined)
-    return invalid('kubeconfig-missing', `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``);
+    return createKubeconfigError(
+      'kubeconfig-missing',
+      `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``,
+    );
   const lines = parsePathPerLine(input, sources.environment);
   if (lines !== null) return readKubeconfigFromPaths(lines.join(delimiter), origin, sources);
-  const text = kubeconfigText(input);
+  const text = classifyKubeconfigInput(input);
   if (text.kind === 'damaged')
-    return invalid('kubeconfig-unreadable', `Cannot read ${origin}: ${text.why}. ${STORE_SECRET_ADVICE}`);
+    return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${origin}: ${text.why}. ${STORE_SECRET_ADVICE}`);
   if (text.kind === 'path') return readKubeconfigFromPaths(text.path, origin, sources);
   const document = readKubeconfigDocument(text.text, null, origin);
   return document.ok ? requireAnyCluster(document.value, origin) : document;
@@ -104,7 +107,7 @@ const readKubeconfigFromValue = (input: string, origin: string, sources: Sources
 /**
  * Parses a list with one path per line, as is usual in workflow inputs. Returns null if the text is not such a list.
  */
-const parsePathPerLine = (input: string, environment: Environment): readonly string[] | null => {
+const parsePathPerLine = (input: string, environment: ProcessEnvironment): readonly string[] | null => {
   const lines = input
     .split('\n')
     .map((line) => line.trim())
@@ -117,18 +120,20 @@ const parsePathPerLine = (input: string, environment: Environment): readonly str
 
 const requireAnyCluster = (document: KubeconfigDocument, origin: string): KubeconfigResult => {
   if (document.clusters.length > 0) return ok({ document, origin });
-  const why = isEmptyDocument(document)
+  const why = isEmptyKubeconfig(document)
     ? '. If it is empty, check that an earlier step wrote it and that its secret is set. Workflows from forks get no secrets'
     : '';
-  return invalid('kubeconfig-wrong-content', `No clusters are defined in ${origin}${why}`);
+  return createKubeconfigError('kubeconfig-wrong-content', `No clusters are defined in ${origin}${why}`);
 };
 
-const readKubeconfigFromPaths = (input: string, origin: string, sources: Sources): KubeconfigResult => {
+const readKubeconfigFromPaths = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
   const singlePath = expandHomeAndVariables(input, sources.environment);
   const paths = existsSync(singlePath) ? [singlePath] : input.split(delimiter).filter((path) => path.trim() !== '');
   if (paths.every((path) => path === devNull)) {
     const inClusterKubeconfig = buildInClusterKubeconfig(sources);
-    return inClusterKubeconfig === null ? invalid('kubeconfig-missing', NOT_FOUND_MESSAGE) : ok(inClusterKubeconfig);
+    return inClusterKubeconfig === null
+      ? createKubeconfigError('kubeconfig-missing', NOT_FOUND_MESSAGE)
+      : ok(inClusterKubeconfig);
   }
   const documents: KubeconfigDocument[] = [];
   for (const [index, path] of paths.entries()) {
@@ -139,29 +144,37 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Sources
     if (!document.ok) return document;
     documents.push(document.value);
   }
-  if (documents.length > 0) return requireAnyCluster(mergedDocuments(documents), origin);
+  if (documents.length > 0) return requireAnyCluster(mergeKubeconfigDocuments(documents), origin);
   const pathCountText = paths.length === 1 ? 'a path' : `${paths.length} paths`;
   const message = `Kubeconfig file not found. The value of ${origin} (${input.length} characters) was treated as ${pathCountText}`;
   if (/^(?:\$?\{*\s*secrets\.\w+\s*\}*|[A-Z][A-Z0-9_]*)$/.test(input))
-    return invalid('kubeconfig-missing', `${message}. If it is a secret name, use \`\${{ secrets.NAME }}\``);
+    return createKubeconfigError(
+      'kubeconfig-missing',
+      `${message}. If it is a secret name, use \`\${{ secrets.NAME }}\``,
+    );
   if (origin === '$KUBECONFIG' && /^\/[\w./-]+$/.test(input))
-    return invalid(
+    return createKubeconfigError(
       'kubeconfig-missing',
       `${message}. Check that the login step writes it in this job, and not inside a container`,
     );
-  return invalid('kubeconfig-missing', `${message}. Check the path, or pass the content. ${STORE_SECRET_ADVICE}`);
+  return createKubeconfigError(
+    'kubeconfig-missing',
+    `${message}. Check the path, or pass the content. ${STORE_SECRET_ADVICE}`,
+  );
 };
 
 /**
  * Returns null if the file does not exist, which is allowed in a list of paths. Any other read error is reported
  * (client-go v0.36.3, loader.go, `Load`).
  */
-const readKubeconfigFile = (path: string, where: string): Result<KubeconfigDocument, Problem> | null => {
+const readKubeconfigFile = (path: string, where: string): Result<KubeconfigDocument, KubeconfigProblem> | null => {
   const bytes = readFileOrErrorCode(path);
   if (bytes === null) return null;
-  if (typeof bytes === 'string') return invalid('kubeconfig-unreadable', `Cannot read ${where} (${bytes})`);
-  const text = kubeconfigText(decodedText(bytes) ?? bytes.toString('utf8'));
-  if (text.kind === 'damaged') return invalid('kubeconfig-unreadable', `Cannot read ${where}: ${text.why}`);
+  if (typeof bytes === 'string')
+    return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where} (${bytes})`);
+  const text = classifyKubeconfigInput(decodeTextFile(bytes) ?? bytes.toString('utf8'));
+  if (text.kind === 'damaged')
+    return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where}: ${text.why}`);
   return readKubeconfigDocument(text.kind === 'path' ? text.path : text.text, dirname(resolve(path)), where);
 };
 
@@ -182,13 +195,13 @@ const readFileOrErrorCode = (path: string): Buffer | string | null => {
  * Windows has three candidate home directories, and the first that has a kubeconfig is used (client-go v0.36.3,
  * util/homedir/homedir.go).
  */
-const listHomeDirectories = ({ HOME, HOMEDRIVE, HOMEPATH, USERPROFILE }: Environment): readonly string[] =>
+const listHomeDirectories = ({ HOME, HOMEDRIVE, HOMEPATH, USERPROFILE }: ProcessEnvironment): readonly string[] =>
   [HOME, HOMEDRIVE && HOMEPATH ? HOMEDRIVE + HOMEPATH : '', USERPROFILE].filter(
     (home) => home !== undefined && home !== '',
   ) as string[];
 
 /** Expands a leading `~` or variable in a path, because no shell expands the values in a workflow's `with` or `env`. */
-const expandHomeAndVariables = (path: string, environment: Environment): string => {
+const expandHomeAndVariables = (path: string, environment: ProcessEnvironment): string => {
   const rest = /^(?:~|\$HOME|\$\{HOME\})[\\/](.*)$/.exec(path)?.[1];
   if (rest === undefined)
     return path.replace(
@@ -203,19 +216,19 @@ const expandHomeAndVariables = (path: string, environment: Environment): string 
  * Returns null if there is no `~/.kube/config`. A directory that this user cannot enter counts as missing, because no
  * step of the job can have written to it.
  */
-const readHomeKubeconfig = (environment: Environment): KubeconfigResult | null => {
+const readHomeKubeconfig = (environment: ProcessEnvironment): KubeconfigResult | null => {
   const path = listHomeDirectories(environment)
     .map((home) => join(home, '.kube', 'config'))
     .find((candidate) => existsSync(candidate));
-  const document = path === undefined ? null : readKubeconfigFile(path, HOME_CONFIG);
+  const document = path === undefined ? null : readKubeconfigFile(path, HOME_KUBECONFIG);
   if (document === null || !document.ok) return document;
-  return ok({ document: document.value, origin: HOME_CONFIG });
+  return ok({ document: document.value, origin: HOME_KUBECONFIG });
 };
 
 const buildInClusterKubeconfig = ({
   environment,
   serviceAccount = SERVICE_ACCOUNT_DIRECTORY,
-}: Sources): FoundKubeconfig | null => {
+}: KubeconfigSources): FoundKubeconfig | null => {
   const host = environment['KUBERNETES_SERVICE_HOST'];
   const port = environment['KUBERNETES_SERVICE_PORT'] ?? '443';
   if (host === undefined || host === '' || !existsSync(`${serviceAccount}/token`)) return null;

@@ -1,14 +1,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { credentialsIn } from './credentials.ts';
-import { type Fields, fields, invalid, type KubeconfigDocument, type Problem, textOf } from './document.ts';
-import { exportKubeconfig } from './export.ts';
-import { findKubeconfig, HOME_CONFIG, type Sources } from './files.ts';
-import { impersonation, type OwnCredential, ownCredential, tokenOf } from './user.ts';
+import { listKubeconfigCredentials } from './credentials.ts';
+import {
+  asKubeconfigFields,
+  asKubeconfigString,
+  createKubeconfigError,
+  type KubeconfigDocument,
+  type KubeconfigFields,
+  type KubeconfigProblem,
+} from './document.ts';
+import { formatSingleContextKubeconfig } from './export.ts';
+import { findKubeconfig, HOME_KUBECONFIG, type KubeconfigSources } from './files.ts';
+import { buildImpersonationHeaders, findRenewableCredential, type RenewableCredential, readUserToken } from './user.ts';
 
-export interface KubeconfigOptions extends Sources {
+export interface KubeconfigOptions extends KubeconfigSources {
   /** Returns the proxy for the API server's URL, or null for none. A `proxy-url` in the kubeconfig takes precedence. */
   readonly proxyFor: (url: URL) => string | null;
   /**
@@ -26,7 +33,7 @@ export interface LoadedKubeconfig {
   readonly context: string;
   /** Describes where the kubeconfig was found, for messages. */
   readonly origin: string;
-  readonly own: OwnCredential | null;
+  readonly own: RenewableCredential | null;
   /** Extra headers for every request, in addition to those that @kubernetes/client-node sends. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   /** A likely reason why the API server would reject this type of credential, or null if none is known. */
@@ -45,12 +52,13 @@ const MULTIPLE_DOCUMENTS_ADVICE =
  * Reads the kubeconfig files again on every call, so that a reload after a 401 picks up renewed credentials. Errors
  * never quote the file.
  */
-export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubeconfig, Problem> => {
+export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubeconfig, KubeconfigProblem> => {
   const kubeconfigResult = findKubeconfig(options);
   if (!kubeconfigResult.ok) return kubeconfigResult;
   const { document, origin } = kubeconfigResult.value;
   // The home kubeconfig was not provided for this release, so it must set its current context explicitly.
-  const soleContext = document.currentContext === null && origin !== HOME_CONFIG ? findSoleContextName(document) : null;
+  const soleContext =
+    document.currentContext === null && origin !== HOME_KUBECONFIG ? findSoleContextName(document) : null;
   const contextResult = selectKubeconfigContext(document, options.context ?? soleContext);
   if (!contextResult.ok && document.hasMore === true)
     return problem({
@@ -59,9 +67,9 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
     });
   if (!contextResult.ok) return contextResult;
   const placeholderMessage = describePlaceholderCredentials(contextResult.value);
-  if (placeholderMessage !== null) return invalid('kubeconfig-credentials', placeholderMessage);
-  if (isBase64EncodedJwt(tokenOf(contextResult.value.user)))
-    return invalid(
+  if (placeholderMessage !== null) return createKubeconfigError('kubeconfig-credentials', placeholderMessage);
+  if (isBase64EncodedJwt(readUserToken(contextResult.value.user)))
+    return createKubeconfigError(
       'kubeconfig-credentials',
       "The kubeconfig's token is still base64-encoded, as in its Secret. Decode it with `base64 --decode`",
     );
@@ -69,7 +77,7 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
     const user = { ...contextResult.value.user, ...options.impersonate };
     return ok({ ...buildLoadedKubeconfig({ ...contextResult.value, user }, options), origin });
   } catch {
-    return invalid('kubeconfig-wrong-content', "The kubeconfig's cluster or user entry is malformed");
+    return createKubeconfigError('kubeconfig-wrong-content', "The kubeconfig's cluster or user entry is malformed");
   }
 };
 
@@ -99,8 +107,8 @@ const buildLoadedKubeconfig = (
 ): Omit<LoadedKubeconfig, 'origin'> => {
   const { cluster, user } = context;
   const server = context.server.href.replace(/\/+$/, '');
-  const renewable = ownCredential(user, cluster, server);
-  const proxy = textOf(cluster['proxy-url']) || options.proxyFor(context.server);
+  const renewable = findRenewableCredential(user, cluster, server);
+  const proxy = asKubeconfigString(cluster['proxy-url']) || options.proxyFor(context.server);
   const config = new KubeConfig();
   const document = {
     clusters: [{ name: 'cluster', cluster: buildClientClusterEntry(cluster, server, proxy) }],
@@ -115,11 +123,11 @@ const buildLoadedKubeconfig = (
     namespace: context.namespace,
     context: context.name,
     own: renewable,
-    headers: impersonation(user),
+    headers: buildImpersonationHeaders(user),
     authHint: renewable === null && hasOnlyPassword(user) ? BASIC_AUTH_HINT : null,
     warnings: context.warnings,
-    secrets: credentialsIn({ cluster, user, proxy }),
-    exported: () => exportKubeconfig({ ...cluster, server }, user, context.namespace),
+    secrets: listKubeconfigCredentials({ cluster, user, proxy }),
+    exported: () => formatSingleContextKubeconfig({ ...cluster, server }, user, context.namespace),
   };
 };
 
@@ -130,11 +138,15 @@ const buildLoadedKubeconfig = (
 const BASIC_AUTH_HINT =
   'The kubeconfig uses basic authentication, which Kubernetes removed in 1.19. Give its user a `token`, such as a ServiceAccount token';
 
-const hasOnlyPassword = (user: Fields): boolean =>
+const hasOnlyPassword = (user: KubeconfigFields): boolean =>
   Boolean(user['password']) &&
   !['token', 'auth-provider', 'client-certificate', 'client-certificate-data'].some((key) => user[key]);
 
-const buildClientClusterEntry = (cluster: Fields, server: string, proxy: string | null): Fields => ({
+const buildClientClusterEntry = (
+  cluster: KubeconfigFields,
+  server: string,
+  proxy: string | null,
+): KubeconfigFields => ({
   ...withoutPathsOverriddenByData(cluster, ['certificate-authority']),
   server,
   ...(proxy === null ? {} : { 'proxy-url': proxy }),
@@ -144,26 +156,28 @@ const buildClientClusterEntry = (cluster: Fields, server: string, proxy: string 
 });
 
 /** The name under which Canary Rollout's authenticator is registered with @kubernetes/client-node. */
-export const OWN_PROVIDER = 'canary-rollout';
+export const OWN_AUTH_PROVIDER = 'canary-rollout';
 
 /**
  * An OIDC ID token is used as a static token, because @kubernetes/client-node 2.0.1 cannot renew it (oidc_auth.js
  * passes `discovery` a string instead of a URL). Its expiry is then known, so a release that would outlast it is not
  * started.
  */
-const readOidcIdToken = (user: Fields): string => {
-  const { name, config } = fields(user['auth-provider']);
-  return name === 'oidc' ? textOf(fields(config)['id-token']).trim() : '';
+const readOidcIdToken = (user: KubeconfigFields): string => {
+  const { name, config } = asKubeconfigFields(user['auth-provider']);
+  return name === 'oidc' ? asKubeconfigString(asKubeconfigFields(config)['id-token']).trim() : '';
 };
 
-const buildClientUserEntry = (user: Fields, hasOwnCredential: boolean): Fields => {
+const buildClientUserEntry = (user: KubeconfigFields, hasOwnCredential: boolean): KubeconfigFields => {
   const idToken = readOidcIdToken(user);
   const handledKeys = ['as', 'exec', 'tokenFile', 'token', ...(idToken === '' ? [] : ['auth-provider'])];
   const userFields = withoutPathsOverriddenByData(user, ['client-certificate', 'client-key']);
   const keptFields = Object.fromEntries(Object.entries(userFields).filter(([key]) => !handledKeys.includes(key)));
   return {
     ...keptFields,
-    ...(hasOwnCredential ? { 'auth-provider': { name: OWN_PROVIDER } } : { token: tokenOf(user) || idToken }),
+    ...(hasOwnCredential
+      ? { 'auth-provider': { name: OWN_AUTH_PROVIDER } }
+      : { token: readUserToken(user) || idToken }),
   };
 };
 
@@ -171,15 +185,17 @@ const buildClientUserEntry = (user: Fields, hasOwnCredential: boolean): Fields =
  * A `-data` field overrides the corresponding file path in client-go v0.36.3 (tools/clientcmd/api/v1/types.go).
  * @kubernetes/client-node prefers the file, so the path is removed.
  */
-const withoutPathsOverriddenByData = (entry: Fields, names: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(entry).filter(([key]) => !names.includes(key) || !textOf(entry[`${key}-data`])));
+const withoutPathsOverriddenByData = (entry: KubeconfigFields, names: readonly string[]): KubeconfigFields =>
+  Object.fromEntries(
+    Object.entries(entry).filter(([key]) => !names.includes(key) || !asKubeconfigString(entry[`${key}-data`])),
+  );
 
 // The rest of this file selects the context, with its cluster and user.
 
 interface ChosenContext {
   readonly name: string;
-  readonly cluster: Fields;
-  readonly user: Fields;
+  readonly cluster: KubeconfigFields;
+  readonly user: KubeconfigFields;
   readonly namespace: string;
   readonly server: URL;
   /** Warnings about kubeconfig entries that are ignored. */
@@ -205,19 +221,19 @@ const NO_CONTEXT_MESSAGE =
  * before the cluster's `server` and `name`.
  */
 const isTruncatedInClusterEntry = ({ clusters, contexts, users }: KubeconfigDocument): boolean =>
-  contexts.length + users.length === 0 && !clusters.some((entry) => 'server' in fields(entry['cluster']));
+  contexts.length + users.length === 0 && !clusters.some((entry) => 'server' in asKubeconfigFields(entry['cluster']));
 
 /** Resolves the requested or current context to its cluster and user. */
 const selectKubeconfigContext = (
   document: KubeconfigDocument,
   requestedName: string | null,
-): Result<ChosenContext, Problem> => {
+): Result<ChosenContext, KubeconfigProblem> => {
   const name = requestedName ?? document.currentContext ?? (hasOnlyUnnamedEntries(document) ? '' : null);
   const contextNames = formatContextNames(document);
   if ((name === null && !document.contexts.some(isCompleteContextEntry)) || isTruncatedInClusterEntry(document))
-    return invalid('kubeconfig-no-context', NO_CONTEXT_MESSAGE);
+    return createKubeconfigError('kubeconfig-no-context', NO_CONTEXT_MESSAGE);
   if (name === null) {
-    return invalid(
+    return createKubeconfigError(
       'kubeconfig-no-context',
       `The kubeconfig has no current context. Set the \`context\` input to one of: ${contextNames}`,
     );
@@ -225,7 +241,9 @@ const selectKubeconfigContext = (
   const entry = name === '' && hasOnlyUnnamedEntries(document) ? {} : findEntryByName(document.contexts, name);
   if (entry === undefined) {
     const contextDescription =
-      requestedName === null ? 'the context named in its current-context' : `context${shown(requestedName)}`;
+      requestedName === null
+        ? 'the context named in its current-context'
+        : `context${quoteNameIfPrintable(requestedName)}`;
     const advice = 'Set `context` to one of these. If none is right, this kubeconfig is for another cluster';
     const message = `The kubeconfig does not contain ${contextDescription}. Available contexts: ${contextNames}`;
     return problem({
@@ -234,28 +252,31 @@ const selectKubeconfigContext = (
       ...(document.contexts.some(isCompleteContextEntry) && { advice }),
     });
   }
-  const context = fields(entry['context']);
-  const referencedNames = { cluster: textOf(context['cluster']), user: textOf(context['user']) };
+  const context = asKubeconfigFields(entry['context']);
+  const referencedNames = {
+    cluster: asKubeconfigString(context['cluster']),
+    user: asKubeconfigString(context['user']),
+  };
   const cluster = findEntryByName(document.clusters, referencedNames.cluster);
   const user = findEntryByName(document.users, referencedNames.user);
-  const where = `context${shown(name)}`;
+  const where = `context${quoteNameIfPrintable(name)}`;
   if (cluster === undefined) return createUndefinedEntryError(where, 'cluster', referencedNames.cluster);
   if (user === undefined && referencedNames.user !== '')
     return createUndefinedEntryError(where, 'user', referencedNames.user);
-  const server = parseServerUrl(fields(cluster['cluster']), where);
+  const server = parseServerUrl(asKubeconfigFields(cluster['cluster']), where);
   if (!server.ok) return server;
   return ok({
     name,
-    cluster: fields(cluster['cluster']),
-    user: fields(user?.['user']),
-    namespace: textOf(context['namespace']) || 'default',
+    cluster: asKubeconfigFields(cluster['cluster']),
+    user: asKubeconfigFields(user?.['user']),
+    namespace: asKubeconfigString(context['namespace']) || 'default',
     server: server.value,
     warnings: [
       ...checkDuplicateEntryName(document.clusters, cluster, 'cluster'),
       ...checkDuplicateEntryName(document.users, user, 'user'),
       ...(user === undefined && document.users.length > 0
         ? [
-            finding(
+            createFinding(
               'kubeconfig-no-user',
               'kubeconfig',
               `The kubeconfig's ${where} has no user, so no credentials are sent`,
@@ -272,22 +293,22 @@ const selectKubeconfigContext = (
  * https://github.com/kubernetes/kubectl/issues/795
  */
 const checkDuplicateEntryName = (
-  list: readonly Fields[],
-  usedEntry: Fields | undefined,
+  list: readonly KubeconfigFields[],
+  usedEntry: KubeconfigFields | undefined,
   entryType: string,
 ): readonly Finding[] => {
-  const name = textOf(usedEntry?.['name']);
+  const name = asKubeconfigString(usedEntry?.['name']);
   return list.some(
     (entry) =>
-      textOf(entry['name']) === name &&
+      asKubeconfigString(entry['name']) === name &&
       usedEntry !== undefined &&
       !isDeepStrictEqual(entry[entryType], usedEntry[entryType]),
   )
     ? [
-        finding(
+        createFinding(
           'kubeconfig-duplicate-name',
           'kubeconfig',
-          `The kubeconfig defines ${entryType}${shown(name)} twice. The first entry is used`,
+          `The kubeconfig defines ${entryType}${quoteNameIfPrintable(name)} twice. The first entry is used`,
           "To use the other entry, give each a unique name, or pass only this cluster's file",
         ),
       ]
@@ -308,58 +329,61 @@ const findSoleContextName = ({ clusters, contexts }: KubeconfigDocument): string
     others.length === 0 &&
     clusters.length === 1 &&
     isCompleteContextEntry(firstContext)
-    ? textOf(firstContext['name'])
+    ? asKubeconfigString(firstContext['name'])
     : null;
 };
 
-const findEntryByName = (list: readonly Fields[], name: string): Fields | undefined =>
-  list.find((entry) => textOf(entry['name']) === name);
+const findEntryByName = (list: readonly KubeconfigFields[], name: string): KubeconfigFields | undefined =>
+  list.find((entry) => asKubeconfigString(entry['name']) === name);
 
 /** In a truncated kubeconfig, the last context may lack its name or its cluster. */
-const isCompleteContextEntry = (entry: Fields): boolean =>
-  textOf(entry['name']) !== '' && textOf(fields(entry['context'])['cluster']) !== '';
+const isCompleteContextEntry = (entry: KubeconfigFields): boolean =>
+  asKubeconfigString(entry['name']) !== '' &&
+  asKubeconfigString(asKubeconfigFields(entry['context'])['cluster']) !== '';
 
-const createUndefinedEntryError = (where: string, entryType: string, name: string): Result<never, Problem> =>
-  invalid(
+const createUndefinedEntryError = (where: string, entryType: string, name: string): Result<never, KubeconfigProblem> =>
+  createKubeconfigError(
     'kubeconfig-incomplete',
-    `The kubeconfig's ${where} refers to ${entryType}${shown(name)}, which is not defined`,
+    `The kubeconfig's ${where} refers to ${entryType}${quoteNameIfPrintable(name)}, which is not defined`,
   );
 
 /**
  * Returns the name in quotes after a space. Returns an empty string for an unusual name, which could be part of a
  * secret.
  */
-export const shown = (name: string): string => (PRINTABLE_NAME.test(name) ? ` "${name}"` : '');
+export const quoteNameIfPrintable = (name: string): string => (PRINTABLE_NAME.test(name) ? ` "${name}"` : '');
 
 /**
  * Hides all context names if any entry looks malformed, because in a mangled kubeconfig a name could be part of a
  * secret.
  */
 const formatContextNames = ({ contexts }: KubeconfigDocument): string => {
-  const names = contexts.map((entry) => textOf(entry['name']));
+  const names = contexts.map((entry) => asKubeconfigString(entry['name']));
   if (names.length === 0) return 'none';
-  const areContextsComplete = contexts.every((entry) => textOf(fields(entry['context'])['cluster']) !== '');
+  const areContextsComplete = contexts.every(
+    (entry) => asKubeconfigString(asKubeconfigFields(entry['context'])['cluster']) !== '',
+  );
   if (!areContextsComplete || !names.every((name) => PRINTABLE_NAME.test(name)))
     return `${names.length} (names hidden because they look malformed)`;
   return names.slice(0, MAX_LISTED_CONTEXTS).join(', ');
 };
 
-const parseServerUrl = (cluster: Fields, where: string): Result<URL, Problem> => {
-  const text = textOf(cluster['server']);
+const parseServerUrl = (cluster: KubeconfigFields, where: string): Result<URL, KubeconfigProblem> => {
+  const text = asKubeconfigString(cluster['server']);
   if (text === '')
-    return invalid(
+    return createKubeconfigError(
       'kubeconfig-server',
       `The kubeconfig's ${where} has no server. If a step generates the kubeconfig, check that its secrets and variables are set`,
     );
   if (!URL.canParse(text) || !/^https?:$/.test(new URL(text).protocol)) {
-    return invalid('kubeconfig-server', `The server of ${where} is not an http or https URL`);
+    return createKubeconfigError('kubeconfig-server', `The server of ${where} is not an http or https URL`);
   }
   const server = new URL(text);
   // Plain HTTP is allowed only to localhost, or if the kubeconfig sets `insecure-skip-tls-verify`.
   const isUnencrypted =
     server.protocol === 'http:' && !isLoopbackUrl(server) && cluster['insecure-skip-tls-verify'] !== true;
   if (isUnencrypted)
-    return invalid(
+    return createKubeconfigError(
       'kubeconfig-plain-http',
       `${server.origin} uses plain HTTP, so credentials would be sent unencrypted`,
     );

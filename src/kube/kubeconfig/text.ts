@@ -25,20 +25,20 @@ const TABLE_HEADING = /^kubeconfig[ \t]*\r?\n/i;
 const KUBECONFIG_KEY =
   /(?<![\w./-])(?:apiVersion|kind|clusters|contexts|users|current-context|preferences)(?:\\?["']\s*:|:(?=[\s[{\\]))/;
 
-export const kubeconfigText = (input: string): KubeconfigText => unwrapKubeconfigInput(input, 0);
+export const classifyKubeconfigInput = (input: string): KubeconfigText => unwrapKubeconfigInput(input, 0);
 
 /**
  * Decodes a text file, or returns null if it is binary. PowerShell writes UTF-16, with or without a byte-order mark.
  * Characters in legacy encodings are replaced, because they occur only in comments and folder names.
  */
-export const decodedText = (bytes: Uint8Array): string | null => {
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+export const decodeTextFile = (bytes: Uint8Array): string | null => {
+  const text = new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
   // Control characters other than whitespace indicate binary data.
   return /[^\P{Cc}\s]/u.test(text) ? null : text;
 };
 
 /** Detects UTF-16 by its byte-order mark, or by the zero byte next to an ASCII first character. */
-export const encodingOf = (bytes: Uint8Array): string => {
+export const detectTextEncoding = (bytes: Uint8Array): string => {
   const [first, second] = bytes;
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
   return (first === 0xff && second === 0xfe) || (second === 0 && first !== 0) ? 'utf-16le' : 'utf-8';
@@ -103,7 +103,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '', t: '\t' };
 const decodeBase64Kubeconfig = (text: string): string | null => {
   const compact = text.replaceAll(/\\[nr]|\s/g, '').replace(/%$/, '');
   const isBase64 = BASE64.test(compact) && !(/[+/]/.test(compact) && /[-_]/.test(compact));
-  const decoded = isBase64 ? decodedText(Buffer.from(compact, 'base64')) : null;
+  const decoded = isBase64 ? decodeTextFile(Buffer.from(compact, 'base64')) : null;
   // A file name can also be valid base64, so the decoded text must look like a kubeconfig or like more base64.
   return decoded !== null && (KUBECONFIG_KEY.test(decoded) || BASE64.test(decoded.replaceAll(/\s/g, '')))
     ? decoded

@@ -6,7 +6,7 @@ const ANCHOR_OR_ALIAS = /([&*])([\w-]+)/g;
 /**
  * Returns an upper bound for the factor by which YAML aliases expand the text. The factor is 1 if there are no aliases.
  */
-export const boundAliasGrowth = (text: string): number => {
+export const estimateMaxAliasExpansion = (text: string): number => {
   const copiesByAnchor = new Map<string, number>();
   let factor = 1;
   for (const [, sign, name = ''] of text.matchAll(ANCHOR_OR_ALIAS)) {

@@ -1,14 +1,14 @@
 // Extracts the Kubernetes objects from a manifest document as kubectl does. See `decodeToList` in
 // https://github.com/kubernetes/apimachinery/blob/v0.34.3/pkg/apis/meta/v1/unstructured/helpers.go
-import { fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, isRecord } from '../../util/shape.ts';
 
-export type Path = readonly (string | number)[];
+export type DocumentPath = readonly (string | number)[];
 
 export interface ListedObject {
   /** The object's content. It is not validated, so it may not be a Kubernetes object. */
   readonly content: unknown;
   /** The path to the object within its document. */
-  readonly path: Path;
+  readonly path: DocumentPath;
 }
 
 /**
@@ -16,7 +16,7 @@ export interface ListedObject {
  * filled in.
  */
 const withKindFromList = (item: unknown, listKind: string, apiVersion: unknown): unknown => {
-  if (!isFields(item) || textOf(item['kind']) || textOf(item['apiVersion'])) return item;
+  if (!isRecord(item) || asString(item['kind']) || asString(item['apiVersion'])) return item;
   return { ...item, apiVersion, kind: listKind.replace(/List$/, '') || undefined };
 };
 
@@ -24,17 +24,17 @@ const withKindFromList = (item: unknown, listKind: string, apiVersion: unknown):
  * Any kind with `items` is treated as a list. kubectl rejects nested lists, but their meaning is unambiguous, so they
  * are flattened.
  */
-const flattenKubernetesLists = (content: unknown, path: Path): readonly ListedObject[] => {
-  const { apiVersion, kind, items } = fieldsOf(content);
-  const listKind = textOf(kind);
+const flattenKubernetesLists = (content: unknown, path: DocumentPath): readonly ListedObject[] => {
+  const { apiVersion, kind, items } = asRecord(content);
+  const listKind = asString(kind);
   if (!listKind || !(items === null || Array.isArray(items))) return [{ content, path }];
   // Inside a list, kubectl treats an object as another list only if its `items` is an array.
   if (items === null && path.length > 0) return [{ content, path }];
-  return listOf(items).flatMap((item, index) =>
+  return asArray(items).flatMap((item, index) =>
     flattenKubernetesLists(withKindFromList(item, listKind, apiVersion), [...path, 'items', index]),
   );
 };
 
 /** An empty document has no objects. */
-export const listObjects = (document: unknown): readonly ListedObject[] =>
+export const listDocumentObjects = (document: unknown): readonly ListedObject[] =>
   document === null ? [] : flattenKubernetesLists(document, []);

@@ -2,13 +2,13 @@
 // `manifests` end-to-end suite compares it with kubectl, and docs/reference/manifest-format.md states the rules.
 import { isMap, isScalar, isSeq, type ParsedNode } from 'yaml';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
-import { boundAliasGrowth } from './alias-bound.ts';
-import type { Path } from './lists.ts';
+import { estimateMaxAliasExpansion } from './alias-bound.ts';
+import type { DocumentPath } from './lists.ts';
 import { RefusalError, type RefusalKind } from './refusal.ts';
-import { type DocumentText, splitDocuments } from './split.ts';
-import { parseDocument } from './syntax.ts';
-import { explainUnfinishedFile } from './syntax-errors.ts';
-import { type AliasBudget, convertDocument, type DuplicateKey } from './values.ts';
+import { type DocumentText, splitManifestDocuments } from './split.ts';
+import { parseDocumentToNodes } from './syntax.ts';
+import { explainConflictOrTemplate } from './syntax-errors.ts';
+import { type AliasBudget, convertDocumentToJson, type DuplicateKey } from './values.ts';
 
 export const MAX_MANIFEST_MIB = 64;
 export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
@@ -30,10 +30,10 @@ export interface ManifestDocument {
    * Returns the position of the value or key at a path. If the path does not exist, returns the position of its nearest
    * ancestor.
    */
-  readonly locate: (path: Path, part?: 'key' | 'value') => Location;
+  readonly locate: (path: DocumentPath, part?: 'key' | 'value') => Location;
 }
 
-export interface Refusal extends Location {
+export interface ManifestParseError extends Location {
   readonly source: DocumentText;
   readonly kind: RefusalKind;
   /** The error as a lower-case clause. It never quotes the manifest. */
@@ -71,7 +71,7 @@ const createOffsetLocator = ({ text, line }: DocumentText): ((offset: number) =>
   };
 };
 
-const findOffsetAtPath = (root: ParsedNode | null, path: Path, part: 'key' | 'value'): number => {
+const findOffsetAtPath = (root: ParsedNode | null, path: DocumentPath, part: 'key' | 'value'): number => {
   let node = root;
   let offset = root?.range[0] ?? 0;
   for (const step of path) {
@@ -90,14 +90,14 @@ const readManifestDocument = (
   source: DocumentText,
   budget: AliasBudget,
   { conversions, mayRound = false }: ReadOptions = {},
-): Result<ManifestDocument, Refusal> => {
+): Result<ManifestDocument, ManifestParseError> => {
   const json = conversions?.get(source.text);
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
   // Offsets in the converted JSON do not match the file, so every position maps to the start of the document.
   const locateOffset = json === undefined ? createOffsetLocator(source) : () => ({ line: source.line, column: 1 });
   try {
-    const parsed = parseDocument(parsedText);
-    const { value, duplicateKeys } = convertDocument(parsed, parsedText.format, budget, mayRound);
+    const parsed = parseDocumentToNodes(parsedText);
+    const { value, duplicateKeys } = convertDocumentToJson(parsed, parsedText.format, budget, mayRound);
     return ok({
       source,
       value,
@@ -106,7 +106,7 @@ const readManifestDocument = (
     });
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
-    const cause = error.kind === 'invalid' ? explainUnfinishedFile(parsedText.text, error.offset) : null;
+    const cause = error.kind === 'invalid' ? explainConflictOrTemplate(parsedText.text, error.offset) : null;
     return problem({ source, kind: error.kind, message: cause ?? error.message, ...locateOffset(error.offset) });
   }
 };
@@ -115,16 +115,16 @@ const readManifestDocument = (
  * Parses the documents of a manifest lazily, one at a time, so that a large file's syntax nodes are never all in
  * memory.
  */
-export function* readManifest(
+export function* readManifestDocuments(
   text: string,
   { maxBytes = MAX_MANIFEST_BYTES, ...options }: ReadOptions = {},
-): Generator<Result<ManifestDocument, Refusal>> {
+): Generator<Result<ManifestDocument, ManifestParseError>> {
   const budget: AliasBudget = { remainingBytes: maxBytes - text.length };
-  for (const source of splitDocuments(text)) yield readManifestDocument(source, budget, options);
+  for (const source of splitManifestDocuments(text)) yield readManifestDocument(source, budget, options);
 }
 
 /** Parses one document, for callers that split the file themselves to skip documents they do not need. */
-export const readSingleDocument = (source: DocumentText): Result<ManifestDocument, Refusal> =>
+export const readSingleDocument = (source: DocumentText): Result<ManifestDocument, ManifestParseError> =>
   readManifestDocument(source, { remainingBytes: MAX_ALIAS_BYTES_PER_DOCUMENT });
 
 /**
@@ -132,9 +132,9 @@ export const readSingleDocument = (source: DocumentText): Result<ManifestDocumen
  * documents are skipped.
  */
 export const measureExpandedSize = (text: string, maxBytes: number): number => {
-  if (boundAliasGrowth(text) === 1) return text.length;
+  if (estimateMaxAliasExpansion(text) === 1) return text.length;
   const budget: AliasBudget = { remainingBytes: maxBytes - text.length };
-  for (const source of splitDocuments(text))
-    if (budget.remainingBytes >= 0 && boundAliasGrowth(source.text) > 1) readManifestDocument(source, budget);
+  for (const source of splitManifestDocuments(text))
+    if (budget.remainingBytes >= 0 && estimateMaxAliasExpansion(source.text) > 1) readManifestDocument(source, budget);
   return maxBytes - budget.remainingBytes;
 };

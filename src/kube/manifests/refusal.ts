@@ -23,4 +23,4 @@ export class RefusalError extends Error {
  * levels.
  */
 export const MAX_DEPTH = 100;
-export const TOO_DEEP = `it has more than ${MAX_DEPTH} levels of nesting`;
+export const TOO_DEEP_MESSAGE = `it has more than ${MAX_DEPTH} levels of nesting`;

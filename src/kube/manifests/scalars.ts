@@ -5,7 +5,7 @@
 /** The value of a YAML scalar. Integers are represented as `bigint`, and floats as `number`. */
 export type ScalarValue = string | boolean | bigint | number | null;
 
-export const STANDARD_TAG = 'tag:yaml.org,2002:';
+export const STANDARD_TAG_PREFIX = 'tag:yaml.org,2002:';
 
 const MAX_INT64 = 2n ** 63n - 1n;
 const MAX_UINT64 = 2n ** 64n - 1n;
@@ -81,7 +81,7 @@ const decodeBinaryScalar = (text: string): string | undefined => {
  */
 export const resolveTaggedScalar = (tag: string, text: string): ScalarValue | undefined => {
   const value = resolvePlainScalar(text);
-  switch (tag.startsWith(STANDARD_TAG) ? tag.slice(STANDARD_TAG.length) : null) {
+  switch (tag.startsWith(STANDARD_TAG_PREFIX) ? tag.slice(STANDARD_TAG_PREFIX.length) : null) {
     case 'binary':
       return decodeBinaryScalar(text);
     case 'null':
@@ -115,7 +115,7 @@ const formatFloatKey = (value: number): string => {
 };
 
 /** Returns null for a key that kubectl cannot convert to JSON. */
-export const formatKey = (key: ScalarValue): string | null => {
+export const formatYamlKeyForJson = (key: ScalarValue): string | null => {
   if (key === null || (typeof key === 'bigint' && key > MAX_INT64)) return null;
   return typeof key === 'number' ? formatFloatKey(key) : String(key);
 };

@@ -67,7 +67,7 @@ const findJsonObjectEnd = (text: string, start: number): number | null => {
 /**
  * A manifest may start with several JSON objects in a row, as `jq` prints them. The rest of the file is parsed as YAML.
  */
-export const splitDocuments = (file: string): readonly DocumentText[] => {
+export const splitManifestDocuments = (file: string): readonly DocumentText[] => {
   const text = file.replace(BYTE_ORDER_MARK, '');
   const documents: DocumentText[] = [];
   let [start, line] = [0, 1];

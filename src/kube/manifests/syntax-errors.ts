@@ -43,7 +43,7 @@ const getLineAtOffset = (text: string, offset: number): string =>
   text.slice(text.lastIndexOf('\n', offset) + 1).split('\n', 1)[0] ?? '';
 
 /** Recognises mistakes that are common in hand-written YAML. Returns null for any other error. */
-export const explainCommonMistake = (code: string, text: string, offset: number): string | null => {
+export const explainCommonYamlMistake = (code: string, text: string, offset: number): string | null => {
   if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
   if (code === 'TAB_AS_INDENT') return 'tabs cannot be used for indentation. Use spaces';
   if (code !== 'BLOCK_AS_IMPLICIT_KEY') return null;
@@ -57,15 +57,15 @@ export const explainCommonMistake = (code: string, text: string, offset: number)
  * Merge conflicts and unrendered templates cause all kinds of syntax errors, for which the usual advice would be
  * misleading.
  */
-export const explainUnfinishedFile = (text: string, offset: number): string | null => {
+export const explainConflictOrTemplate = (text: string, offset: number): string | null => {
   if (hasConflictMarkers(text)) return CONFLICT_MARKERS;
   const line = getLineAtOffset(text, offset);
   if (!line.includes('{{') || !line.includes('}}')) return null;
   return 'the line has `{{ }}`. Render the template first, for example with `helm template`, or put the value in quotes';
 };
 
-export const describeSyntaxError = ({ code, message, pos }: YAMLError, text: string): string =>
-  explainCommonMistake(code, text, pos[0]) ??
+export const describeYamlSyntaxError = ({ code, message, pos }: YAMLError, text: string): string =>
+  explainCommonYamlMistake(code, text, pos[0]) ??
   DESCRIPTIONS_BY_MESSAGE.find(([pattern]) => pattern.test(message))?.[1] ??
   DESCRIPTIONS[code] ??
   UNEXPECTED;

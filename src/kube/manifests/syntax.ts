@@ -1,9 +1,9 @@
 // Parses one manifest document into YAML nodes. All scalars stay strings until `scalars.ts` resolves their types.
 import { Composer, type Document, isScalar, type ParsedNode, Parser } from 'yaml';
-import { RefusalError, TOO_DEEP } from './refusal.ts';
+import { RefusalError, TOO_DEEP_MESSAGE } from './refusal.ts';
 import type { DocumentText } from './split.ts';
-import { describeSyntaxError } from './syntax-errors.ts';
-import { parseTokens, type SyntaxTree } from './tokens.ts';
+import { describeYamlSyntaxError } from './syntax-errors.ts';
+import { parseYamlTokens, type SyntaxTree } from './tokens.ts';
 
 export interface ParsedDocument {
   readonly root: ParsedNode | null;
@@ -28,14 +28,16 @@ const isEmptyYamlDocument = ({ contents }: Document.Parsed): boolean =>
 const parseSyntaxTree = ({ text, format }: Pick<DocumentText, 'text' | 'format'>): SyntaxTree => {
   try {
     // Valid JSON is valid YAML 1.2, so its tokens need no rewriting.
-    return format === 'json' ? { tokens: [...new Parser().parse(text)], blockScalars: new Map() } : parseTokens(text);
+    return format === 'json'
+      ? { tokens: [...new Parser().parse(text)], blockScalars: new Map() }
+      : parseYamlTokens(text);
   } catch (error) {
     // The YAML parser closes nested collections recursively, so very deep nesting overflows the stack.
-    throw error instanceof RangeError ? new RefusalError('unsupported', 0, TOO_DEEP) : error;
+    throw error instanceof RangeError ? new RefusalError('unsupported', 0, TOO_DEEP_MESSAGE) : error;
   }
 };
 
-export const parseDocument = ({ text, format }: DocumentText): ParsedDocument => {
+export const parseDocumentToNodes = ({ text, format }: DocumentText): ParsedDocument => {
   for (const [pattern, message] of format === 'yaml' ? FORBIDDEN_PATTERNS : []) {
     const offset = text.search(pattern);
     if (offset >= 0) throw new RefusalError('invalid', offset, message);
@@ -45,8 +47,8 @@ export const parseDocument = ({ text, format }: DocumentText): ParsedDocument =>
   const [document, ...others] = new Composer(COMPOSER_OPTIONS).compose(tokens, true, text.length);
   // One typo causes many follow-on syntax errors, so only the first is reported.
   const [error] = document?.errors ?? [];
-  if (error?.code === 'RESOURCE_EXHAUSTION') throw new RefusalError('unsupported', 0, TOO_DEEP);
-  if (error !== undefined) throw new RefusalError('invalid', error.pos[0], describeSyntaxError(error, text));
+  if (error?.code === 'RESOURCE_EXHAUSTION') throw new RefusalError('unsupported', 0, TOO_DEEP_MESSAGE);
+  if (error !== undefined) throw new RefusalError('invalid', error.pos[0], describeYamlSyntaxError(error, text));
   const ignoredDocument = others.find((other) => !isEmptyYamlDocument(other) || other.errors.length > 0);
   if (ignoredDocument !== undefined) {
     const message = 'kubectl would ignore this document. Separate documents with `---`, and use LF or CRLF line ends';

@@ -4,7 +4,7 @@
 // preserves all offsets, so that nodes and errors point into the original text.
 import { CST, Lexer, Parser } from 'yaml';
 import { readBlockScalar } from './block-scalar.ts';
-import { MAX_DEPTH, RefusalError, TOO_DEEP } from './refusal.ts';
+import { MAX_DEPTH, RefusalError, TOO_DEEP_MESSAGE } from './refusal.ts';
 import { BAD_ANCHOR, BAD_TAG, MISALIGNED, UNCLOSED_BRACKET, UNKNOWN_ALIAS } from './syntax-errors.ts';
 
 export interface SyntaxTree {
@@ -115,7 +115,7 @@ const rejectAmbiguousToken = (scan: ScanState, source: string, type: CST.TokenTy
 const sendTokenToParser = (scan: ScanState, source: string, type: CST.TokenType | null): void => {
   if (type === 'flow-seq-start' || type === 'flow-map-start') scan.flowDepth += 1;
   if (scan.flowDepth > 0 && (type === 'flow-seq-end' || type === 'flow-map-end')) scan.flowDepth -= 1;
-  if (scan.flowDepth > MAX_DEPTH) throw new RefusalError('unsupported', 0, TOO_DEEP);
+  if (scan.flowDepth > MAX_DEPTH) throw new RefusalError('unsupported', 0, TOO_DEEP_MESSAGE);
 
   const isWhitespace = type === 'space' || type === 'newline';
   if (isWhitespace) scan.heldBack.push(source);
@@ -189,7 +189,7 @@ const feedLexerTokensToParser = (scan: ScanState): void => {
   scan.offset = scan.text.length;
 };
 
-export const parseTokens = (text: string): SyntaxTree => {
+export const parseYamlTokens = (text: string): SyntaxTree => {
   const scan: ScanState = {
     text,
     parser: new Parser(),

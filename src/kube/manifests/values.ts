@@ -1,15 +1,15 @@
 // Converts the YAML nodes of a document to JSON. Aliases are expanded within a size budget, and maps are merged as in
 // kubectl: https://github.com/yaml/go-yaml/blob/v2.4.3/decode.go
 import { type Alias, isAlias, isMap, isScalar, isSeq, type ParsedNode, type Scalar, type YAMLMap } from 'yaml';
-import { canonical } from '../../util/shape.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { MAX_DEPTH, RefusalError, TOO_DEEP } from './refusal.ts';
+import { MAX_DEPTH, RefusalError, TOO_DEEP_MESSAGE } from './refusal.ts';
 import {
-  formatKey,
+  formatYamlKeyForJson,
   resolvePlainScalar,
   resolveTaggedScalar,
   type ScalarValue,
-  STANDARD_TAG,
+  STANDARD_TAG_PREFIX,
   wouldLoseDigits,
 } from './scalars.ts';
 import type { DocumentText } from './split.ts';
@@ -92,7 +92,7 @@ const resolveNodeWithinLimits = (
       ...context,
       aliasOffset: context.aliasOffset ?? node.range[0],
     });
-  if (context.depth > MAX_DEPTH) throw new RefusalError('unsupported', 0, TOO_DEEP);
+  if (context.depth > MAX_DEPTH) throw new RefusalError('unsupported', 0, TOO_DEEP_MESSAGE);
   if (context.aliasOffset === null) {
     if (node.anchor !== undefined) conversion.anchors.set(node.anchor, node);
     return [node, context];
@@ -135,7 +135,9 @@ const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, {
 
 const isYamlMergeKey = (conversion: ConversionState, key: ParsedNode): boolean => {
   if (!isScalar(key) || readScalarText(conversion, key) !== '<<') return false;
-  return key.tag === undefined ? isPlainYamlScalar(conversion, key) : ['!', `${STANDARD_TAG}merge`].includes(key.tag);
+  return key.tag === undefined
+    ? isPlainYamlScalar(conversion, key)
+    : ['!', `${STANDARD_TAG_PREFIX}merge`].includes(key.tag);
 };
 
 const setMapEntry = (entries: Map<string, MapEntry>, key: string, entry: MapEntry, keyNode: ParsedNode): void => {
@@ -144,7 +146,7 @@ const setMapEntry = (entries: Map<string, MapEntry>, key: string, entry: MapEntr
   if (
     previous !== undefined &&
     previous.keyType !== entry.keyType &&
-    canonical(previous.value) !== canonical(entry.value)
+    toCanonicalJson(previous.value) !== toCanonicalJson(entry.value)
   )
     throwYamlNodeError('unsupported', keyNode, 'two keys differ only in type, such as `1` and `"1"`. Remove one');
   entries.set(key, entry);
@@ -185,7 +187,7 @@ const readMapKey = (
     return throwYamlNodeError('invalid', keyNode, 'a map or list is used as a key. Put the value in quotes');
   const value = resolveScalarNode(conversion, node);
   const key =
-    formatKey(value) ??
+    formatYamlKeyForJson(value) ??
     throwYamlNodeError('invalid', keyNode, 'a key is empty, null or too large a number. Put it in quotes');
   return { key, keyType: typeof value };
 };
@@ -212,7 +214,7 @@ const readMapEntries = (
       key,
     });
     if (explicitValues.has(key) && context.aliasOffset === null) {
-      const isConflict = canonical(explicitValues.get(key)) !== canonical(value);
+      const isConflict = toCanonicalJson(explicitValues.get(key)) !== toCanonicalJson(value);
       conversion.duplicateKeys.push({ key, offset: keyNode.range[0], within: context.within, isConflict });
     }
     explicitValues.set(key, value);
@@ -235,7 +237,7 @@ const convertNodeToJson = (
   return node.items.map((item) => convertNodeToJson(conversion, item, childContext));
 };
 
-export const convertDocument = (
+export const convertDocumentToJson = (
   { root, blockScalars }: ParsedDocument,
   format: DocumentText['format'],
   budget: AliasBudget,

@@ -1,5 +1,5 @@
 /** Policy kinds that attach to a workload, either by selecting its pods or by naming its Service. */
-export const ATTACHED_KINDS = [
+export const ATTACHED_POLICY_KINDS = [
   'AuthorizationPolicy',
   'PeerAuthentication',
   'RequestAuthentication',

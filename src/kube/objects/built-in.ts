@@ -8,12 +8,12 @@ import type { KubeObject } from './objects.ts';
  * describe the output of the client's deserialiser, which is not used here: it turns timestamps into `Date` and renames
  * `from` to `_from` (@kubernetes/client-node 2.0.1, src/gen/models/ObjectSerializer.ts).
  */
-export type Wire<Model> = Model extends Date
+export type WireFormat<Model> = Model extends Date
   ? string
   : Model extends readonly (infer Item)[]
-    ? readonly Wire<Item>[]
+    ? readonly WireFormat<Item>[]
     : Model extends object
-      ? { readonly [Key in keyof Model as Key extends `_${infer Name}` ? Name : Key]: Wire<Model[Key]> }
+      ? { readonly [Key in keyof Model as Key extends `_${infer Name}` ? Name : Key]: WireFormat<Model[Key]> }
       : Model;
 
 interface ModelsByKind {
@@ -44,21 +44,21 @@ interface ModelsByKind {
 }
 
 export type BuiltIn<Kind extends keyof ModelsByKind> = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'> &
-  Omit<Wire<ModelsByKind[Kind]>, 'apiVersion' | 'kind' | 'metadata'>;
+  Omit<WireFormat<ModelsByKind[Kind]>, 'apiVersion' | 'kind' | 'metadata'>;
 
 /**
  * Casts an object to the type of its kind. Use it only for objects that the API server returned, and so has validated.
  */
-export const asKind = <Kind extends keyof ModelsByKind>(_kind: Kind, object: KubeObject): BuiltIn<Kind> =>
+export const asBuiltInKind = <Kind extends keyof ModelsByKind>(_kind: Kind, object: KubeObject): BuiltIn<Kind> =>
   object as unknown as BuiltIn<Kind>;
 
-export type PodTemplate = Wire<k8s.V1PodTemplateSpec>;
-export type PodSpec = Wire<k8s.V1PodSpec>;
-export type Container = Wire<k8s.V1Container>;
-export type ContainerStatus = Wire<k8s.V1ContainerStatus>;
-export type Probe = Wire<k8s.V1Probe>;
-export type ServicePort = Wire<k8s.V1ServicePort>;
-export type Selector = Wire<k8s.V1LabelSelector>;
-export type IngressBackend = Wire<k8s.V1IngressBackend>;
-export type IngressRule = Wire<k8s.V1IngressRule>;
-export type IngressPath = Wire<k8s.V1HTTPIngressPath>;
+export type PodTemplate = WireFormat<k8s.V1PodTemplateSpec>;
+export type PodSpec = WireFormat<k8s.V1PodSpec>;
+export type Container = WireFormat<k8s.V1Container>;
+export type ContainerStatus = WireFormat<k8s.V1ContainerStatus>;
+export type ContainerProbe = WireFormat<k8s.V1Probe>;
+export type ServicePort = WireFormat<k8s.V1ServicePort>;
+export type Selector = WireFormat<k8s.V1LabelSelector>;
+export type IngressBackend = WireFormat<k8s.V1IngressBackend>;
+export type IngressRule = WireFormat<k8s.V1IngressRule>;
+export type IngressPath = WireFormat<k8s.V1HTTPIngressPath>;

@@ -1,21 +1,21 @@
 import type { JobCheck } from '../../rollout/model/checks.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { fitName, shortHash } from './fencing-tokens.ts';
+import { computeShortHash, truncateNameWithHash } from './fencing-tokens.ts';
 import {
   CONFIG_MAP,
+  createListRef,
+  createObjectRef,
   JOB,
   type KubeObject,
   type ListRef,
-  listRef,
   type ObjectRef,
-  objectRef,
   type Permission,
   POD,
-  type Request,
+  type WriteRequest,
 } from './objects.ts';
-import { stateName } from './state-name.ts';
+import { buildStateObjectName } from './state-name.ts';
 
 export const CHECK_JOB_PERMISSION: Permission = {
   group: 'batch',
@@ -41,38 +41,45 @@ const GENERATED_JOB_LABEL = /^(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-
  * The name of a check's Job is deterministic, so a run that takes over finds the same Job. The name does not start with
  * the Deployment's name, because metric queries select pods by that prefix.
  */
-export const checkJobRef = ({ namespace, deployment, rolloutId }: Target, file: string, step: number): ObjectRef => {
-  const name = `canary-check-${deployment.replaceAll('.', '-')}-${shortHash(`${rolloutId} ${file}`)}-${step + 1}`;
-  return objectRef(JOB, namespace, fitName(name, MAX_JOB_NAME_LENGTH));
+export const buildCheckJobRef = (
+  { namespace, deployment, rolloutId }: Target,
+  file: string,
+  step: number,
+): ObjectRef => {
+  const name = `canary-check-${deployment.replaceAll('.', '-')}-${computeShortHash(`${rolloutId} ${file}`)}-${step + 1}`;
+  return createObjectRef(JOB, namespace, truncateNameWithHash(name, MAX_JOB_NAME_LENGTH));
 };
 
-export const podsOfJob = ({ namespace, name }: ObjectRef): ListRef => listRef(POD, namespace, `job-name=${name}`);
+export const buildJobPodsRef = ({ namespace, name }: ObjectRef): ListRef =>
+  createListRef(POD, namespace, `job-name=${name}`);
 
 /**
  * Replaces `{{name}}` placeholders inside string values only, so that a value cannot inject a field into the manifest.
  */
-const fillPlaceholders = (manifest: Json, values: ReadonlyMap<string, string>): Fields =>
+const fillPlaceholders = (manifest: Json, values: ReadonlyMap<string, string>): UnknownRecord =>
   JSON.parse(
     JSON.stringify(manifest),
     (_key, value: unknown) =>
-      textOf(value)?.replace(/\{\{([a-z-]+)\}\}/g, (placeholder, name: string) => values.get(name) ?? placeholder) ??
+      asString(value)?.replace(/\{\{([a-z-]+)\}\}/g, (placeholder, name: string) => values.get(name) ?? placeholder) ??
       value,
   );
 
-const readReusableMetadata = ({ metadata }: Fields): { readonly labels: Fields; readonly annotations: Fields } => {
-  const { labels, annotations } = fieldsOf(metadata);
-  const userLabels = Object.entries(fieldsOf(labels)).filter(([key]) => !GENERATED_JOB_LABEL.test(key));
-  return { labels: Object.fromEntries(userLabels), annotations: fieldsOf(annotations) };
+const readReusableMetadata = ({
+  metadata,
+}: UnknownRecord): { readonly labels: UnknownRecord; readonly annotations: UnknownRecord } => {
+  const { labels, annotations } = asRecord(metadata);
+  const userLabels = Object.entries(asRecord(labels)).filter(([key]) => !GENERATED_JOB_LABEL.test(key));
+  return { labels: Object.fromEntries(userLabels), annotations: asRecord(annotations) };
 };
 
 /**
  * Drops `ttlSecondsAfterFinished`, because Kubernetes could otherwise delete the Job before its result has been read.
  */
 const buildJobSpec = (
-  { ttlSecondsAfterFinished: _ttl, selector: _selector, manualSelector: _manual, ...spec }: Fields,
+  { ttlSecondsAfterFinished: _ttl, selector: _selector, manualSelector: _manual, ...spec }: UnknownRecord,
   maxDeadlineSeconds: number,
-): Fields => {
-  const template = fieldsOf(spec['template']);
+): UnknownRecord => {
+  const template = asRecord(spec['template']);
   const userDeadline = spec['activeDeadlineSeconds'];
   return {
     // With the default `backoffLimit`, Kubernetes would retry a failed test six times.
@@ -82,12 +89,12 @@ const buildJobSpec = (
       typeof userDeadline === 'number' ? Math.min(userDeadline, maxDeadlineSeconds) : maxDeadlineSeconds,
     template: {
       metadata: readReusableMetadata(template),
-      spec: { restartPolicy: 'Never', ...fieldsOf(template['spec']) },
+      spec: { restartPolicy: 'Never', ...asRecord(template['spec']) },
     },
   };
 };
 
-export interface JobOrder {
+export interface CheckJobOptions {
   readonly target: Target;
   readonly step: number;
   /** The values for the `{{name}}` placeholders in the Job manifest. */
@@ -99,17 +106,17 @@ export interface JobOrder {
   readonly stateUid: string | null;
 }
 
-export const checkJobCreation = (
+export const buildCheckJobCreateRequest = (
   { file, manifest, withinMs }: JobCheck,
-  { target, step, values, stateUid }: JobOrder,
-): Request => {
-  const ref = checkJobRef(target, file, step);
+  { target, step, values, stateUid }: CheckJobOptions,
+): WriteRequest => {
+  const ref = buildCheckJobRef(target, file, step);
   const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(values)));
   const { labels, annotations } = readReusableMetadata(filledManifest);
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,
-    name: stateName(target.deployment),
+    name: buildStateObjectName(target.deployment),
     uid: stateUid,
   };
   const job = {
@@ -122,13 +129,13 @@ export const checkJobCreation = (
       annotations: { ...annotations, ...target.annotations },
       ownerReferences: stateUid === null ? [] : [owner],
     },
-    spec: buildJobSpec(fieldsOf(filledManifest['spec']), Math.ceil(withinMs / 1000) + DEADLINE_MARGIN_SECONDS),
+    spec: buildJobSpec(asRecord(filledManifest['spec']), Math.ceil(withinMs / 1000) + DEADLINE_MARGIN_SECONDS),
   };
   return { verb: 'create', ref, contentType: 'application/json', body: JSON.parse(JSON.stringify(job)) };
 };
 
 /** Sets `propagationPolicy`, because deleting a Job orphans its pods by default. */
-export const checkJobRemoval = (ref: ObjectRef, job: KubeObject): Request => ({
+export const buildCheckJobDeleteRequest = (ref: ObjectRef, job: KubeObject): WriteRequest => ({
   verb: 'delete',
   ref,
   contentType: 'application/json',

@@ -1,17 +1,17 @@
-import { type Command, ROLLOUT_COMMANDS } from '../../rollout/model/command.ts';
+import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../rollout/model/command.ts';
 import type { KubeObject } from './objects.ts';
 
 /**
  * The annotation on the state ConfigMap that sends a command to a rollout: `kubectl annotate configmap
  * canary-rollout-NAME canary-rollout.github.io/command=abort`
  */
-export const COMMAND = 'canary-rollout.github.io/command';
+export const COMMAND_ANNOTATION = 'canary-rollout.github.io/command';
 /**
  * Jobs that send a command also write two more annotations: the actor, and an id that distinguishes two identical
  * commands.
  */
-export const COMMAND_BY = `${COMMAND}-by`;
-export const COMMAND_ID = `${COMMAND}-id`;
+export const COMMAND_BY_ANNOTATION = `${COMMAND_ANNOTATION}-by`;
+export const COMMAND_ID_ANNOTATION = `${COMMAND_ANNOTATION}-id`;
 
 /**
  * Anyone with write access to the ConfigMap can put any text in its annotations. Text over this length is truncated or
@@ -22,14 +22,14 @@ const MAX_TEXT_LENGTH = 200;
 const MAX_ACKNOWLEDGEMENT_LENGTH = 3 * MAX_TEXT_LENGTH;
 
 /** Parses a command such as `abort` or `abort@ROLLOUT-ID`. Returns null for any other text. */
-export const parseCommand = (text: string): Pick<Command, 'name' | 'rolloutId'> | null => {
+export const parseRolloutCommand = (text: string): Pick<RolloutCommand, 'name' | 'rolloutId'> | null => {
   if (text.length > MAX_TEXT_LENGTH) return null;
   const match = /^([a-z]+)(?:@([A-Za-z0-9._-]{1,63}))?$/.exec(text.trim());
   const name = ROLLOUT_COMMANDS.find((commandName) => commandName === match?.[1]);
   return name === undefined ? null : { name, rolloutId: match?.[2] ?? null };
 };
 
-export const textOf = ({ name, rolloutId }: Pick<Command, 'name' | 'rolloutId'>): string =>
+export const formatCommandAnnotation = ({ name, rolloutId }: Pick<RolloutCommand, 'name' | 'rolloutId'>): string =>
   rolloutId === null ? name : `${name}@${rolloutId}`;
 
 /**
@@ -39,31 +39,45 @@ export const textOf = ({ name, rolloutId }: Pick<Command, 'name' | 'rolloutId'>)
  * Replacing the text lets a user send the same command twice. `kubectl annotate --overwrite` sends only the difference
  * from the current value, so its patch would otherwise be empty (kubectl, pkg/cmd/annotate/annotate.go, RunAnnotate).
  */
-export const heardText = (command: Omit<Command, 'raw'>): string =>
-  `${textOf(command)} heard as ${command.id}${command.by === null ? '' : ` by ${command.by}`}`;
+export const formatCommandAcknowledgement = (command: Omit<RolloutCommand, 'raw'>): string =>
+  `${formatCommandAnnotation(command)} heard as ${command.id}${command.by === null ? '' : ` by ${command.by}`}`;
 
 const ACKNOWLEDGEMENT_PATTERN = /^(\S+) heard as (\S+)(?: by (.+))?$/;
 
-export const isHeard = (object: KubeObject): boolean =>
-  ACKNOWLEDGEMENT_PATTERN.test(object.metadata.annotations?.[COMMAND] ?? '');
+export const isCommandAcknowledged = (object: KubeObject): boolean =>
+  ACKNOWLEDGEMENT_PATTERN.test(object.metadata.annotations?.[COMMAND_ANNOTATION] ?? '');
 
 /** Returns null if the object has no command annotation, or if the command is not recognised. */
-export const commandIn = (object: KubeObject): Command | null => {
-  const { [COMMAND]: text = '', [COMMAND_BY]: by, [COMMAND_ID]: id } = object.metadata.annotations ?? {};
+export const readCommandAnnotation = (object: KubeObject): RolloutCommand | null => {
+  const {
+    [COMMAND_ANNOTATION]: text = '',
+    [COMMAND_BY_ANNOTATION]: by,
+    [COMMAND_ID_ANNOTATION]: id,
+  } = object.metadata.annotations ?? {};
   const acknowledgement = text.length > MAX_ACKNOWLEDGEMENT_LENGTH ? null : ACKNOWLEDGEMENT_PATTERN.exec(text);
-  const command = parseCommand(acknowledgement?.[1] ?? text);
+  const command = parseRolloutCommand(acknowledgement?.[1] ?? text);
   if (command === null) return null;
   if (acknowledgement !== null)
-    return { ...command, by: lineOf(acknowledgement[3]), id: lineOf(acknowledgement[2]), raw: text };
-  return { ...command, by: lineOf(by), id: lineOf(id), raw: rawOf(text, id) };
+    return {
+      ...command,
+      by: sanitizeAnnotationText(acknowledgement[3]),
+      id: sanitizeAnnotationText(acknowledgement[2]),
+      raw: text,
+    };
+  return {
+    ...command,
+    by: sanitizeAnnotationText(by),
+    id: sanitizeAnnotationText(id),
+    raw: buildRawCommandKey(text, id),
+  };
 };
 
 /** Joins a command's annotation text and its id into a string that identifies this particular request. */
-export const rawOf = (text: string, id: string | null | undefined): string =>
+export const buildRawCommandKey = (text: string, id: string | null | undefined): string =>
   [text, ...(id == null ? [] : [id.slice(0, MAX_TEXT_LENGTH)])].join(' ');
 
 /** Truncates text to one short line without control or formatting characters. Returns null if the result is empty. */
-export const lineOf = (text: string | null | undefined): string | null => {
+export const sanitizeAnnotationText = (text: string | null | undefined): string | null => {
   const line = (text ?? '').slice(0, MAX_TEXT_LENGTH).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, ' ');
   return line.trim() === '' ? null : line.trim();
 };

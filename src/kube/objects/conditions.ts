@@ -1,20 +1,21 @@
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { KubeObject } from './objects.ts';
 
 /**
  * Finds the condition of this type in a status, or in any object that has `conditions`. Returns null if it is missing.
  */
-export const conditionOf = (status: unknown, type: string): Fields | null =>
-  listOf(fieldsOf(status)['conditions'])
-    .map(fieldsOf)
+export const findStatusCondition = (status: unknown, type: string): UnknownRecord | null =>
+  asArray(asRecord(status)['conditions'])
+    .map(asRecord)
     .find((condition) => condition['type'] === type) ?? null;
 
-export const isTrue = (condition: Fields | null): boolean => condition?.['status'] === 'True';
+export const isConditionTrue = (condition: UnknownRecord | null): boolean => condition?.['status'] === 'True';
 
 /** True if a pod or a node has the condition `Ready`. */
-export const isReady = (object: KubeObject): boolean => isTrue(conditionOf(object['status'], 'Ready'));
+export const isReadyConditionTrue = (object: KubeObject): boolean =>
+  isConditionTrue(findStatusCondition(object['status'], 'Ready'));
 
 /** Formats a condition or a container state as `Reason: message`. Returns an empty string if it has neither. */
-export const reasonAndMessage = (
+export const formatReasonAndMessage = (
   source: { readonly reason?: unknown; readonly message?: unknown } | null | undefined,
-): string => [textOf(source?.reason), textOf(source?.message)].filter(Boolean).join(': ');
+): string => [asString(source?.reason), asString(source?.message)].filter(Boolean).join(': ');

@@ -1,5 +1,5 @@
 // Lists and renames the ConfigMaps and Secrets that a pod spec references, including optional ones.
-import { type Fields, isFields } from '../../util/shape.ts';
+import { isRecord, type UnknownRecord } from '../../util/shape.ts';
 
 export interface ConfigName {
   readonly kind: 'ConfigMap' | 'Secret';
@@ -27,7 +27,7 @@ const mapConfigReferenceNames = (
   kind?: ConfigName['kind'],
 ): unknown => {
   if (Array.isArray(value)) return value.map((item) => mapConfigReferenceNames(item, rename, kind));
-  if (!isFields(value)) return value;
+  if (!isRecord(value)) return value;
   const entries = Object.entries(value).map(([key, child]) =>
     kind !== undefined && (key === 'name' || key === 'secretName') && typeof child === 'string'
       ? [key, rename({ kind, name: child })]
@@ -36,10 +36,12 @@ const mapConfigReferenceNames = (
   return Object.fromEntries(entries);
 };
 
-export const isSameConfig = (config: ConfigName, other: { readonly kind: string; readonly name: string }): boolean =>
-  config.kind === other.kind && config.name === other.name;
+export const isSameConfigMapOrSecret = (
+  config: ConfigName,
+  other: { readonly kind: string; readonly name: string },
+): boolean => config.kind === other.kind && config.name === other.name;
 
-export const configNamesOf = (podSpec: Fields): readonly ConfigName[] => {
+export const listConfigNames = (podSpec: UnknownRecord): readonly ConfigName[] => {
   const configs: ConfigName[] = [];
   mapConfigReferenceNames(podSpec, (config) => {
     configs.push(config);
@@ -49,11 +51,11 @@ export const configNamesOf = (podSpec: Fields): readonly ConfigName[] => {
 };
 
 /** Returns the pod spec with each reference to a copied ConfigMap or Secret pointing at the copy. */
-export const withConfigCopies = (
-  podSpec: Fields,
+export const withReferencesToConfigCopies = (
+  podSpec: UnknownRecord,
   copies: readonly (ConfigName & { readonly copy: string })[] = [],
-): Fields =>
+): UnknownRecord =>
   mapConfigReferenceNames(
     podSpec,
-    (config) => copies.find((candidate) => isSameConfig(candidate, config))?.copy ?? config.name,
-  ) as Fields;
+    (config) => copies.find((candidate) => isSameConfigMapOrSecret(candidate, config))?.copy ?? config.name,
+  ) as UnknownRecord;

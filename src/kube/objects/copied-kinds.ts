@@ -1,5 +1,5 @@
 import { COPIED_KINDS, type CopiedKind } from '../../rollout/model/spec.ts';
-import { groupOf, type Permission, type ResourceKind } from './objects.ts';
+import { getApiGroup, type Permission, type ResourceKind } from './objects.ts';
 
 const createResourceKind = (apiVersion: string, kind: string, plural: string): ResourceKind => ({
   apiVersion,
@@ -8,7 +8,7 @@ const createResourceKind = (apiVersion: string, kind: string, plural: string): R
 });
 
 /** The API version and plural of each kind that the `copy` input accepts. */
-export const COPIED: Readonly<Record<CopiedKind, ResourceKind>> = {
+export const COPIED_RESOURCE_KINDS: Readonly<Record<CopiedKind, ResourceKind>> = {
   NetworkPolicy: { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', plural: 'networkpolicies' },
   PodDisruptionBudget: { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', plural: 'poddisruptionbudgets' },
   ServiceMonitor: { apiVersion: 'monitoring.coreos.com/v1', kind: 'ServiceMonitor', plural: 'servicemonitors' },
@@ -66,16 +66,18 @@ export const MONITOR_KINDS: readonly CopiedKind[] = [
  * Finds the copyable kind with this resource's kind and API group, ignoring the version. Returns null if the resource
  * cannot be copied.
  */
-export const copiedKindOf = (resource: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
+export const findCopiedKind = (resource: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
   COPIED_KINDS.find(
-    (copiedKind) => COPIED[copiedKind].kind === resource.kind && groupOf(COPIED[copiedKind]) === groupOf(resource),
+    (copiedKind) =>
+      COPIED_RESOURCE_KINDS[copiedKind].kind === resource.kind &&
+      getApiGroup(COPIED_RESOURCE_KINDS[copiedKind]) === getApiGroup(resource),
   ) ?? null;
 
 /** Lists the RBAC permissions needed to create, label and delete the canary's copies of these kinds. */
-export const copyPermissions = (kinds: readonly CopiedKind[]): readonly Permission[] =>
+export const listCopyPermissions = (kinds: readonly CopiedKind[]): readonly Permission[] =>
   kinds.map((kind) => ({
-    group: groupOf(COPIED[kind]),
-    resource: COPIED[kind].plural,
+    group: getApiGroup(COPIED_RESOURCE_KINDS[kind]),
+    resource: COPIED_RESOURCE_KINDS[kind].plural,
     verbs: ['get', 'list', 'create', 'patch', 'delete'],
     why: `\`copy: ${kind}\`: create, label and delete copies for the canary`,
   }));

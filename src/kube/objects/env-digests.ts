@@ -1,14 +1,14 @@
 // A Helm chart can render a secret into a plain `env` value or a probe's header. The saved state of an application
 // release therefore stores digests instead of these values.
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { MARK_PREFIX, shortHash } from './fencing-tokens.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { ANNOTATION_PREFIX, computeShortHash } from './fencing-tokens.ts';
 
-const DIGEST_PREFIX = `${MARK_PREFIX}env-digest:`;
+const DIGEST_PREFIX = `${ANNOTATION_PREFIX}env-digest:`;
 
-const mapEnvAndHeaderValues = (template: Fields, mapValue: (value: string) => string): Fields => {
-  const spec = fieldsOf(template['spec']);
-  const mapEnvVariable = (variable: Fields): Fields => {
-    const value = textOf(variable['value']);
+const mapEnvAndHeaderValues = (template: UnknownRecord, mapValue: (value: string) => string): UnknownRecord => {
+  const spec = asRecord(template['spec']);
+  const mapEnvVariable = (variable: UnknownRecord): UnknownRecord => {
+    const value = asString(variable['value']);
     // Reloader's restart variables are left unchanged, because they are recognised by their values, which are already
     // hashes.
     return value === null || String(variable['name']).startsWith('STAKATER_')
@@ -17,28 +17,35 @@ const mapEnvAndHeaderValues = (template: Fields, mapValue: (value: string) => st
   };
   // Probes and lifecycle hooks nest `httpHeaders` at different depths. Headers have the same name and value shape as
   // `env`.
-  const mapContainerValues = (fields: Fields): Fields =>
+  const mapContainerValues = (fields: UnknownRecord): UnknownRecord =>
     Object.fromEntries(
       Object.entries(fields).map(([key, value]) => {
         if ((key === 'env' || key === 'httpHeaders') && Array.isArray(value))
-          return [key, value.map(fieldsOf).map(mapEnvVariable)];
-        return [key, isFields(value) ? mapContainerValues(value) : value];
+          return [key, value.map(asRecord).map(mapEnvVariable)];
+        return [key, isRecord(value) ? mapContainerValues(value) : value];
       }),
     );
   const listKeys = ['containers', 'initContainers'].filter((listKey) => listKey in spec);
-  const mappedLists = listKeys.map((listKey) => [listKey, listOf(spec[listKey]).map(fieldsOf).map(mapContainerValues)]);
+  const mappedLists = listKeys.map((listKey) => [
+    listKey,
+    asArray(spec[listKey]).map(asRecord).map(mapContainerValues),
+  ]);
   return { ...template, spec: { ...spec, ...Object.fromEntries(mappedLists) } };
 };
 
 const hashEnvValue = (value: string): string =>
-  value.startsWith(DIGEST_PREFIX) ? value : `${DIGEST_PREFIX}${shortHash(value)}`;
+  value.startsWith(DIGEST_PREFIX) ? value : `${DIGEST_PREFIX}${computeShortHash(value)}`;
 
-export const withEnvDigests = (template: Fields): Fields => mapEnvAndHeaderValues(template, hashEnvValue);
+export const withEnvValuesHashed = (template: UnknownRecord): UnknownRecord =>
+  mapEnvAndHeaderValues(template, hashEnvValue);
 
-export const hasEnvDigests = (value: unknown): boolean => JSON.stringify(value).includes(DIGEST_PREFIX);
+export const hasHashedEnvValues = (value: unknown): boolean => JSON.stringify(value).includes(DIGEST_PREFIX);
 
 /** Restores the real value behind each digest, if one of the other pod templates contains that value. */
-export const withEnvValues = (template: Fields, otherTemplates: readonly Fields[]): Fields => {
+export const withEnvValuesRestored = (
+  template: UnknownRecord,
+  otherTemplates: readonly UnknownRecord[],
+): UnknownRecord => {
   const valuesByDigest = new Map<string, string>();
   for (const otherTemplate of otherTemplates)
     mapEnvAndHeaderValues(otherTemplate, (value) => {

@@ -8,7 +8,7 @@ import type { KubeObject } from './objects.ts';
  * On a Deployment the tokens are labels. The Deployment controller copies annotations to ReplicaSets, where they would
  * remain, and `kubectl rollout undo` would bring them back.
  */
-export interface Guard {
+export interface FencingGuard {
   /**
    * The token of the run that holds the lock. It changes with every takeover, and patches that advance the rollout test
    * it.
@@ -23,28 +23,36 @@ export interface FencingToken {
   readonly value: string;
 }
 
-export const MARK_PREFIX = 'canary-rollout.github.io/';
+export const ANNOTATION_PREFIX = 'canary-rollout.github.io/';
 
-export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 10);
+export const computeShortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 10);
 
-export const guardOf = (namespace: string, deployment: string, holderToken: string, rolloutId: string): Guard => {
-  const hash = shortHash(`${namespace}/${deployment}`);
+export const createFencingGuard = (
+  namespace: string,
+  deployment: string,
+  holderToken: string,
+  rolloutId: string,
+): FencingGuard => {
+  const hash = computeShortHash(`${namespace}/${deployment}`);
   return {
-    holder: { key: `${MARK_PREFIX}holder-${hash}`, value: holderToken },
-    wayBack: { key: `${MARK_PREFIX}way-back-${hash}`, value: rolloutId },
+    holder: { key: `${ANNOTATION_PREFIX}holder-${hash}`, value: holderToken },
+    wayBack: { key: `${ANNOTATION_PREFIX}way-back-${hash}`, value: rolloutId },
   };
 };
 
 /** Returns the metadata field that holds the fencing tokens on this kind of object. */
-export const markField = (kind: string): 'labels' | 'annotations' => (kind === 'Deployment' ? 'labels' : 'annotations');
+export const getFencingTokenField = (kind: string): 'labels' | 'annotations' =>
+  kind === 'Deployment' ? 'labels' : 'annotations';
 
-export const markOn = (object: KubeObject, token: FencingToken): string | null =>
-  object.metadata[markField(object.kind)]?.[token.key] ?? null;
+export const readFencingToken = (object: KubeObject, token: FencingToken): string | null =>
+  object.metadata[getFencingTokenField(object.kind)]?.[token.key] ?? null;
 
 /** Builds the JSON Pointer to a fencing token, with `/` and `~` escaped as RFC 6901 requires. */
-export const markPath = (kind: string, token: FencingToken): string =>
-  `/metadata/${markField(kind)}/${token.key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
+export const buildFencingTokenPath = (kind: string, token: FencingToken): string =>
+  `/metadata/${getFencingTokenField(kind)}/${token.key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 
 /** Truncates a name that is too long, and appends a hash of the full name to keep it unique. */
-export const fitName = (name: string, maxLength: number): string =>
-  name.length <= maxLength ? name : `${name.slice(0, maxLength - 11).replace(/[^a-zA-Z0-9]+$/, '')}-${shortHash(name)}`;
+export const truncateNameWithHash = (name: string, maxLength: number): string =>
+  name.length <= maxLength
+    ? name
+    : `${name.slice(0, maxLength - 11).replace(/[^a-zA-Z0-9]+$/, '')}-${computeShortHash(name)}`;

@@ -26,24 +26,24 @@ const parseImageId = (text: string): ImageId => {
  * Returns the digest under which a registry serves the image. Returns null if the node has only a local ID, as for a
  * side-loaded image.
  */
-export const registryDigest = (id: string): string | null => {
+export const findRegistryDigest = (id: string): string | null => {
   const { digest, of } = parseImageId(id);
   return of === 'manifest' && /^sha(?:256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(digest) ? digest : null;
 };
 
-export const isSameId = (a: string, b: string): boolean => parseImageId(a).digest === parseImageId(b).digest;
+export const isSameImageId = (a: string, b: string): boolean => parseImageId(a).digest === parseImageId(b).digest;
 
 /**
  * True if both image IDs are manifest digests or both are config digests. Only then do different IDs prove different
  * images.
  */
-export const isSameKindOfId = (a: string, b: string): boolean => parseImageId(a).of === parseImageId(b).of;
+export const isSameDigestType = (a: string, b: string): boolean => parseImageId(a).of === parseImageId(b).of;
 
 /**
  * Returns the image ID of a reference that is pinned by digest. The node cannot run any other image for it, whatever
  * name it reports. Returns null for a reference with only a tag, because a tag can move.
  */
-export const pinnedId = (image: string): string | null => {
+export const getPinnedImageId = (image: string): string | null => {
   const [, name, digest] = /^(.+?)(?::[^/:@]+)?@(.+)$/.exec(image) ?? [];
   return name === undefined || digest === undefined ? null : `${name}@${digest}`;
 };

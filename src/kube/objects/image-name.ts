@@ -5,7 +5,7 @@ const DOCKER_HUB_HOST = 'docker.io';
  * digest, the tag is dropped. The rules follow ParseDockerRef in github.com/distribution/reference v0.6.0,
  * normalize.go.
  */
-export const wholeName = (image: string): string => {
+export const normalizeImageName = (image: string): string => {
   const [name = '', digest] = image.split('@', 2);
   const slashIndex = name.indexOf('/');
   const firstSegment = name.slice(0, Math.max(0, slashIndex));
@@ -23,16 +23,16 @@ export const wholeName = (image: string): string => {
 const MOVING_TAG = /:(latest|main|master|develop|dev|edge|nightly|stable|staging|prod|production)$/;
 
 /** True if the image has a tag that usually moves, such as `latest`, or has neither a tag nor a digest. */
-export const isMoving = (image: string): boolean => MOVING_TAG.test(wholeName(image));
+export const hasMovingTag = (image: string): boolean => MOVING_TAG.test(normalizeImageName(image));
 
-export const withoutDigest = (image: string): string => image.replace(/@.*/, '');
+export const withoutImageDigest = (image: string): string => image.replace(/@.*/, '');
 
 /** Returns the image's registry and repository, without the tag and digest. */
-export const repositoryOf = (image: string): string => wholeName(image).replace(/(@|:[^:/]*$).*/, '');
+export const getImageRepository = (image: string): string => normalizeImageName(image).replace(/(@|:[^:/]*$).*/, '');
 
 /**
  * Compares two image references after normalising them, because charts and admission webhooks may spell the same image
  * differently.
  */
 export const isSameImage = (a: string | undefined, b: string | undefined): boolean =>
-  a === b || (a !== undefined && b !== undefined && wholeName(a) === wholeName(b));
+  a === b || (a !== undefined && b !== undefined && normalizeImageName(a) === normalizeImageName(b));

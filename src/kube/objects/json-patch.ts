@@ -1,27 +1,27 @@
-import { type Fields, fieldsOf } from '../../util/shape.ts';
+import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import type { KubeObject, ObjectRef, Request } from './objects.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from './objects.ts';
 
 /**
  * A JSON Patch operation (RFC 6902), in which `path` is a JSON Pointer. `add` replaces an object member that already
  * exists.
  */
-export type Operation =
+export type PatchOperation =
   | { readonly op: 'test' | 'add'; readonly path: string; readonly value: Json }
   | { readonly op: 'remove'; readonly path: string };
 
-export const testOf = (path: string, value: Json): Operation => ({ op: 'test', path, value });
+export const buildTestOperation = (path: string, value: Json): PatchOperation => ({ op: 'test', path, value });
 /**
  * Builds a `test` that passes if `path` is missing and its parent exists. RFC 6902 has no such test, but the API
  * server's library treats a missing member as null: https://github.com/evanphx/json-patch/blob/v4.13.0/patch.go (func
  * (p Patch) test)
  */
-export const testAbsent = (path: string): Operation => testOf(path, null);
-export const addAt = (path: string, value: Json): Operation => ({ op: 'add', path, value });
-export const removeAt = (path: string): Operation => ({ op: 'remove', path });
+export const buildTestAbsentOperation = (path: string): PatchOperation => buildTestOperation(path, null);
+export const buildAddOperation = (path: string, value: Json): PatchOperation => ({ op: 'add', path, value });
+export const buildRemoveOperation = (path: string): PatchOperation => ({ op: 'remove', path });
 
 /** If a `test` operation fails, the API server rejects the whole patch with a 422 that has no details. */
-export const jsonPatch = (ref: ObjectRef, operations: readonly Operation[]): Request => ({
+export const buildJsonPatchRequest = (ref: ObjectRef, operations: readonly PatchOperation[]): WriteRequest => ({
   verb: 'patch',
   ref,
   contentType: 'application/json-patch+json',
@@ -29,24 +29,28 @@ export const jsonPatch = (ref: ObjectRef, operations: readonly Operation[]): Req
 });
 
 /** Escapes `/` and `~` in one segment of a JSON Pointer, as RFC 6901 requires. */
-export const pointerPart = (key: string): string => key.replaceAll('~', '~0').replaceAll('/', '~1');
+export const escapePointerSegment = (key: string): string => key.replaceAll('~', '~0').replaceAll('/', '~1');
 
-export const annotationPath = (key: string): string => `/metadata/annotations/${pointerPart(key)}`;
+export const buildAnnotationPointer = (key: string): string => `/metadata/annotations/${escapePointerSegment(key)}`;
 
-export const pointerParts = (path: string): readonly string[] =>
+export const splitJsonPointer = (path: string): readonly string[] =>
   path
     .split('/')
     .slice(1)
     .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
 
 /** Returns the value at a JSON Pointer, or undefined if there is none. The pointer must not go through an array. */
-export const valueAt = (object: KubeObject | Fields, pointer: string): unknown =>
-  pointerParts(pointer).reduce<unknown>((value, part) => {
-    const fields = fieldsOf(value);
+export const getValueAtPointer = (object: KubeObject | UnknownRecord, pointer: string): unknown =>
+  splitJsonPointer(pointer).reduce<unknown>((value, part) => {
+    const fields = asRecord(value);
     return Object.hasOwn(fields, part) ? fields[part] : undefined;
   }, object);
 
-const applyOperationAtPath = (value: Json, [part = '', ...rest]: readonly string[], operation: Operation): Json => {
+const applyOperationAtPath = (
+  value: Json,
+  [part = '', ...rest]: readonly string[],
+  operation: PatchOperation,
+): Json => {
   const isLast = rest.length === 0;
   if (Array.isArray(value)) {
     const index = part === '-' ? value.length : Number(part);
@@ -66,10 +70,10 @@ const applyOperationAtPath = (value: Json, [part = '', ...rest]: readonly string
  * Applies `add` and `remove` operations locally, for JSON that is stored inside a string field. `test` operations are
  * ignored. The paths must exist.
  */
-export const applied = (value: Json, operations: readonly Operation[]): Json =>
+export const applyJsonPatch = (value: Json, operations: readonly PatchOperation[]): Json =>
   operations.reduce<Json>(
     (document, operation) =>
-      operation.op === 'test' ? document : applyOperationAtPath(document, pointerParts(operation.path), operation),
+      operation.op === 'test' ? document : applyOperationAtPath(document, splitJsonPointer(operation.path), operation),
     value,
   );
 
@@ -78,7 +82,7 @@ export const applied = (value: Json, operations: readonly Operation[]): Json =>
  * (evanphx/json-patch 4.13.0, lazyNode.equal), and the API server escapes these characters. Without the escapes, a test
  * for `a && b` would always fail.
  */
-export const asGoWrites = (body: Json): string =>
+export const toGoEscapedJson = (body: Json): string =>
   JSON.stringify(body).replace(
     /[<>&\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,

@@ -1,21 +1,31 @@
 import type { Target } from '../../rollout/model/plan.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { conditionOf } from './conditions.ts';
+import { findStatusCondition } from './conditions.ts';
 import type { KubeObject, ObjectRef, ResourceKind } from './objects.ts';
-import { objectRef } from './objects.ts';
+import { createObjectRef } from './objects.ts';
 
 // The Knative source files cited here are from github.com/knative/serving at 98e5ef9 (August 2026).
 
-export const KNATIVE: ResourceKind = { apiVersion: 'serving.knative.dev/v1', kind: 'Service', plural: 'services' };
-export const REVISION: ResourceKind = { apiVersion: 'serving.knative.dev/v1', kind: 'Revision', plural: 'revisions' };
+export const KNATIVE_SERVICE_KIND: ResourceKind = {
+  apiVersion: 'serving.knative.dev/v1',
+  kind: 'Service',
+  plural: 'services',
+};
+export const KNATIVE_REVISION_KIND: ResourceKind = {
+  apiVersion: 'serving.knative.dev/v1',
+  kind: 'Revision',
+  plural: 'revisions',
+};
 
-export const knativeRef = ({ namespace, deployment }: Pick<Target, 'namespace' | 'deployment'>): ObjectRef =>
-  objectRef(KNATIVE, namespace, deployment);
+export const buildKnativeServiceRef = ({
+  namespace,
+  deployment,
+}: Pick<Target, 'namespace' | 'deployment'>): ObjectRef => createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment);
 
 /** An entry in the `spec.traffic` list of a Knative Service. */
-export interface Entry {
-  readonly fields: Fields;
+export interface KnativeTrafficEntry {
+  readonly fields: UnknownRecord;
   /** The revision's name, or an empty string if the entry follows the latest revision. */
   readonly revision: string;
   readonly percent: number;
@@ -29,54 +39,57 @@ const DEFAULT_TRAFFIC = [{ latestRevision: true, percent: 100 }];
  * Returns null if the value is not a non-empty list of traffic entries, or if a `percent` is not an integer from 0 to
  * 100.
  */
-export const entriesOf = (list: unknown): readonly Entry[] | null => {
+export const parseKnativeTrafficEntries = (list: unknown): readonly KnativeTrafficEntry[] | null => {
   const rawEntries = list === undefined || list === null ? DEFAULT_TRAFFIC : list;
-  if (!Array.isArray(rawEntries) || rawEntries.length === 0 || !rawEntries.every(isFields)) return null;
-  const entries = rawEntries.map((fields: Fields) => ({
+  if (!Array.isArray(rawEntries) || rawEntries.length === 0 || !rawEntries.every(isRecord)) return null;
+  const entries = rawEntries.map((fields: UnknownRecord) => ({
     fields,
-    revision: textOf(fields['revisionName']) ?? '',
-    percent: fields['percent'] === undefined ? 0 : countOf(fields['percent']),
-    tag: textOf(fields['tag']) ?? '',
+    revision: asString(fields['revisionName']) ?? '',
+    percent: fields['percent'] === undefined ? 0 : asCount(fields['percent']),
+    tag: asString(fields['tag']) ?? '',
   }));
-  return entries.every((entry): entry is Entry => entry.percent !== null && entry.percent <= 100) ? entries : null;
+  return entries.every((entry): entry is KnativeTrafficEntry => entry.percent !== null && entry.percent <= 100)
+    ? entries
+    : null;
 };
 
-export const trafficOf = (object: KubeObject): readonly Entry[] | null =>
-  entriesOf(fieldsOf(object['spec'])['traffic']);
+export const readKnativeTraffic = (object: KubeObject): readonly KnativeTrafficEntry[] | null =>
+  parseKnativeTrafficEntries(asRecord(object['spec'])['traffic']);
 
 /** Sets `latestRevision: false` explicitly, because the API server would add it to any entry that names a revision. */
-export const pinned = ({ fields }: Entry, revisionName: string, percent: number): Json =>
+export const pinEntryToRevision = ({ fields }: KnativeTrafficEntry, revisionName: string, percent: number): Json =>
   JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
 
-export const templateOf = (object: KubeObject): Fields => fieldsOf(fieldsOf(object['spec'])['template']);
+export const getKnativeTemplate = (object: KubeObject): UnknownRecord => asRecord(asRecord(object['spec'])['template']);
 
 /** Some API servers write `creationTimestamp: null` into a template. */
 const toComparableTemplate = (template: unknown): string => {
-  const { creationTimestamp: _none, ...metadata } = fieldsOf(fieldsOf(template)['metadata']);
-  return canonical({ ...fieldsOf(template), metadata });
+  const { creationTimestamp: _none, ...metadata } = asRecord(asRecord(template)['metadata']);
+  return toCanonicalJson({ ...asRecord(template), metadata });
 };
 
-export const isSameTemplate = (a: unknown, b: unknown): boolean => toComparableTemplate(a) === toComparableTemplate(b);
+export const isSameKnativeTemplate = (a: unknown, b: unknown): boolean =>
+  toComparableTemplate(a) === toComparableTemplate(b);
 
 /**
  * Finds a condition of a Knative Service or Revision. Returns null if it is missing, or if the controller has not
  * observed the current generation yet.
  */
-export const conditionNow = (object: KubeObject, type: string): Fields | null => {
-  const observedGeneration = countOf(fieldsOf(object['status'])['observedGeneration']) ?? 0;
-  return observedGeneration < (object.metadata.generation ?? 0) ? null : conditionOf(object['status'], type);
+export const findUpToDateCondition = (object: KubeObject, type: string): UnknownRecord | null => {
+  const observedGeneration = asCount(asRecord(object['status'])['observedGeneration']) ?? 0;
+  return observedGeneration < (object.metadata.generation ?? 0) ? null : findStatusCondition(object['status'], type);
 };
 
 /**
  * Returns the newest ready revision, to which `latestRevision: true` routes. Returns an empty string if there is none.
  */
-export const latestReady = (object: KubeObject): string =>
-  textOf(fieldsOf(object['status'])['latestReadyRevisionName']) ?? '';
-export const latestCreated = (object: KubeObject): string =>
-  textOf(fieldsOf(object['status'])['latestCreatedRevisionName']) ?? '';
+export const getLatestReadyRevision = (object: KubeObject): string =>
+  asString(asRecord(object['status'])['latestReadyRevisionName']) ?? '';
+export const getLatestCreatedRevision = (object: KubeObject): string =>
+  asString(asRecord(object['status'])['latestCreatedRevisionName']) ?? '';
 
 /** The indexes of stable's and the canary's entries in `spec.traffic`. An index is -1 if the entry is missing. */
-export interface Places {
+export interface TrafficEntryIndexes {
   readonly stable: number;
   readonly canary: number;
 }
@@ -88,11 +101,11 @@ type RevisionNames = Pick<Target, 'canaryDeployment' | 'succeeds'>;
  * Stable's entry is the one with `tag`, which had the traffic when the rollout started. If that entry is not pinned to
  * a revision yet, or the pin was reverted, it is the entry that follows the latest revision.
  */
-export const placesIn = (
-  entries: readonly Entry[],
+export const findTrafficEntryIndexes = (
+  entries: readonly KnativeTrafficEntry[],
   { succeeds, canaryDeployment }: RevisionNames,
   tag: string,
-): Places => {
+): TrafficEntryIndexes => {
   const stableEntries = entries
     .map((entry, index) => ({ ...entry, index }))
     .filter(({ revision }) => revision === succeeds?.stable);

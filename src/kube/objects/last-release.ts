@@ -2,11 +2,11 @@
 // rollout.
 
 import type { RunAttempt } from '../../rollout/model/run-order.ts';
-import { countOf, type Fields, fieldsOf, jsonFields, listOf, textOf } from '../../util/shape.ts';
-import { MARK_PREFIX } from './fencing-tokens.ts';
+import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../../util/shape.ts';
+import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';
 
-export const LAST_RELEASE = `${MARK_PREFIX}last-release`;
+export const LAST_RELEASE_ANNOTATION = `${ANNOTATION_PREFIX}last-release`;
 
 export interface LastRelease extends RunAttempt {
   /** True if the last release was made by `command: rollback`. */
@@ -15,20 +15,20 @@ export interface LastRelease extends RunAttempt {
   readonly abandoned?: readonly string[];
 }
 
-const parseRunAttempt = ({ order, attempt, step }: Fields): RunAttempt => {
-  const { workflow, number, trigger } = fieldsOf(order);
+const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt => {
+  const { workflow, number, trigger } = asRecord(order);
   if (typeof workflow !== 'string' || typeof trigger !== 'string' || !Number.isSafeInteger(number)) return {};
   return {
     order: { workflow, number: Number(number), trigger },
-    attempt: countOf(attempt) ?? 1,
-    step: textOf(step) ?? '',
+    attempt: asCount(attempt) ?? 1,
+    step: asString(step) ?? '',
   };
 };
 
 /** Anyone with write access can change the last-release annotation, so an invalid value is treated as absent. */
-export const lastReleaseOf = (object: KubeObject | null): LastRelease => {
-  const fields = jsonFields(object?.metadata.annotations?.[LAST_RELEASE] ?? '');
-  const abandoned = listOf(fields['abandoned']).filter((name) => typeof name === 'string');
+export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelease => {
+  const fields = parseJsonObject(object?.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '');
+  const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
   return {
     ...parseRunAttempt(fields),
     ...(fields['isRollback'] === true && { isRollback: true }),

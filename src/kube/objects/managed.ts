@@ -1,17 +1,17 @@
 import type { CopiedResource, Target } from '../../rollout/model/plan.ts';
 import type { Json } from '../../util/units.ts';
-import { type Guard, markField, markOn } from './fencing-tokens.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, type Request } from './objects.ts';
+import { type FencingGuard, getFencingTokenField, readFencingToken } from './fencing-tokens.ts';
+import { getCachedObject, type KubeObject, type ObjectCache, type ObjectRef, type WriteRequest } from './objects.ts';
 import type { Labels } from './selecting.ts';
 
-export const MANAGED_BY = 'app.kubernetes.io/managed-by';
-export const MANAGER = 'canary-rollout';
+export const MANAGED_BY_LABEL = 'app.kubernetes.io/managed-by';
+export const MANAGED_BY_VALUE = 'canary-rollout';
 
 /**
  * The content of an object that a router creates: its labels, annotations and top-level fields such as `spec`. Kind,
  * name and namespace are set separately.
  */
-export interface Made {
+export interface ManagedObjectContent {
   readonly labels?: Labels;
   readonly annotations?: Labels;
   readonly fields: Readonly<Record<string, Json>>;
@@ -21,9 +21,14 @@ export interface Made {
  * Builds the request that creates a temporary object of the rollout. The object gets both fencing tokens, the
  * `managed-by` label, and annotations with the run URL and commit.
  */
-export const makeRequest = (ref: ObjectRef, content: Made, target: Target, guard: Guard): Request => {
+export const buildManagedCreateRequest = (
+  ref: ObjectRef,
+  content: ManagedObjectContent,
+  target: Target,
+  guard: FencingGuard,
+): WriteRequest => {
   const fencingTokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-  const areTokensLabels = markField(ref.kind) === 'labels';
+  const areTokensLabels = getFencingTokenField(ref.kind) === 'labels';
   return {
     verb: 'create',
     ref,
@@ -35,7 +40,7 @@ export const makeRequest = (ref: ObjectRef, content: Made, target: Target, guard
       metadata: {
         name: ref.name,
         namespace: ref.namespace,
-        labels: { ...content.labels, [MANAGED_BY]: MANAGER, ...(areTokensLabels ? fencingTokens : {}) },
+        labels: { ...content.labels, [MANAGED_BY_LABEL]: MANAGED_BY_VALUE, ...(areTokensLabels ? fencingTokens : {}) },
         annotations: { ...content.annotations, ...target.annotations, ...(areTokensLabels ? {} : fencingTokens) },
       },
     },
@@ -43,26 +48,27 @@ export const makeRequest = (ref: ObjectRef, content: Made, target: Target, guard
 };
 
 /** True if the object has the `managed-by` label and this run's fencing token. Only such objects may be deleted. */
-export const isHeld = (object: KubeObject, guard: Guard): boolean =>
-  object.metadata.labels?.[MANAGED_BY] === MANAGER && markOn(object, guard.holder) === guard.holder.value;
+export const isOwnedByThisRun = (object: KubeObject, guard: FencingGuard): boolean =>
+  object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
+  readFencingToken(object, guard.holder) === guard.holder.value;
 
 /**
  * True if any run of this rollout created the object. After the point of no return, the object has only the lock
  * holder's fencing token.
  */
-export const isMade = (object: KubeObject, guard: Guard): boolean =>
-  object.metadata.labels?.[MANAGED_BY] === MANAGER &&
-  (markOn(object, guard.wayBack) === guard.wayBack.value || markOn(object, guard.holder) !== null);
+export const isCreatedByRollout = (object: KubeObject, guard: FencingGuard): boolean =>
+  object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
+  (readFencingToken(object, guard.wayBack) === guard.wayBack.value || readFencingToken(object, guard.holder) !== null);
 
 /**
  * The preconditions come from the read that showed the fencing token, so the delete fails with a conflict if the object
  * has changed since.
  */
-export const deleteRequest = (
+export const buildDeleteRequest = (
   ref: ObjectRef,
   { metadata: { uid = '', resourceVersion = '' } }: KubeObject,
   propagationPolicy: 'Foreground' | 'Background' | 'Orphan',
-): Request => ({
+): WriteRequest => ({
   verb: 'delete',
   ref,
   contentType: 'application/json',
@@ -73,12 +79,17 @@ export const deleteRequest = (
  * Builds the request that deletes an object created by a router. Returns null if the object is gone, terminating, or
  * not owned by this run.
  */
-export const unmakeRequest = (cache: ObjectCache, ref: ObjectRef, guard: Guard): Request | null => {
-  const object = objectIn(cache, ref);
-  const shouldSkip = object === null || object.metadata.deletionTimestamp !== undefined || !isHeld(object, guard);
-  return shouldSkip ? null : deleteRequest(ref, object, 'Background');
+export const buildManagedDeleteRequest = (
+  cache: ObjectCache,
+  ref: ObjectRef,
+  guard: FencingGuard,
+): WriteRequest | null => {
+  const object = getCachedObject(cache, ref);
+  const shouldSkip =
+    object === null || object.metadata.deletionTimestamp !== undefined || !isOwnedByThisRun(object, guard);
+  return shouldSkip ? null : buildDeleteRequest(ref, object, 'Background');
 };
 
 /** Lists the canary's copied Services if `selectsServices` is true, and otherwise all its other copied resources. */
-export const copiedResourcesOf = ({ companions }: Target, selectsServices: boolean): readonly CopiedResource[] =>
+export const listCopiedResources = ({ companions }: Target, selectsServices: boolean): readonly CopiedResource[] =>
   companions.filter(({ ref }) => (ref.kind === 'Service') === selectsServices);

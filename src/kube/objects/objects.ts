@@ -92,7 +92,7 @@ export interface ObjectCache {
  * DeleteOptions for `delete`. A 409 on creating this rollout's own object, or a 404 on a delete, counts as success. The
  * caller confirms that with a fresh read.
  */
-export interface Request {
+export interface WriteRequest {
   readonly verb: 'create' | 'patch' | 'update' | 'delete';
   readonly ref: ObjectRef;
   /** The subresource to patch. Only valid with the verb `patch`. */
@@ -163,31 +163,34 @@ export const SCALED_OBJECT: ResourceKind = {
 
 export const isListRef = (ref: ReadRef): ref is ListRef => 'labelSelector' in ref;
 
-export const refKey = (ref: ReadRef): string =>
+export const toCacheKey = (ref: ReadRef): string =>
   isListRef(ref)
     ? `${ref.apiVersion}/${ref.kind}/${ref.namespace}?${ref.labelSelector}${ref.fieldSelector === undefined ? '' : `&${ref.fieldSelector}`}`
     : `${ref.apiVersion}/${ref.kind}/${ref.namespace}/${ref.name}`;
 
 /** Formats an object's name for messages, such as `Deployment shop/checkout`. */
-export const refText = (ref: ObjectRef): string => `${ref.kind} ${ref.namespace}/${ref.name}`;
+export const formatObjectRef = (ref: ObjectRef): string => `${ref.kind} ${ref.namespace}/${ref.name}`;
 
-export const objectIn = (cache: ObjectCache, ref: ObjectRef): KubeObject | null =>
-  cache.objects.get(refKey(ref)) ?? null;
-export const listIn = (cache: ObjectCache, ref: ListRef): readonly KubeObject[] => cache.lists.get(refKey(ref)) ?? [];
-export const objectRef = (type: ResourceKind, namespace: string, name: string): ObjectRef => ({
+export const getCachedObject = (cache: ObjectCache, ref: ObjectRef): KubeObject | null =>
+  cache.objects.get(toCacheKey(ref)) ?? null;
+export const getCachedList = (cache: ObjectCache, ref: ListRef): readonly KubeObject[] =>
+  cache.lists.get(toCacheKey(ref)) ?? [];
+export const createObjectRef = (type: ResourceKind, namespace: string, name: string): ObjectRef => ({
   ...type,
   namespace,
   name,
 });
-export const listRef = (type: ResourceKind, namespace: string, labelSelector = ''): ListRef => ({
+export const createListRef = (type: ResourceKind, namespace: string, labelSelector = ''): ListRef => ({
   ...type,
   namespace,
   labelSelector,
 });
 /** Returns the API group: `apps` for `apps/v1`, and an empty string for `v1`. */
-export const groupOf = (type: Pick<ResourceKind, 'apiVersion'>): string =>
+export const getApiGroup = (type: Pick<ResourceKind, 'apiVersion'>): string =>
   type.apiVersion.includes('/') ? (type.apiVersion.split('/')[0] ?? '') : '';
 
 /** Finds the object's owner reference that has `controller: true`. */
-export const controllerOf = ({ metadata }: KubeObject): NonNullable<Metadata['ownerReferences']>[number] | undefined =>
+export const findControllerOwnerRef = ({
+  metadata,
+}: KubeObject): NonNullable<Metadata['ownerReferences']>[number] | undefined =>
   metadata.ownerReferences?.find(({ controller }) => controller === true);

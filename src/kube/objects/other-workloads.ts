@@ -1,4 +1,4 @@
-import { groupOf, type ResourceKind } from './objects.ts';
+import { getApiGroup, type ResourceKind } from './objects.ts';
 
 /** A workload kind other than Deployment that users may try to release. */
 export interface OtherWorkload extends ResourceKind {
@@ -74,17 +74,17 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
 ];
 
 /** Looks up a workload kind by a name that kubectl accepts, such as `ksvc` or `services.serving.knative.dev`. */
-export const otherWorkload = (kindName: string): OtherWorkload | null => {
+export const findOtherWorkloadKind = (kindName: string): OtherWorkload | null => {
   const lowerCaseName = kindName.toLowerCase();
   const matchesKindName = (workloadKind: OtherWorkload): boolean =>
     [
       ...workloadKind.words,
-      ...[workloadKind.kind.toLowerCase(), workloadKind.plural].map((name) => `${name}.${groupOf(workloadKind)}`),
+      ...[workloadKind.kind.toLowerCase(), workloadKind.plural].map((name) => `${name}.${getApiGroup(workloadKind)}`),
     ].includes(lowerCaseName);
   return OTHER_WORKLOADS.find(matchesKindName) ?? null;
 };
 
-export const onlyDeployments = (name: string, { title, why, workload }: OtherWorkload): string =>
+export const formatNotDeploymentMessage = (name: string, { title, why, workload }: OtherWorkload): string =>
   workload === undefined
     ? `${name} is a ${title}; only Deployments can be rolled out, because ${why}`
     : `${name} is a ${title}, but a Deployment is required: ${why}`;

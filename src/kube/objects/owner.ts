@@ -1,9 +1,9 @@
 import type { Ms } from '../../util/units.ts';
-import { entriesOf, type FieldPath, pathOf } from './field-managers.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refKey } from './objects.ts';
+import { type FieldPath, listFieldManagers, toManagedFieldPath } from './field-managers.ts';
+import { getCachedObject, type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from './objects.ts';
 
 /** A tool that reverts an object to its state in Git or in a Helm chart. */
-export interface Owner {
+export interface ManagingTool {
   /** The managing tool. `helm` means the Helm CLI, which reverts nothing until the next upgrade. */
   readonly tool: 'argo-cd' | 'kustomization' | 'helm-release' | 'config-sync' | 'helm';
   /**
@@ -19,7 +19,7 @@ export interface Owner {
 type MetadataMap = Readonly<Record<string, string>>;
 
 /** The field manager names of the GitOps controllers that revert changes to an object automatically. */
-const GITOPS_CONTROLLERS: readonly (readonly [manager: RegExp, tool: Owner['tool']])[] = [
+const GITOPS_CONTROLLERS: readonly (readonly [manager: RegExp, tool: ManagingTool['tool']])[] = [
   [/^argocd-(application-)?controller$/, 'argo-cd'],
   [/^kustomize-controller$/, 'kustomization'],
   [/^helm-controller$/, 'helm-release'],
@@ -37,9 +37,9 @@ const asValidKubernetesName = (text: string | undefined): string | null =>
  * Tracking metadata counts even if another client wrote the fields last, because the tool compares the object with Git.
  * The object does not reveal Argo CD's self-heal setting or a sync interval.
  */
-export const ownerOf = (object: KubeObject, paths: readonly FieldPath[]): Owner | null => {
+export const findManagingTool = (object: KubeObject, paths: readonly FieldPath[]): ManagingTool | null => {
   const { labels = {}, annotations = {} } = object.metadata;
-  const entries = entriesOf(object);
+  const entries = listFieldManagers(object);
   const controllers = GITOPS_CONTROLLERS.filter(([manager]) => entries.some((entry) => manager.test(entry.manager)));
   const fieldOwningTools = GITOPS_CONTROLLERS.filter(([manager]) =>
     entries.some((entry) => manager.test(entry.manager) && paths.some((path) => entry.owns(path))),
@@ -64,14 +64,15 @@ export const ownerOf = (object: KubeObject, paths: readonly FieldPath[]): Owner 
  * Lists the routes that a GitOps tool or Helm manages. `fields` has the fields that the router writes, keyed by
  * `toCacheKey`.
  */
-export const routeOwners = (
+export const listRouteOwners = (
   cache: ObjectCache,
   routes: readonly ObjectRef[],
   fields: Readonly<Record<string, readonly string[]>>,
-): readonly { readonly route: ObjectRef; readonly owner: Owner }[] =>
+): readonly { readonly route: ObjectRef; readonly owner: ManagingTool }[] =>
   routes.flatMap((route) => {
-    const object = objectIn(cache, route);
-    const owner = object === null ? null : ownerOf(object, (fields[refKey(route)] ?? []).map(pathOf));
+    const object = getCachedObject(cache, route);
+    const owner =
+      object === null ? null : findManagingTool(object, (fields[toCacheKey(route)] ?? []).map(toManagedFieldPath));
     return owner === null ? [] : [{ route, owner }];
   });
 
@@ -85,7 +86,7 @@ const findArgoCdOwner = (
   labels: MetadataMap,
   annotations: MetadataMap,
   isFieldManager: boolean,
-): Owner | null => {
+): ManagingTool | null => {
   const set = asValidKubernetesName(labels['argocd.argoproj.io/application-set-name']);
   const trackedApplication = parseArgoTrackingId(object, annotations['argocd.argoproj.io/tracking-id']);
   if (trackedApplication !== null) return { tool: 'argo-cd', ...parseArgoApplicationName(trackedApplication), set };
@@ -103,14 +104,14 @@ const parseArgoTrackingId = ({ apiVersion, kind, metadata }: KubeObject, id: str
 };
 
 /** Argo CD writes an Application's name as `NAMESPACE_NAME` if Applications are allowed in any namespace. */
-const parseArgoApplicationName = (text: string): Pick<Owner, 'name' | 'namespace'> => {
+const parseArgoApplicationName = (text: string): Pick<ManagingTool, 'name' | 'namespace'> => {
   const [first, second] = text.split('_');
   return second === undefined
     ? { name: asValidKubernetesName(first), namespace: null }
     : { name: asValidKubernetesName(second), namespace: asValidKubernetesName(first) };
 };
 
-const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): Owner | null => {
+const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null => {
   const name = labels['kustomize.toolkit.fluxcd.io/name'];
   if (name === undefined || isReconcileDisabled('kustomization', labels, annotations)) return null;
   const namespace = asValidKubernetesName(labels['kustomize.toolkit.fluxcd.io/namespace']);
@@ -121,7 +122,7 @@ const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): 
  * If drift detection is disabled for the object, Flux writes it only during upgrades, so it is treated like the Helm
  * CLI.
  */
-const findHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): Owner | null => {
+const findHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null => {
   const name = labels['helm.toolkit.fluxcd.io/name'];
   if (name === undefined) return null;
   const tool = isReconcileDisabled('helm-release', labels, annotations) ? 'helm' : 'helm-release';
@@ -133,13 +134,13 @@ const findHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): Ow
  * Config Sync always reverts drift automatically:
  * https://cloud.google.com/kubernetes-engine/config-sync/docs/how-to/prevent-config-drift
  */
-const findConfigSyncOwner = (labels: MetadataMap, annotations: MetadataMap): Owner | null =>
+const findConfigSyncOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null =>
   annotations['configmanagement.gke.io/managed'] === 'enabled' &&
   !isReconcileDisabled('config-sync', labels, annotations)
     ? { tool: 'config-sync', name: null, namespace: null, set: null }
     : null;
 
-const findHelmOwner = (labels: MetadataMap, annotations: MetadataMap, isFieldManager: boolean): Owner | null => {
+const findHelmOwner = (labels: MetadataMap, annotations: MetadataMap, isFieldManager: boolean): ManagingTool | null => {
   const release = annotations['meta.helm.sh/release-name'];
   if (release === undefined && !(isFieldManager && labels['app.kubernetes.io/managed-by'] === 'Helm')) return null;
   const namespace = asValidKubernetesName(annotations['meta.helm.sh/release-namespace']);
@@ -151,7 +152,7 @@ const findHelmOwner = (labels: MetadataMap, annotations: MetadataMap, isFieldMan
  * https://fluxcd.io/flux/components/kustomize/kustomizations/ and …/helm/helmreleases/, and
  * https://cloud.google.com/kubernetes-engine/config-sync/docs/how-to/ignore-object-mutations
  */
-const RECONCILE_OPT_OUTS: Partial<Record<Owner['tool'], readonly (readonly [key: string, value: RegExp])[]>> = {
+const RECONCILE_OPT_OUTS: Partial<Record<ManagingTool['tool'], readonly (readonly [key: string, value: RegExp])[]>> = {
   kustomization: [
     ['kustomize.toolkit.fluxcd.io/reconcile', /^disabled$/i],
     ['kustomize.toolkit.fluxcd.io/ssa', /^(ifnotpresent|ignore)$/i],
@@ -160,7 +161,7 @@ const RECONCILE_OPT_OUTS: Partial<Record<Owner['tool'], readonly (readonly [key:
   'config-sync': [['client.lifecycle.config.k8s.io/mutation', /^ignore$/]],
 };
 
-const isReconcileDisabled = (tool: Owner['tool'], labels: MetadataMap, annotations: MetadataMap): boolean =>
+const isReconcileDisabled = (tool: ManagingTool['tool'], labels: MetadataMap, annotations: MetadataMap): boolean =>
   (RECONCILE_OPT_OUTS[tool] ?? []).some(([key, value]) => value.test(annotations[key] ?? labels[key] ?? ''));
 
 /**
@@ -170,11 +171,11 @@ const isReconcileDisabled = (tool: Owner['tool'], labels: MetadataMap, annotatio
  * that. Config Sync also watches for changes. Flux reconciles once per interval, which is at least 60s and usually
  * 10min, so a short wait would not detect it.
  */
-export const settleTime = (owners: readonly Owner[]): Ms =>
+export const getSelfHealWaitMs = (owners: readonly ManagingTool[]): Ms =>
   owners.some(({ tool }) => tool === 'argo-cd' || tool === 'config-sync') ? 15_000 : 0;
 
 /** Names the tool that manages an object for use in a sentence, such as `the Argo CD Application checkout`. */
-export const ownerText = ({ tool, name, namespace, set }: Owner): string => {
+export const describeManagingTool = ({ tool, name, namespace, set }: ManagingTool): string => {
   const nameSuffix = name === null ? '' : ` ${namespace === null ? '' : `${namespace}/`}${name}`;
   switch (tool) {
     case 'argo-cd':

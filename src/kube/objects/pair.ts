@@ -1,15 +1,15 @@
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import { asKind, type Container } from './built-in.ts';
+import { asBuiltInKind, type Container } from './built-in.ts';
 import { isSameImage } from './image-name.ts';
 import type { KubeObject } from './objects.ts';
 
 const deploymentRunsImages = (deployment: KubeObject, images: readonly ContainerImage[]): boolean => {
-  const { containers = [], initContainers = [] } = asKind('Deployment', deployment).spec?.template?.spec ?? {};
-  return runsImages([...containers, ...initContainers], images);
+  const { containers = [], initContainers = [] } = asBuiltInKind('Deployment', deployment).spec?.template?.spec ?? {};
+  return containersRunImages([...containers, ...initContainers], images);
 };
 
 /** True if each named container has the expected image, ignoring differences in how the reference is spelt. */
-export const runsImages = (
+export const containersRunImages = (
   containers: readonly Pick<Container, 'name' | 'image'>[],
   images: readonly ContainerImage[],
 ): boolean =>
@@ -21,5 +21,8 @@ export const runsImages = (
  * True if the user's existing canary Deployment still runs its original images instead of the new version. Its pods
  * then do not count as canary pods, even if they get traffic. Always false for a canary that the rollout created.
  */
-export const isUntouched = ({ pair, images }: Pick<Target, 'pair' | 'images'>, deployment: KubeObject): boolean =>
+export const isExistingCanaryUnchanged = (
+  { pair, images }: Pick<Target, 'pair' | 'images'>,
+  deployment: KubeObject,
+): boolean =>
   pair !== null && deploymentRunsImages(deployment, pair.images) && !deploymentRunsImages(deployment, images);

@@ -1,7 +1,7 @@
 // Lists the pod template fields that users often indent wrongly, and where each belongs.
 
-export const OF_METADATA = ['labels', 'annotations'];
-export const OF_POD = [
+export const POD_METADATA_FIELDS = ['labels', 'annotations'];
+export const POD_SPEC_FIELDS = [
   'containers',
   'initContainers',
   'volumes',
@@ -13,7 +13,7 @@ export const OF_POD = [
   'terminationGracePeriodSeconds',
 ];
 /** `resources` and `securityContext` are left out because they are also valid on the pod. */
-export const OF_CONTAINER = [
+export const CONTAINER_FIELDS = [
   'image',
   'env',
   'envFrom',
@@ -24,8 +24,8 @@ export const OF_CONTAINER = [
   'startupProbe',
 ];
 
-export const HOMES: readonly (readonly [home: string, keys: readonly string[]])[] = [
-  ['spec.template.metadata', OF_METADATA],
-  ['spec.template.spec', OF_POD],
-  ['spec.template.spec.containers[]', OF_CONTAINER],
+export const POD_FIELDS_BY_PARENT: readonly (readonly [home: string, keys: readonly string[]])[] = [
+  ['spec.template.metadata', POD_METADATA_FIELDS],
+  ['spec.template.spec', POD_SPEC_FIELDS],
+  ['spec.template.spec.containers[]', CONTAINER_FIELDS],
 ];

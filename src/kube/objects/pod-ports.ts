@@ -1,5 +1,5 @@
 import type { KubeObject } from './objects.ts';
-import { entriesOf, podSpecOf, runningContainers } from './pods.ts';
+import { getPodSpec, listContainersAndSidecars, listObjectItems } from './pods.ts';
 
 export interface PodPort {
   /** The port's name, or an empty string if the port is unnamed. */
@@ -9,7 +9,7 @@ export interface PodPort {
 }
 
 /** The ports that a pod's containers and sidecars declare. */
-export const podPorts = (pod: KubeObject): readonly PodPort[] =>
-  runningContainers(podSpecOf(pod)).flatMap(({ name: container, ports }) =>
-    entriesOf(ports).map(({ name = '', containerPort }) => ({ name, port: containerPort, container })),
+export const listPodPorts = (pod: KubeObject): readonly PodPort[] =>
+  listContainersAndSidecars(getPodSpec(pod)).flatMap(({ name: container, ports }) =>
+    listObjectItems(ports).map(({ name = '', containerPort }) => ({ name, port: containerPort, container })),
   );

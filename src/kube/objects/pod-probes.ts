@@ -1,7 +1,7 @@
 import type { Ms } from '../../util/units.ts';
-import type { Probe } from './built-in.ts';
+import type { ContainerProbe } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
-import { entriesOf, podSpecOf } from './pods.ts';
+import { getPodSpec, listObjectItems } from './pods.ts';
 
 /** A Kubernetes probe that sends an HTTP or gRPC request to the app. */
 export interface PodProbe {
@@ -19,15 +19,15 @@ export interface PodProbe {
 const DEFAULT_PERIOD_SECONDS = 10;
 const URL_IN_COMMAND = /\b(?:curl|wget)\b.*?(?:localhost|127\.0\.0\.1)(?::\d+)?(\/[^\s'"]*)?/;
 
-const findProbePath = ({ httpGet, grpc, exec }: Probe): string | null => {
+const findProbePath = ({ httpGet, grpc, exec }: ContainerProbe): string | null => {
   if (httpGet !== undefined) return httpGet.path ?? '/';
   if (grpc !== undefined) return 'grpc.health.v1.Health/Check';
   const match = URL_IN_COMMAND.exec((exec?.command ?? []).join(' ').slice(0, 1_000));
   return match === null ? null : (match[1] ?? '/');
 };
 
-export const podProbes = (pod: KubeObject): readonly PodProbe[] =>
-  entriesOf(podSpecOf(pod).containers).flatMap((container) =>
+export const listPodProbes = (pod: KubeObject): readonly PodProbe[] =>
+  listObjectItems(getPodSpec(pod).containers).flatMap((container) =>
     (['readinessProbe', 'livenessProbe', 'startupProbe'] as const).flatMap((kind) => {
       const probe = container[kind] ?? {};
       const path = findProbePath(probe);

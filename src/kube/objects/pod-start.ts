@@ -1,8 +1,8 @@
-import { countOf } from '../../util/shape.ts';
+import { asCount } from '../../util/shape.ts';
 import type { ContainerStatus } from './built-in.ts';
-import { isReady } from './conditions.ts';
+import { isReadyConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
-import { containerStatusesOf } from './pods.ts';
+import { listContainerStatuses } from './pods.ts';
 
 /**
  * The waiting reasons that the kubelet reports when it cannot pull an image (kubernetes, pkg/kubelet/images/types.go).
@@ -47,7 +47,7 @@ const describePermanentContainerError = (status: ContainerStatus, hasReadyPod: b
   }
   const restarts = status.restartCount ?? 0;
   if (reason !== 'CrashLoopBackOff' || restarts < MIN_CRASH_LOOP_RESTARTS || hasReadyPod) return null;
-  const code = countOf(status.lastState?.terminated?.exitCode);
+  const code = asCount(status.lastState?.terminated?.exitCode);
   return `${reason}: exited ${restarts + 1} times${code === null ? '' : `, last exit code ${code}`}`;
 };
 
@@ -55,10 +55,10 @@ const describePermanentContainerError = (status: ContainerStatus, hasReadyPod: b
  * Returns the reason why one of these pods will never start: an image that is missing or denied, or a crash loop while
  * no pod is ready. Returns null if the pods may still start. The result is one line of untrusted text.
  */
-export const cannotStart = (pods: readonly KubeObject[]): string | null => {
+export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
   const livePods = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const hasReadyPod = livePods.some(isReady);
-  const failures = livePods.flatMap(containerStatusesOf).flatMap((container) => {
+  const hasReadyPod = livePods.some(isReadyConditionTrue);
+  const failures = livePods.flatMap(listContainerStatuses).flatMap((container) => {
     const why = describePermanentContainerError(container, hasReadyPod);
     return why === null ? [] : [`container ${container.name ?? '?'}: ${why}`];
   });

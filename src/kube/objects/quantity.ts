@@ -25,7 +25,7 @@ const MULTIPLIER_BY_SUFFIX: Readonly<Record<string, number>> = {
  * Parses a Kubernetes quantity such as `100m`, `1.5Gi` or `1e3` into cores, bytes or a count. Returns null if the value
  * is not a quantity.
  */
-export const quantityOf = (value: unknown): number | null => {
+export const parseResourceQuantity = (value: unknown): number | null => {
   if (typeof value === 'number') return Number.isFinite(value) ? value : null;
   if (typeof value !== 'string') return null;
   const [, number = '', exponent, suffix = ''] =

@@ -1,11 +1,11 @@
-import { shortHash } from './fencing-tokens.ts';
+import { computeShortHash } from './fencing-tokens.ts';
 import type { Permission } from './objects.ts';
 
 const LIFECYCLE_VERBS: readonly string[] = ['get', 'create', 'patch', 'delete'];
 const VERB_ORDER: readonly string[] = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
 
 /** The RBAC permissions that every rollout needs, regardless of its router and workload. */
-export const OWN_PERMISSIONS: readonly Permission[] = [
+export const BASE_PERMISSIONS: readonly Permission[] = [
   { group: '', resource: 'configmaps', verbs: LIFECYCLE_VERBS, why: "save the rollout's state" },
   { group: '', resource: 'configmaps', verbs: [], optional: ['watch'], why: 'receive commands without polling' },
   {
@@ -30,7 +30,7 @@ export const OWN_PERMISSIONS: readonly Permission[] = [
  * `NewRequestInfo` in apiserver/pkg/endpoints/request/requestinfo.go at 008b365, `ResourceNameMatches` in
  * pkg/apis/rbac/v1/evaluation_helpers.go at 03bf11a).
  */
-export const serviceProxyPermission = (
+export const buildServiceProxyPermission = (
   { name, port, scheme }: { readonly name: string; readonly port: string; readonly scheme?: 'https' },
   why: string,
 ): Permission => ({
@@ -71,7 +71,7 @@ export const mergePermissions = (permissions: readonly Permission[]): readonly P
 };
 
 /** Returns a copy of the permission that is needed only under a condition that could not be checked. */
-export const conditional = ({ verbs, optional = [], ...rest }: Permission, why: string): Permission => ({
+export const toConditionalPermission = ({ verbs, optional = [], ...rest }: Permission, why: string): Permission => ({
   ...rest,
   verbs: [],
   optional: [...verbs, ...optional],
@@ -89,7 +89,7 @@ export interface PermissionTiers {
  * Splits permissions into required, conditional and optional ones. Each verb appears once, in the `verbs` of the
  * highest tier that needs it.
  */
-export const tiersOf = (permissions: readonly Permission[]): PermissionTiers => {
+export const splitPermissionsIntoTiers = (permissions: readonly Permission[]): PermissionTiers => {
   const buildPermissionTier = (
     selectVerbs: (permission: Permission) => readonly string[],
     higherTiers: readonly Permission[],
@@ -143,8 +143,14 @@ const selectPermissionsInNamespace = (permissions: readonly Permission[], namesp
  * Formats the Role that grants these permissions in one namespace, as YAML to paste. Permissions for other namespaces
  * are left out. Conditional and optional rules are listed separately, each with its condition or purpose.
  */
-export const roleYaml = (permissions: readonly Permission[], namespace: string, name = 'canary-rollout'): string => {
-  const { required, conditional, optional } = tiersOf(selectPermissionsInNamespace(permissions, namespace));
+export const formatRoleYaml = (
+  permissions: readonly Permission[],
+  namespace: string,
+  name = 'canary-rollout',
+): string => {
+  const { required, conditional, optional } = splitPermissionsIntoTiers(
+    selectPermissionsInNamespace(permissions, namespace),
+  );
   return [
     'apiVersion: rbac.authorization.k8s.io/v1',
     'kind: Role',
@@ -162,7 +168,7 @@ export const roleYaml = (permissions: readonly Permission[], namespace: string, 
 };
 
 /** Groups permissions by namespace, with the rollout's namespace first. */
-export const byNamespace = (
+export const groupPermissionsByNamespace = (
   permissions: readonly Permission[],
   namespace: string,
 ): readonly (readonly [namespace: string, permissions: readonly Permission[]])[] =>
@@ -171,12 +177,12 @@ export const byNamespace = (
   );
 
 /** Formats a YAML document with one Role for each namespace. */
-export const rolesYaml = (permissions: readonly Permission[], namespace: string): string =>
-  byNamespace(permissions, namespace)
-    .map(([roleNamespace, rolePermissions]) => roleYaml(rolePermissions, roleNamespace))
+export const formatRolesPerNamespace = (permissions: readonly Permission[], namespace: string): string =>
+  groupPermissionsByNamespace(permissions, namespace)
+    .map(([roleNamespace, rolePermissions]) => formatRoleYaml(rolePermissions, roleNamespace))
     .join('---\n');
 
-export const serviceAccountYaml = (name: string, namespace: string): string => `apiVersion: v1
+export const formatServiceAccountYaml = (name: string, namespace: string): string => `apiVersion: v1
 kind: ServiceAccount
 metadata: { name: ${JSON.stringify(name)}, namespace: ${JSON.stringify(namespace)} }
 `;
@@ -197,15 +203,16 @@ const formatRoleBindingSubject = (user: string | null, namespace: string): strin
  * A Role and RoleBinding that grant these permissions in one namespace. By default their name is a hash of their content,
  * so applying them never overwrites an existing Role.
  */
-export const grantYaml = (
+export const formatRoleAndBindingYaml = (
   permissions: readonly Permission[],
   namespace: string,
   user: string | null,
   customName?: string,
 ): string => {
   const subject = formatRoleBindingSubject(user, namespace);
-  const name = customName ?? `canary-rollout-${shortHash(`${roleYaml(permissions, namespace)}${subject}`)}`;
-  return `${roleYaml(permissions, namespace, name)}---
+  const name =
+    customName ?? `canary-rollout-${computeShortHash(`${formatRoleYaml(permissions, namespace)}${subject}`)}`;
+  return `${formatRoleYaml(permissions, namespace, name)}---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: ${name}, namespace: ${JSON.stringify(namespace)} }

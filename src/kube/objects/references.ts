@@ -1,7 +1,7 @@
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
 /** A ConfigMap or Secret that must exist before the pods of a template can start. */
-export interface Reference {
+export interface ConfigReference {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
   /** The keys that the ConfigMap or Secret must have. Empty if no particular key is required. */
@@ -10,41 +10,41 @@ export interface Reference {
   readonly where: string;
 }
 
-type KeyReference = Omit<Reference, 'keys'> & { readonly key: string | null };
+type KeyReference = Omit<ConfigReference, 'keys'> & { readonly key: string | null };
 
 const readRequiredReferences = (
-  kind: Reference['kind'],
+  kind: ConfigReference['kind'],
   source: unknown,
   nameField: string,
   where: string,
 ): readonly KeyReference[] => {
-  const fields = fieldsOf(source);
-  const name = textOf(fields[nameField]);
+  const fields = asRecord(source);
+  const name = asString(fields[nameField]);
   if (name === null || name === '' || fields['optional'] === true) return [];
-  const keys = [fields, ...listOf(fields['items']).map(fieldsOf)].flatMap((item) => textOf(item['key']) ?? []);
+  const keys = [fields, ...asArray(fields['items']).map(asRecord)].flatMap((item) => asString(item['key']) ?? []);
   return keys.length === 0 ? [{ kind, name, where, key: null }] : keys.map((key) => ({ kind, name, where, key }));
 };
 
-const listContainerReferences = (container: Fields): readonly KeyReference[] => {
-  const path = `containers[${textOf(container['name']) ?? ''}]`;
-  const env = listOf(container['env']).flatMap((entry) => {
-    const { name, valueFrom } = fieldsOf(entry);
-    const where = `${path}.env[${textOf(name) ?? ''}]`;
+const listContainerReferences = (container: UnknownRecord): readonly KeyReference[] => {
+  const path = `containers[${asString(container['name']) ?? ''}]`;
+  const env = asArray(container['env']).flatMap((entry) => {
+    const { name, valueFrom } = asRecord(entry);
+    const where = `${path}.env[${asString(name) ?? ''}]`;
     return [
-      ...readRequiredReferences('ConfigMap', fieldsOf(valueFrom)['configMapKeyRef'], 'name', where),
-      ...readRequiredReferences('Secret', fieldsOf(valueFrom)['secretKeyRef'], 'name', where),
+      ...readRequiredReferences('ConfigMap', asRecord(valueFrom)['configMapKeyRef'], 'name', where),
+      ...readRequiredReferences('Secret', asRecord(valueFrom)['secretKeyRef'], 'name', where),
     ];
   });
-  const envFromReferences = listOf(container['envFrom']).flatMap((entry) => [
-    ...readRequiredReferences('ConfigMap', fieldsOf(entry)['configMapRef'], 'name', `${path}.envFrom`),
-    ...readRequiredReferences('Secret', fieldsOf(entry)['secretRef'], 'name', `${path}.envFrom`),
+  const envFromReferences = asArray(container['envFrom']).flatMap((entry) => [
+    ...readRequiredReferences('ConfigMap', asRecord(entry)['configMapRef'], 'name', `${path}.envFrom`),
+    ...readRequiredReferences('Secret', asRecord(entry)['secretRef'], 'name', `${path}.envFrom`),
   ]);
   return [...env, ...envFromReferences];
 };
 
-const listVolumeReferences = (volume: Fields): readonly KeyReference[] => {
-  const where = `volumes[${textOf(volume['name']) ?? ''}]`;
-  const sources = listOf(fieldsOf(volume['projected'])['sources']).map(fieldsOf);
+const listVolumeReferences = (volume: UnknownRecord): readonly KeyReference[] => {
+  const where = `volumes[${asString(volume['name']) ?? ''}]`;
+  const sources = asArray(asRecord(volume['projected'])['sources']).map(asRecord);
   return [
     ...readRequiredReferences('ConfigMap', volume['configMap'], 'name', where),
     // A Secret volume is the only reference that uses `secretName` instead of `name`.
@@ -60,14 +60,14 @@ const listVolumeReferences = (volume: Fields): readonly KeyReference[] => {
  * Lists each ConfigMap and Secret that a pod template references, except those marked `optional`. The kubelet does not
  * start the pod until they exist: https://kubernetes.io/docs/concepts/configuration/configmap/
  */
-export const referencesOf = (template: unknown): readonly Reference[] => {
-  const spec = fieldsOf(fieldsOf(template)['spec']);
-  const containers = ['initContainers', 'containers'].flatMap((list) => listOf(spec[list]).map(fieldsOf));
+export const listRequiredConfigReferences = (template: unknown): readonly ConfigReference[] => {
+  const spec = asRecord(asRecord(template)['spec']);
+  const containers = ['initContainers', 'containers'].flatMap((list) => asArray(spec[list]).map(asRecord));
   const keyReferences = [
     ...containers.flatMap(listContainerReferences),
-    ...listOf(spec['volumes']).map(fieldsOf).flatMap(listVolumeReferences),
+    ...asArray(spec['volumes']).map(asRecord).flatMap(listVolumeReferences),
   ];
-  const byObject = new Map<string, Reference>();
+  const byObject = new Map<string, ConfigReference>();
   for (const { key, ...reference } of keyReferences) {
     const id = `${reference.kind}/${reference.name}`;
     const existing = byObject.get(id) ?? { ...reference, keys: [] };

@@ -1,4 +1,4 @@
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
 /**
  * Pod template annotations that only trigger a restart: `kubectl rollout restart`, and Reloader with
@@ -13,42 +13,43 @@ const RESTART_ANNOTATIONS = new Set(['kubectl.kubernetes.io/restartedAt', 'reloa
 const RELOADER_VARIABLE_NAME = /^STAKATER_[A-Z0-9_]+_(?:CONFIGMAP|SECRET|SECRETPROVIDERCLASS)$/;
 
 const isReloaderVariable = (variable: unknown): boolean => {
-  const { name, value } = fieldsOf(variable);
-  return RELOADER_VARIABLE_NAME.test(textOf(name) ?? '') && /^[0-9a-f]+$/.test(textOf(value) ?? '');
+  const { name, value } = asRecord(variable);
+  return RELOADER_VARIABLE_NAME.test(asString(name) ?? '') && /^[0-9a-f]+$/.test(asString(value) ?? '');
 };
 
-const getTemplateAnnotations = (template: Fields): Fields => fieldsOf(fieldsOf(template['metadata'])['annotations']);
-const getTemplateContainers = (template: Fields): readonly Fields[] =>
-  listOf(fieldsOf(template['spec'])['containers']).map(fieldsOf);
+const getTemplateAnnotations = (template: UnknownRecord): UnknownRecord =>
+  asRecord(asRecord(template['metadata'])['annotations']);
+const getTemplateContainers = (template: UnknownRecord): readonly UnknownRecord[] =>
+  asArray(asRecord(template['spec'])['containers']).map(asRecord);
 
 /** The API server omits an empty map or list, so an emptied one is omitted here too. */
-const setFieldOrOmitIfEmpty = (fields: Fields, key: string, value: object): Fields => {
+const setFieldOrOmitIfEmpty = (fields: UnknownRecord, key: string, value: object): UnknownRecord => {
   const { [key]: _old, ...rest } = fields;
   return Object.keys(value).length === 0 ? rest : { ...fields, [key]: value };
 };
 
-const withTemplateAnnotations = (template: Fields, annotations: Fields): Fields =>
+const withTemplateAnnotations = (template: UnknownRecord, annotations: UnknownRecord): UnknownRecord =>
   setFieldOrOmitIfEmpty(
     template,
     'metadata',
-    setFieldOrOmitIfEmpty(fieldsOf(template['metadata']), 'annotations', annotations),
+    setFieldOrOmitIfEmpty(asRecord(template['metadata']), 'annotations', annotations),
   );
 
-const withTemplateContainers = (template: Fields, containers: readonly Fields[]): Fields =>
-  setFieldOrOmitIfEmpty(template, 'spec', setFieldOrOmitIfEmpty(fieldsOf(template['spec']), 'containers', containers));
+const withTemplateContainers = (template: UnknownRecord, containers: readonly UnknownRecord[]): UnknownRecord =>
+  setFieldOrOmitIfEmpty(template, 'spec', setFieldOrOmitIfEmpty(asRecord(template['spec']), 'containers', containers));
 
 /**
  * Removes the annotations and variables that `kubectl rollout restart` and Reloader add to a pod template. Two
  * templates that differ only by restarts give equal results. A template from the API server that has no such markers is
  * unchanged.
  */
-export const withoutRestartMarkers = (template: Fields): Fields => {
+export const withoutRestartMarkers = (template: UnknownRecord): UnknownRecord => {
   const annotations = Object.entries(getTemplateAnnotations(template)).filter(([key]) => !RESTART_ANNOTATIONS.has(key));
   const containers = getTemplateContainers(template).map((container) =>
     setFieldOrOmitIfEmpty(
       container,
       'env',
-      listOf(container['env']).filter((variable) => !isReloaderVariable(variable)),
+      asArray(container['env']).filter((variable) => !isReloaderVariable(variable)),
     ),
   );
   return withTemplateContainers(withTemplateAnnotations(template, Object.fromEntries(annotations)), containers);
@@ -57,23 +58,23 @@ export const withoutRestartMarkers = (template: Fields): Fields => {
 /**
  * Each Reloader variable keeps its index, because reordering `env` changes the pod template and would restart the pods.
  */
-const withReloaderVariables = (container: Fields, live: Fields | undefined): Fields => {
-  const env = [...listOf(container['env'])];
-  const names = new Set(env.map((variable) => fieldsOf(variable)['name']));
-  for (const [index, variable] of listOf(live?.['env']).entries())
-    if (isReloaderVariable(variable) && !names.has(fieldsOf(variable)['name'])) env.splice(index, 0, variable);
-  return env.length === listOf(container['env']).length ? container : { ...container, env };
+const withReloaderVariables = (container: UnknownRecord, live: UnknownRecord | undefined): UnknownRecord => {
+  const env = [...asArray(container['env'])];
+  const names = new Set(env.map((variable) => asRecord(variable)['name']));
+  for (const [index, variable] of asArray(live?.['env']).entries())
+    if (isReloaderVariable(variable) && !names.has(asRecord(variable)['name'])) env.splice(index, 0, variable);
+  return env.length === asArray(container['env']).length ? container : { ...container, env };
 };
 
 /** Copies the restart markers of the live pod template into `template`, unless `template` sets them itself. */
-export const withRestartMarkersOf = (template: Fields, live: Fields): Fields => {
+export const withLiveRestartMarkers = (template: UnknownRecord, live: UnknownRecord): UnknownRecord => {
   const markers = Object.entries(getTemplateAnnotations(live)).filter(([key]) => RESTART_ANNOTATIONS.has(key));
   const annotatedTemplate =
     markers.length === 0
       ? template
       : withTemplateAnnotations(template, { ...Object.fromEntries(markers), ...getTemplateAnnotations(template) });
-  if (!getTemplateContainers(live).some(({ env }) => listOf(env).some(isReloaderVariable))) return annotatedTemplate;
-  const findLiveContainer = (container: Fields): Fields | undefined =>
+  if (!getTemplateContainers(live).some(({ env }) => asArray(env).some(isReloaderVariable))) return annotatedTemplate;
+  const findLiveContainer = (container: UnknownRecord): UnknownRecord | undefined =>
     getTemplateContainers(live).find(({ name }) => name === container['name']);
   return withTemplateContainers(
     annotatedTemplate,

@@ -1,11 +1,11 @@
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { asKind } from './built-in.ts';
+import { asArray, asRecord, asString } from '../../util/shape.ts';
+import { asBuiltInKind } from './built-in.ts';
 import type { KubeObject } from './objects.ts';
 
 /** Reads a value as a map of strings, and drops entries of any other type. */
-export const texts = (value: unknown): Readonly<Record<string, string>> =>
+export const asStringMap = (value: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    Object.entries(fieldsOf(value)).filter((entry): entry is [string, string] => textOf(entry[1]) !== null),
+    Object.entries(asRecord(value)).filter((entry): entry is [string, string] => asString(entry[1]) !== null),
   );
 
 export interface LabelSelector {
@@ -17,13 +17,13 @@ export interface LabelSelector {
   }[];
 }
 
-export const selectorOf = (value: unknown): LabelSelector => ({
-  matchLabels: texts(fieldsOf(value)['matchLabels']),
-  matchExpressions: listOf(fieldsOf(value)['matchExpressions'])
-    .map(fieldsOf)
+export const parseKubeLabelSelector = (value: unknown): LabelSelector => ({
+  matchLabels: asStringMap(asRecord(value)['matchLabels']),
+  matchExpressions: asArray(asRecord(value)['matchExpressions'])
+    .map(asRecord)
     .map((expression) => ({
-      key: textOf(expression['key']) ?? '',
-      operator: textOf(expression['operator']) ?? '',
+      key: asString(expression['key']) ?? '',
+      operator: asString(expression['operator']) ?? '',
       values: Array.isArray(expression['values'])
         ? expression['values'].filter((item) => typeof item === 'string')
         : [],
@@ -53,19 +53,19 @@ const matchesLabelExpression = (expression: LabelSelector['matchExpressions'][nu
  * True if the labels satisfy every `matchLabels` entry and every expression, as in Kubernetes. An empty selector
  * matches everything.
  */
-export const matches = (selector: LabelSelector, labels: Labels): boolean =>
+export const matchesLabelSelector = (selector: LabelSelector, labels: Labels): boolean =>
   Object.entries(selector.matchLabels).every(([key, value]) => labels[key] === value) &&
   selector.matchExpressions.every((expression) => matchesLabelExpression(expression, labels));
 
 /** Returns null for a Service that selects no pods, because it has no selector or is of type ExternalName. */
-export const serviceSelector = (service: KubeObject): LabelSelector | null => {
-  const { spec } = asKind('Service', service);
-  const matchLabels = texts(spec?.selector);
+export const getServiceSelector = (service: KubeObject): LabelSelector | null => {
+  const { spec } = asBuiltInKind('Service', service);
+  const matchLabels = asStringMap(spec?.selector);
   if (spec?.type === 'ExternalName' || Object.keys(matchLabels).length === 0) return null;
   return { matchLabels, matchExpressions: [] };
 };
 
-export const selects = (service: KubeObject, labels: Labels): boolean => {
-  const selector = serviceSelector(service);
-  return selector !== null && matches(selector, labels);
+export const serviceSelectsLabels = (service: KubeObject, labels: Labels): boolean => {
+  const selector = getServiceSelector(service);
+  return selector !== null && matchesLabelSelector(selector, labels);
 };

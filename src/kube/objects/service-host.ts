@@ -13,14 +13,14 @@ const DNS_LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/i;
  * with any cluster domain. A bare name is resolved in `namespace`. Returns null if the host is not a Service's DNS
  * name.
  */
-export const serviceOfHost = (host: string, namespace: string): ServiceHost | null => {
+export const parseServiceHost = (host: string, namespace: string): ServiceHost | null => {
   const [name = '', hostNamespace = namespace, svc = 'svc', ...domain] = host.split('.');
   const isValidHost = host.length <= 253 && [name, hostNamespace, ...domain].every((part) => DNS_LABEL.test(part));
   return isValidHost && svc === 'svc' ? { name, namespace: hostNamespace } : null;
 };
 
 /** Builds the host name of another Service in the same namespace, keeping the form of `host`. */
-export const hostForService = (host: string, service: string): string =>
+export const replaceServiceInHost = (host: string, service: string): string =>
   [service, ...host.split('.').slice(1)].join('.');
 
 /**
@@ -38,7 +38,7 @@ const NON_BACKEND_FIELDS = [
 ];
 
 /** True if the object's spec contains the Service's name as a string value, or as the start of a DNS name or tag. */
-export const namesService = (object: KubeObject, { namespace, name }: ServiceHost): boolean => {
+export const specMentionsService = (object: KubeObject, { namespace, name }: ServiceHost): boolean => {
   const text = JSON.stringify(object['spec'] ?? {}, (key, value: unknown) =>
     NON_BACKEND_FIELDS.includes(key) ? null : value,
   );

@@ -1,4 +1,5 @@
-import { fitName } from './fencing-tokens.ts';
+import { truncateNameWithHash } from './fencing-tokens.ts';
 
 /** Builds the name of the ConfigMap and the Lease that hold a Deployment's rollout state and lock. */
-export const stateName = (deployment: string): string => fitName(`canary-rollout-${deployment}`, 253);
+export const buildStateObjectName = (deployment: string): string =>
+  truncateNameWithHash(`canary-rollout-${deployment}`, 253);

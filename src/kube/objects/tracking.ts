@@ -1,9 +1,9 @@
-import { MARK_PREFIX } from './fencing-tokens.ts';
-import { MANAGED_BY, MANAGER } from './managed.ts';
+import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from './managed.ts';
 import type { KubeObject } from './objects.ts';
 import type { Labels } from './selecting.ts';
 
-export const INSTANCE = 'app.kubernetes.io/instance';
+export const INSTANCE_LABEL = 'app.kubernetes.io/instance';
 
 /**
  * The label and annotation keys, or key prefixes, that delivery tools use to track the objects they own. They occur on
@@ -33,7 +33,7 @@ const TRACKING_KEY_PREFIXES = [
  * Service they would register the canary and remove stable (github.com/GoogleCloudPlatform/gke-autoneg-controller,
  * controllers/autoneg.go, `ReconcileStatus`).
  */
-export const AUTONEG = ['controller.autoneg.dev/', 'anthos.cft.dev/autoneg'] as const;
+export const AUTONEG_KEY_PREFIXES = ['controller.autoneg.dev/', 'anthos.cft.dev/autoneg'] as const;
 
 /** The prefixes of labels and annotations that apply only to the original object, and must not be copied. */
 const OBJECT_SPECIFIC_KEY_PREFIXES = [
@@ -48,7 +48,7 @@ const OBJECT_SPECIFIC_KEY_PREFIXES = [
   'coredns.io/hostname',
   // A GKE network endpoint group (NEG) belongs to one Service, and may have a fixed name.
   'cloud.google.com/neg',
-  ...AUTONEG,
+  ...AUTONEG_KEY_PREFIXES,
   // With this annotation on a copy, Emissary would load stable's Mappings twice.
   'getambassador.io/config',
   // Tailscale would create a separate device for each copied Service.
@@ -60,21 +60,21 @@ const OBJECT_SPECIFIC_KEY_PREFIXES = [
   'service.alpha.openshift.io/',
   // Keel would update the images of any copy that has its labels or annotations.
   'keel.sh/',
-  MARK_PREFIX,
+  ANNOTATION_PREFIX,
 ] as const;
 
 const startsWithAnyPrefix = (key: string, prefixes: readonly string[]): boolean =>
   prefixes.some((prefix) => key.startsWith(prefix));
 
 /** True for a label or annotation that is never copied to the canary's objects. */
-export const isOfOriginal = (key: string): boolean =>
+export const isKeyExcludedFromCopies = (key: string): boolean =>
   startsWithAnyPrefix(key, [...TRACKING_KEY_PREFIXES, ...OBJECT_SPECIFIC_KEY_PREFIXES]);
 
 const omitMatchingKeys = (entries: Labels, shouldOmit: (key: string) => boolean): Labels =>
   Object.fromEntries(Object.entries(entries).filter(([key]) => !shouldOmit(key)));
 
 /** Removes the labels or annotations that belong to a delivery tool or apply only to the original object. */
-export const untracked = (entries: Labels): Labels => omitMatchingKeys(entries, isOfOriginal);
+export const withoutTrackingMetadata = (entries: Labels): Labels => omitMatchingKeys(entries, isKeyExcludedFromCopies);
 
 /**
  * With label tracking, Argo CD prunes every object that has its `app.kubernetes.io/instance` label and is not in Git. A
@@ -96,12 +96,12 @@ const mayArgoTrackByInstanceLabel = (object: KubeObject): boolean => {
  * A copied object gets stable's labels, so that label selectors such as a ServiceMonitor's match it too. Ownership
  * labels are left out.
  */
-export const copiedLabels = (object: KubeObject): Labels => ({
+export const buildLabelsForCopy = (object: KubeObject): Labels => ({
   ...omitMatchingKeys(
-    untracked(object.metadata.labels ?? {}),
-    (key) => key === MANAGED_BY || (key === INSTANCE && mayArgoTrackByInstanceLabel(object)),
+    withoutTrackingMetadata(object.metadata.labels ?? {}),
+    (key) => key === MANAGED_BY_LABEL || (key === INSTANCE_LABEL && mayArgoTrackByInstanceLabel(object)),
   ),
-  [MANAGED_BY]: MANAGER,
+  [MANAGED_BY_LABEL]: MANAGED_BY_VALUE,
 });
 
 /**
@@ -110,13 +110,13 @@ export const copiedLabels = (object: KubeObject): Labels => ({
  */
 const isStatusAnnotation = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 
-export const copiedAnnotations = (object: KubeObject): Labels =>
-  omitMatchingKeys(untracked(object.metadata.annotations ?? {}), isStatusAnnotation);
+export const buildAnnotationsForCopy = (object: KubeObject): Labels =>
+  omitMatchingKeys(withoutTrackingMetadata(object.metadata.annotations ?? {}), isStatusAnnotation);
 
 /**
  * Keeps only the scrape annotations, for a Service copy that exists only to be scraped. Other annotations could give it
  * a DNS name, a load balancer or a catalog entry. `prometheus.io/probe` is dropped because the probe would fail while
  * the Service has no pods.
  */
-export const ofScraping = (annotations: Labels): Labels =>
+export const keepScrapeAnnotations = (annotations: Labels): Labels =>
   omitMatchingKeys(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');

@@ -16,5 +16,5 @@ const IMAGE_MISTAKE_HINTS: readonly (readonly [found: RegExp, hint: string])[] =
  * Explains why an image reference is probably a mistake, as a clause that follows the image's name. Returns null if it
  * looks normal. This is a heuristic, so a flagged image may still exist.
  */
-export const unlikelyImage = (image: string): string | null =>
+export const describeLikelyImageMistake = (image: string): string | null =>
   IMAGE_MISTAKE_HINTS.find(([pattern]) => pattern.test(image))?.[1] ?? null;

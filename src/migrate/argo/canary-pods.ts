@@ -1,9 +1,25 @@
 // Converts the Argo Rollouts settings for the number of canary pods, and for how long a failed canary is kept. Source:
 // argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
-import { formatDuration } from '../../config/text/durations.ts';
-import { MINUTE } from '../course.ts';
-import { at, durationAt, type Field, isGiven, itemsOf, keyOf, numberAt, specOf } from '../read/field.ts';
-import { becomes, carried, changed, fatesIn, lost, type Row } from '../row.ts';
+import { formatDurationInput } from '../../config/text/durations.ts';
+import { ONE_MINUTE_MS } from '../course.ts';
+import {
+  getFieldKey,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  listFieldItems,
+  readFieldDuration,
+  readFieldNumber,
+  type SourceField,
+} from '../read/field.ts';
+import {
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildUnsupportedRow,
+  type ConversionRow,
+  mapFieldToConfig,
+} from '../row.ts';
 
 const SCALED_BY_WEIGHT_NOTE = 'The canary is scaled to match its weight.';
 
@@ -11,80 +27,90 @@ const SCALED_BY_WEIGHT_NOTE = 'The canary is scaled to match its weight.';
  * Returns the pod count of a `setCanaryScale` step. Returns null if the count follows the traffic weight, or is a
  * percentage of a `replicas` that the Rollout does not set.
  */
-const computeCanaryScaleReplicas = (scale: Field): number | null => {
-  const weightedReplicas = ((numberAt(scale, 'weight') ?? 0) * (numberAt(specOf(scale.source), 'replicas') ?? 0)) / 100;
-  return (numberAt(scale, 'replicas') ?? Math.ceil(weightedReplicas)) || null;
+const computeCanaryScaleReplicas = (scale: SourceField): number | null => {
+  const weightedReplicas =
+    ((readFieldNumber(scale, 'weight') ?? 0) * (readFieldNumber(getSpecField(scale.source), 'replicas') ?? 0)) / 100;
+  return (readFieldNumber(scale, 'replicas') ?? Math.ceil(weightedReplicas)) || null;
 };
 
 /** Argo Rollouts can change the canary's size in every step, but this action has only one fixed size or one minimum. */
-const convertCanaryScaleSettings = (canary: Field): readonly Row[] => {
-  const steps = itemsOf(at(canary, 'steps'));
-  const scales = steps.map((step) => at(step, 'setCanaryScale')).filter(isGiven);
-  const minPods = at(canary, 'minPodsPerReplicaSet');
+const convertCanaryScaleSettings = (canary: SourceField): readonly ConversionRow[] => {
+  const steps = listFieldItems(getSubfield(canary, 'steps'));
+  const scales = steps.map((step) => getSubfield(step, 'setCanaryScale')).filter(isFieldSet);
+  const minPods = getSubfield(canary, 'minPodsPerReplicaSet');
   const counts = scales.flatMap((scale) => computeCanaryScaleReplicas(scale) ?? []);
   const earlierSteps = steps.slice(
     0,
-    steps.findIndex((step) => isGiven(at(step, 'setCanaryScale'))),
+    steps.findIndex((step) => isFieldSet(getSubfield(step, 'setCanaryScale'))),
   );
   const hasEarlierHold = earlierSteps.some((step) =>
-    ['pause', 'analysis', 'experiment'].some((key) => isGiven(at(step, key))),
+    ['pause', 'analysis', 'experiment'].some((key) => isFieldSet(getSubfield(step, key))),
   );
   const isFixed = new Set(counts).size === 1 && counts.length === scales.length && !hasEarlierHold;
   const replicas = isFixed
     ? (counts[0] ?? 0)
-    : Math.max(counts.length === 0 ? 0 : Math.min(...counts), numberAt(minPods) ?? 0);
+    : Math.max(counts.length === 0 ? 0 : Math.min(...counts), readFieldNumber(minPods) ?? 0);
   const key = isFixed ? 'canary-replicas' : 'min-canary-replicas';
   const config = replicas > 0 ? { [key]: replicas } : {};
-  const convertScaleStep = (scale: Field): Row => {
+  const convertScaleStep = (scale: SourceField): ConversionRow => {
     if (computeCanaryScaleReplicas(scale) === null)
-      return (isGiven(at(scale, 'matchTrafficWeight')) ? carried : lost)(scale, SCALED_BY_WEIGHT_NOTE);
-    return isFixed && isGiven(at(scale, 'replicas'))
-      ? becomes(scale, config)
-      : changed(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
+      return (isFieldSet(getSubfield(scale, 'matchTrafficWeight')) ? buildConvertedRow : buildUnsupportedRow)(
+        scale,
+        SCALED_BY_WEIGHT_NOTE,
+      );
+    return isFixed && isFieldSet(getSubfield(scale, 'replicas'))
+      ? mapFieldToConfig(scale, config)
+      : buildChangedRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
   };
   return [
     ...scales.map(convertScaleStep),
-    ...(numberAt(minPods) === null ? [] : [carried(minPods, `\`${key}\``, config)]),
+    ...(readFieldNumber(minPods) === null ? [] : [buildConvertedRow(minPods, `\`${key}\``, config)]),
   ];
 };
 
 /** A shorter `abortScaleDownDelaySeconds` only gives proxies time to update, which `drain` already does. */
-const MIN_HOLD_MS = 5 * MINUTE;
-const MAX_HOLD_MS = 24 * 60 * MINUTE;
+const MIN_HOLD_MS = 5 * ONE_MINUTE_MS;
+const MAX_HOLD_MS = 24 * 60 * ONE_MINUTE_MS;
 
 /** In Argo Rollouts, a delay of 0 keeps the canary pods forever. It is converted to the maximum hold. */
-const convertAbortScaleDownDelay = (delay: Field): readonly Row[] => {
-  const delayMs = durationAt(delay);
+const convertAbortScaleDownDelay = (delay: SourceField): readonly ConversionRow[] => {
+  const delayMs = readFieldDuration(delay);
   if (delayMs === null) return [];
   if (delayMs > 0 && delayMs < MIN_HOLD_MS)
     return [
-      changed(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
+      buildChangedRow(
+        delay,
+        'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.',
+      ),
     ];
-  const hold = formatDuration(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
+  const hold = formatDurationInput(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
   const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
-  return [changed(delay, text, { 'on-failure': 'hold', hold })];
+  return [buildChangedRow(delay, text, { 'on-failure': 'hold', hold })];
 };
 
-const convertPreviewReplicaCount = (count: Field): readonly Row[] => {
-  const replicas = numberAt(count);
+const convertPreviewReplicaCount = (count: SourceField): readonly ConversionRow[] => {
+  const replicas = readFieldNumber(count);
   if (replicas === null) return [];
   return [
     replicas > 0
-      ? becomes(count, { 'canary-replicas': replicas })
-      : lost(count, 'At least one pod runs before the switch.'),
+      ? mapFieldToConfig(count, { 'canary-replicas': replicas })
+      : buildUnsupportedRow(count, 'At least one pod runs before the switch.'),
   ];
 };
 
-export const canaryPodRows = (strategy: Field): readonly Row[] => {
-  const holdRows = convertAbortScaleDownDelay(at(strategy, 'abortScaleDownDelaySeconds'));
-  if (keyOf(strategy) === 'blueGreen')
-    return [...convertPreviewReplicaCount(at(strategy, 'previewReplicaCount')), ...holdRows];
-  if (isGiven(at(strategy, 'trafficRouting'))) return [...convertCanaryScaleSettings(strategy), ...holdRows];
+export const convertArgoCanaryPodSettings = (strategy: SourceField): readonly ConversionRow[] => {
+  const holdRows = convertAbortScaleDownDelay(getSubfield(strategy, 'abortScaleDownDelaySeconds'));
+  if (getFieldKey(strategy) === 'blueGreen')
+    return [...convertPreviewReplicaCount(getSubfield(strategy, 'previewReplicaCount')), ...holdRows];
+  if (isFieldSet(getSubfield(strategy, 'trafficRouting')))
+    return [...convertCanaryScaleSettings(strategy), ...holdRows];
   const unusedNote = 'Argo Rollouts also needs `trafficRouting` for this.';
   return [
-    ...itemsOf(at(strategy, 'steps')).flatMap((step) =>
-      fatesIn(step, [['setCanaryScale', lost, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`]]),
+    ...listFieldItems(getSubfield(strategy, 'steps')).flatMap((step) =>
+      applyFieldMappings(step, [['setCanaryScale', buildUnsupportedRow, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`]]),
     ),
-    ...fatesIn(strategy, [['minPodsPerReplicaSet abortScaleDownDelaySeconds', carried, `Not needed. ${unusedNote}`]]),
+    ...applyFieldMappings(strategy, [
+      ['minPodsPerReplicaSet abortScaleDownDelaySeconds', buildConvertedRow, `Not needed. ${unusedNote}`],
+    ]),
   ];
 };

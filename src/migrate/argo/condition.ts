@@ -1,5 +1,5 @@
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { Limits } from '../metrics/prometheus.ts';
+import type { ThresholdRange } from '../metrics/prometheus.ts';
 
 // Parses the `successCondition` and `failureCondition` of Argo Rollouts metrics. Source: argo-rollouts 9f8d111,
 // utils/evaluate/evaluate.go.
@@ -31,8 +31,8 @@ const normalizeCondition = (condition: string): string =>
     .replace(/^(?:all|any)\(result,\{?#([^#{}]+)\}?\)$/, 'result$1')
     .replace(/(?<![\w!])\(([^()|&]*)\)/g, '$1');
 
-export interface Condition {
-  readonly limits: Limits;
+export interface MetricCondition {
+  readonly limits: ThresholdRange;
   /** The path of the field under `result` that the condition compares, such as `.data.rate`. */
   readonly path: string;
   /** True if the condition handles missing data explicitly. */
@@ -51,7 +51,7 @@ const computeThresholdEpsilon = (threshold: number): number =>
  * `min` and `max` are inclusive, so the threshold of a strict comparison such as `< 0.5` is shifted slightly to exclude
  * that value.
  */
-const convertComparisonToLimits = (operator: string, threshold: number): Limits | null => {
+const convertComparisonToLimits = (operator: string, threshold: number): ThresholdRange | null => {
   const adjustThreshold = (direction: number): number =>
     operator.length === 1
       ? Number((threshold + direction * computeThresholdEpsilon(threshold)).toPrecision(15))
@@ -65,13 +65,13 @@ const convertComparisonToLimits = (operator: string, threshold: number): Limits 
  * A failure condition inverts the quantifier, because failing if any series is bad equals succeeding if all series are
  * good.
  */
-const parseSeriesQuantifier = (condition: string, isFailureCondition: boolean): Pick<Condition, 'series'> => {
+const parseSeriesQuantifier = (condition: string, isFailureCondition: boolean): Pick<MetricCondition, 'series'> => {
   const [, quantifier] = /^\s*(all|any)\s*\(/.exec(condition) ?? [];
   return quantifier === undefined ? {} : { series: (quantifier === 'all') === isFailureCondition ? 'any' : 'all' };
 };
 
 /** Parses a success or failure condition into the range in which a measurement succeeds. */
-export const readCondition = (condition: string, isFailureCondition: boolean): Result<Condition, string> => {
+export const parseArgoCondition = (condition: string, isFailureCondition: boolean): Result<MetricCondition, string> => {
   const text = normalizeCondition(condition);
   const terms = text.split(/\|\||&&/);
   const comparisons = terms

@@ -1,95 +1,109 @@
 import { isCredentialName } from '../../config/text/credentials.ts';
-import { formatDuration } from '../../config/text/durations.ts';
-import { canonical } from '../../util/shape.ts';
+import { formatDurationInput } from '../../config/text/durations.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { MINUTE } from '../course.ts';
-import { CANARY_HASH, type Names, STABLE_HASH } from '../metrics/arms.ts';
+import { ONE_MINUTE_MS } from '../course.ts';
+import { CANARY_HASH_PLACEHOLDER, type CanaryIdentifiers, STABLE_HASH_PLACEHOLDER } from '../metrics/arms.ts';
 import {
-  type AnalysisInput,
-  accepted,
-  addressRow,
-  dryKeys,
-  headersRow,
-  type Limited,
-  leftOut,
-  prometheusMetric,
-  reachable,
-  type Translated,
-  UNVERIFIED,
+  buildDryRunConfig,
+  buildPrometheusHeadersRow,
+  buildSkippedMetricRow,
+  convertPrometheusAddress,
+  convertPrometheusMetric,
+  type MetricConversion,
+  type MetricConversionContext,
+  type ThresholdMetric,
+  TLS_VERIFICATION_NOTE,
+  toRunnerReachableUrl,
+  validateConvertedMetric,
   withFallbackPreset,
 } from '../metrics/prometheus.ts';
-import { filled } from '../metrics/variables.ts';
-import { vendorMetric, whyNotOf } from '../metrics/vendors.ts';
+import { substituteTemplateVariables } from '../metrics/variables.ts';
+import { convertVendorMetric, explainUnsupportedProvider } from '../metrics/vendors.ts';
 import {
-  at,
-  durationIn,
-  type Field,
-  isGiven,
-  isOn,
-  itemsOf,
-  keyOf,
-  numberAt,
-  numberIn,
-  partsOf,
-  type Source,
-  specOf,
-  textAt,
-  wholeOf,
+  getFieldKey,
+  getRootField,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  isFieldTrue,
+  listChildFields,
+  listFieldItems,
+  parseDurationOrSeconds,
+  parseFiniteNumber,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
 } from '../read/field.ts';
-import { ANALYSIS_TEMPLATE, CLUSTER_TEMPLATE, named } from '../read/sources.ts';
-import { notRead, type World } from '../release.ts';
-import { byHand, carried, changed, type Fates, fatesIn, type Keys, lost, type Row, remark } from '../row.ts';
-import { type Condition, readCondition } from './condition.ts';
+import { ANALYSIS_TEMPLATE_KIND, CLUSTER_ANALYSIS_TEMPLATE_KIND, findReferencedSource } from '../read/sources.ts';
+import { buildMissingReferenceRow, type MigrationContext } from '../release.ts';
+import {
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConfigValues,
+  type ConversionRow,
+  type FieldMappings,
+  markRowAsRemark,
+} from '../row.ts';
+import { type MetricCondition, parseArgoCondition } from './condition.ts';
 
 /** A metric of an AnalysisTemplate, as one analysis of a Rollout runs it. */
 interface ArgoMetric {
-  readonly metric: Field;
+  readonly metric: SourceField;
   /** True if a `dryRun` entry matches the metric, so that it is only reported and never fails the analysis. */
   readonly isDry: boolean;
   /** The Rollout's analysis that runs this metric. */
-  readonly analysis: Field;
+  readonly analysis: SourceField;
   /** Returns a field's text with the analysis arguments substituted. */
-  readonly fill: (field: Field) => Result<string, string>;
+  readonly fill: (field: SourceField) => Result<string, string>;
 }
 
-const ANALYSIS_FIELD_MAPPINGS: Fates = [
-  ['args', carried, 'Substituted into the metrics.'],
-  ['dryRun', carried, '`dry-run`'],
-  ['startingStep', changed, 'Metrics are analysed from the first step.'],
-  ['measurementRetention analysisRunMetadata', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
+const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
+  ['args', buildConvertedRow, 'Substituted into the metrics.'],
+  ['dryRun', buildConvertedRow, '`dry-run`'],
+  ['startingStep', buildChangedRow, 'Metrics are analysed from the first step.'],
+  [
+    'measurementRetention analysisRunMetadata',
+    buildUnsupportedRow,
+    'There is no AnalysisRun. Measurements appear in the report.',
+  ],
 ];
 
 /**
  * Resolves an argument's `fieldRef` path in the Rollout, such as `metadata.labels['app']` or
  * `spec.template.spec.containers[0].name`.
  */
-const resolveRolloutFieldRef = (rollout: Source, path: string): string | null => {
+const resolveRolloutFieldRef = (rollout: SourceObject, path: string): string | null => {
   if (path === 'metadata.namespace') return '{{namespace}}';
-  if (path === 'status.currentPodHash') return CANARY_HASH;
+  if (path === 'status.currentPodHash') return CANARY_HASH_PLACEHOLDER;
   // Other status fields are specific to one release, and a pod's `env` may hold secrets, so neither is resolved.
   if (/^status\.|\benv\b/.test(path)) return null;
   const keys = [...path.matchAll(/\[['"]([^'"]+)['"]\]|([^.[\]]+)/g)].map(
-    ([, quotedKey, key = '']) => quotedKey ?? numberIn(key) ?? key,
+    ([, quotedKey, key = '']) => quotedKey ?? parseFiniteNumber(key) ?? key,
   );
-  return textAt(wholeOf(rollout), ...keys) || null;
+  return readFieldText(getRootField(rollout), ...keys) || null;
 };
 
-const resolveAnalysisArgument = (argument: Field, rollout: Source): string | null => {
-  const hash = textAt(argument, 'valueFrom', 'podTemplateHashValue');
-  if (hash !== '') return hash === 'Latest' ? CANARY_HASH : STABLE_HASH;
-  if (!isGiven(at(argument, 'value')))
-    return resolveRolloutFieldRef(rollout, textAt(argument, 'valueFrom', 'fieldRef', 'fieldPath'));
-  return isCredentialName(textAt(argument, 'name')) ? null : textAt(argument, 'value');
+const resolveAnalysisArgument = (argument: SourceField, rollout: SourceObject): string | null => {
+  const hash = readFieldText(argument, 'valueFrom', 'podTemplateHashValue');
+  if (hash !== '') return hash === 'Latest' ? CANARY_HASH_PLACEHOLDER : STABLE_HASH_PLACEHOLDER;
+  if (!isFieldSet(getSubfield(argument, 'value')))
+    return resolveRolloutFieldRef(rollout, readFieldText(argument, 'valueFrom', 'fieldRef', 'fieldPath'));
+  return isCredentialName(readFieldText(argument, 'name')) ? null : readFieldText(argument, 'value');
 };
 
 /** An argument that the Rollout sets overrides the AnalysisTemplate's argument of the same name. */
-const createArgumentSubstituter = (holders: readonly Field[], rollout: Source): ArgoMetric['fill'] => {
+const createArgumentSubstituter = (holders: readonly SourceField[], rollout: SourceObject): ArgoMetric['fill'] => {
   const args = holders
-    .flatMap((holder) => itemsOf(at(holder, 'args')))
-    .filter((arg) => isGiven(at(arg, 'value')) || isGiven(at(arg, 'valueFrom')));
+    .flatMap((holder) => listFieldItems(getSubfield(holder, 'args')))
+    .filter((arg) => isFieldSet(getSubfield(arg, 'value')) || isFieldSet(getSubfield(arg, 'valueFrom')));
   return (field) =>
-    filled(textAt(field), (name) => {
-      const argument = args.find((arg) => `args.${textAt(arg, 'name')}` === name);
+    substituteTemplateVariables(readFieldText(field), (name) => {
+      const argument = args.find((arg) => `args.${readFieldText(arg, 'name')}` === name);
       return argument === undefined ? null : resolveAnalysisArgument(argument, rollout);
     });
 };
@@ -116,29 +130,37 @@ const matchesMetricNamePattern = (pattern: string, name: string): boolean =>
 
 /** Collects the metrics of all AnalysisTemplates that an analysis refers to, including nested templates. */
 const collectAnalysisMetrics = (
-  analysis: Field,
-  { sources }: World,
-): { readonly metrics: readonly ArgoMetric[]; readonly rows: readonly Row[] } => {
+  analysis: SourceField,
+  { sources }: MigrationContext,
+): { readonly metrics: readonly ArgoMetric[]; readonly rows: readonly ConversionRow[] } => {
   const holders = [analysis];
-  const rows: Row[] = [];
+  const rows: ConversionRow[] = [];
   for (const holder of holders) {
     // Older versions of Argo Rollouts have a single `templateName` directly in the analysis.
-    for (const reference of isGiven(at(holder, 'templateName')) ? [holder] : itemsOf(at(holder, 'templates'))) {
+    for (const reference of isFieldSet(getSubfield(holder, 'templateName'))
+      ? [holder]
+      : listFieldItems(getSubfield(holder, 'templates'))) {
       const [kind, name] = [
-        isOn(reference, 'clusterScope') ? CLUSTER_TEMPLATE : ANALYSIS_TEMPLATE,
-        textAt(reference, 'templateName'),
+        isFieldTrue(reference, 'clusterScope') ? CLUSTER_ANALYSIS_TEMPLATE_KIND : ANALYSIS_TEMPLATE_KIND,
+        readFieldText(reference, 'templateName'),
       ];
-      const template = named(sources, analysis.source, kind, name, kind === CLUSTER_TEMPLATE ? null : undefined);
-      if (template === null) rows.push(notRead(reference, kind.kind, name));
-      else rows.push(...fatesIn(reference, [['templateName clusterScope', carried, '`metrics`']]));
-      if (template !== null && !holders.some(({ source }) => source === template)) holders.push(specOf(template));
+      const template = findReferencedSource(
+        sources,
+        analysis.source,
+        kind,
+        name,
+        kind === CLUSTER_ANALYSIS_TEMPLATE_KIND ? null : undefined,
+      );
+      if (template === null) rows.push(buildMissingReferenceRow(reference, kind.kind, name));
+      else rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedRow, '`metrics`']]));
+      if (template !== null && !holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
     }
   }
   const fill = createArgumentSubstituter(holders, analysis.source);
-  const dryRunEntries = holders.flatMap((holder) => itemsOf(at(holder, 'dryRun')));
-  const metrics = holders.slice(1).flatMap((holder) => itemsOf(at(holder, 'metrics')));
-  const matchesMetric = (dryRunEntry: Field, metric: Field): boolean =>
-    matchesMetricNamePattern(textAt(dryRunEntry, 'metricName'), textAt(metric, 'name'));
+  const dryRunEntries = holders.flatMap((holder) => listFieldItems(getSubfield(holder, 'dryRun')));
+  const metrics = holders.slice(1).flatMap((holder) => listFieldItems(getSubfield(holder, 'metrics')));
+  const matchesMetric = (dryRunEntry: SourceField, metric: SourceField): boolean =>
+    matchesMetricNamePattern(readFieldText(dryRunEntry, 'metricName'), readFieldText(metric, 'name'));
   const unmatchedEntries = dryRunEntries.filter(
     (dryRunEntry) => !metrics.some((metric) => matchesMetric(dryRunEntry, metric)),
   );
@@ -151,11 +173,11 @@ const collectAnalysisMetrics = (
     })),
     rows: [
       ...rows,
-      ...holders.flatMap((holder) => fatesIn(holder, ANALYSIS_FIELD_MAPPINGS)),
+      ...holders.flatMap((holder) => applyFieldMappings(holder, ANALYSIS_FIELD_MAPPINGS)),
       ...unmatchedEntries.map((dryRunEntry) =>
-        byHand(
+        buildManualStepRow(
           dryRunEntry,
-          `${isSimpleRegex(textAt(dryRunEntry, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`,
+          `${isSimpleRegex(readFieldText(dryRunEntry, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`,
         ),
       ),
     ],
@@ -167,27 +189,27 @@ const collectAnalysisMetrics = (
  * an unknown argument.
  */
 const readMetricSetting = ({ metric, fill }: ArgoMetric, ...path: readonly string[]): string => {
-  const text = fill(at(metric, ...path));
+  const text = fill(getSubfield(metric, ...path));
   return text.ok ? text.value : '';
 };
 
 /** An analysis blocks its step until the last measurement of its slowest metric. */
-export const lengthOf = (analysis: Field, context: World): Ms =>
+export const computeAnalysisDuration = (analysis: SourceField, context: MigrationContext): Ms =>
   Math.max(
     0,
     ...collectAnalysisMetrics(analysis, context).metrics.map((argoMetric) => {
-      const intervalCount = Math.max(0, (numberIn(readMetricSetting(argoMetric, 'count')) ?? 1) - 1);
+      const intervalCount = Math.max(0, (parseFiniteNumber(readMetricSetting(argoMetric, 'count')) ?? 1) - 1);
       return (
-        (durationIn(readMetricSetting(argoMetric, 'initialDelay')) ?? 0) +
-        intervalCount * (durationIn(readMetricSetting(argoMetric, 'interval')) ?? 0)
+        (parseDurationOrSeconds(readMetricSetting(argoMetric, 'initialDelay')) ?? 0) +
+        intervalCount * (parseDurationOrSeconds(readMetricSetting(argoMetric, 'interval')) ?? 0)
       );
     }),
   );
 
-const WEB_FIELD_MAPPINGS: Fates = [
-  ['method jsonPath', carried, '`query`'],
-  ['timeoutSeconds', lost, 'The request timeout is not configurable.'],
-  ['insecure', lost, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
+const WEB_FIELD_MAPPINGS: FieldMappings = [
+  ['method jsonPath', buildConvertedRow, '`query`'],
+  ['timeoutSeconds', buildUnsupportedRow, 'The request timeout is not configurable.'],
+  ['insecure', buildUnsupportedRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 
 const SERVICE_URL_PATTERN =
@@ -197,13 +219,14 @@ const SERVICE_URL_PATTERN =
  */
 const EQUALITY_CONDITION_PATTERN = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
 
-const hasNonEmptyValue = (field: Field): boolean => textAt(field) !== '' || partsOf(field).some(hasNonEmptyValue);
+const hasNonEmptyValue = (field: SourceField): boolean =>
+  readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
 
 /**
  * Returns null unless the value of every URL parameter is one of the Service names, because any other parameter may be
  * an API key.
  */
-const convertWebMetricUrl = (sourceUrl: string, { services, byPods }: Names): string | null => {
+const convertWebMetricUrl = (sourceUrl: string, { services, byPods }: CanaryIdentifiers): string | null => {
   const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
   if (services.includes(service)) return `service://{{namespace}}/{{service}}:${port}${path}`;
   const [base = '', ...search] = sourceUrl.split(/[?&]/);
@@ -211,7 +234,7 @@ const convertWebMetricUrl = (sourceUrl: string, { services, byPods }: Names): st
     const [, key, value = ''] = /^([\w-]+)=(.*)$/.exec(parameter) ?? [];
     return services.includes(value) ? `${key}={{${byPods ? 'deployment' : 'service'}}}` : null;
   });
-  const address = base.includes('HASH_OF') ? null : reachable(base);
+  const address = base.includes('HASH_OF') ? null : toRunnerReachableUrl(base);
   return address === null || parameters.includes(null)
     ? null
     : [address, parameters.join('&')].filter(Boolean).join('?');
@@ -219,8 +242,8 @@ const convertWebMetricUrl = (sourceUrl: string, { services, byPods }: Names): st
 
 const convertWebMetricThresholds = (
   argoMetric: ArgoMetric,
-  condition: Result<Condition, string>,
-): Result<Keys, string> => {
+  condition: Result<MetricCondition, string>,
+): Result<ConfigValues, string> => {
   const root = `$${readMetricSetting(argoMetric, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
   if (condition.ok) return ok({ query: `${root}${condition.value.path}`, ...condition.value.limits });
   const [, path, expectedText] =
@@ -236,24 +259,26 @@ const convertWebMetricThresholds = (
  */
 const convertArgoWebMetric = (
   argoMetric: ArgoMetric,
-  condition: Result<Condition, string>,
-  timingConfig: Keys,
-  conversionContext: AnalysisInput,
-): Translated => {
+  condition: Result<MetricCondition, string>,
+  timingConfig: ConfigValues,
+  conversionContext: MetricConversionContext,
+): MetricConversion => {
   const { metric } = argoMetric;
-  const web = at(metric, 'provider', 'web');
-  if (!['', 'GET'].includes(textAt(web, 'method'))) return problem('`url` metrics only support GET');
-  if (['headers', 'authentication'].some((key) => hasNonEmptyValue(at(web, key))))
+  const web = getSubfield(metric, 'provider', 'web');
+  if (!['', 'GET'].includes(readFieldText(web, 'method'))) return problem('`url` metrics only support GET');
+  if (['headers', 'authentication'].some((key) => hasNonEmptyValue(getSubfield(web, key))))
     return problem(
       'its credentials are not printed. Add it as a `url` metric, with the inputs `web` and `web-headers`',
     );
   const sourceUrl = readMetricSetting(argoMetric, 'provider', 'web', 'url');
   const [, service = '', , path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
-  const conditions = fatesIn(metric, [['successCondition failureCondition', carried, 'The threshold.']]);
+  const conditions = applyFieldMappings(metric, [
+    ['successCondition failureCondition', buildConvertedRow, 'The threshold.'],
+  ]);
   if (conditions.length === 0 && !argoMetric.isDry && conversionContext.names.services.includes(service)) {
     const text =
       'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
-    return ok([changed(metric, text, { checks: [{ path }] })]);
+    return ok([buildChangedRow(metric, text, { checks: [{ path }] })]);
   }
   if (conditions.length === 0)
     return problem("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
@@ -264,32 +289,44 @@ const convertArgoWebMetric = (
   if (url === null)
     return problem('its URL may contain a key or be unreachable from a runner. Add it as a `url` metric');
   if (!thresholds.ok) return thresholds;
-  const metrics = [{ name: textAt(metric, 'name'), url, ...thresholds.value, ...timingConfig, ...dryKeys(argoMetric) }];
+  const metrics = [
+    {
+      name: readFieldText(metric, 'name'),
+      url,
+      ...thresholds.value,
+      ...timingConfig,
+      ...buildDryRunConfig(argoMetric),
+    },
+  ];
   const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
-  return accepted(
-    [changed(at(web, 'url'), text, { metrics }), ...conditions, ...fatesIn(web, WEB_FIELD_MAPPINGS)],
+  return validateConvertedMetric(
+    [
+      buildChangedRow(getSubfield(web, 'url'), text, { metrics }),
+      ...conditions,
+      ...applyFieldMappings(web, WEB_FIELD_MAPPINGS),
+    ],
     conversionContext,
   );
 };
 
 // The metric fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
-const METRIC_FIELD_MAPPINGS: Fates = [
-  ['name', carried, '`metrics`'],
-  ['interval', carried, '`every` for a `query`. Counters are read continuously.'],
-  ['count', changed, 'The metric is measured for the whole rollout, not a fixed number of times.'],
+const METRIC_FIELD_MAPPINGS: FieldMappings = [
+  ['name', buildConvertedRow, '`metrics`'],
+  ['interval', buildConvertedRow, '`every` for a `query`. Counters are read continuously.'],
+  ['count', buildChangedRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
   [
     'initialDelay',
-    changed,
+    buildChangedRow,
     "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
   ],
   [
     'consecutiveErrorLimit',
-    changed,
+    buildChangedRow,
     'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
   ],
   [
     'inconclusiveLimit consecutiveSuccessLimit',
-    lost,
+    buildUnsupportedRow,
     'A measurement either passes or fails, and a step ends after its interval.',
   ],
 ];
@@ -298,15 +335,15 @@ const METRIC_FIELD_MAPPINGS: Fates = [
  * If both conditions are set, `successCondition` takes precedence, because Argo Rollouts continues automatically only
  * after a success.
  */
-const getPrimaryConditionField = (metric: Field): Field =>
-  at(metric, textAt(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
+const getPrimaryConditionField = (metric: SourceField): SourceField =>
+  getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
 
-const mergeMetricConditions = ({ metric, fill }: ArgoMetric): Result<Condition, string> => {
+const mergeMetricConditions = ({ metric, fill }: ArgoMetric): Result<MetricCondition, string> => {
   const conditions = ['successCondition', 'failureCondition']
-    .filter((key) => textAt(metric, key) !== '')
+    .filter((key) => readFieldText(metric, key) !== '')
     .map((key) => {
-      const text = fill(at(metric, key));
-      return text.ok ? readCondition(text.value, key === 'failureCondition') : text;
+      const text = fill(getSubfield(metric, key));
+      return text.ok ? parseArgoCondition(text.value, key === 'failureCondition') : text;
     });
   const [first = problem('it has no condition, so its value never failed an analysis'), second = first] = conditions;
   if (!first.ok) return first;
@@ -321,16 +358,16 @@ const mergeMetricConditions = ({ metric, fill }: ArgoMetric): Result<Condition, 
   return ok({ ...first.value, limits });
 };
 
-const buildMetricConditionRows = (metric: Field, { isGuarded }: Condition): readonly Row[] => {
+const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCondition): readonly ConversionRow[] => {
   const field = getPrimaryConditionField(metric);
   const bothConditionsNote =
     'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
   return [
     isGuarded
-      ? changed(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.')
-      : carried(field, 'The threshold.'),
-    ...(keyOf(field) === 'successCondition'
-      ? fatesIn(metric, [['failureCondition', changed, bothConditionsNote]])
+      ? buildChangedRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.')
+      : buildConvertedRow(field, 'The threshold.'),
+    ...(getFieldKey(field) === 'successCondition'
+      ? applyFieldMappings(metric, [['failureCondition', buildChangedRow, bothConditionsNote]])
       : []),
   ];
 };
@@ -339,84 +376,94 @@ const buildMetricConditionRows = (metric: Field, { isGuarded }: Condition): read
  * The Argo Rollouts controller writes an empty `sigv4: {}` even if it is not configured, so an empty object counts as
  * unset.
  */
-const hasChildFields = (field: Field): boolean => partsOf(field).length > 0;
+const hasChildFields = (field: SourceField): boolean => listChildFields(field).length > 0;
 
-const convertArgoPrometheusProvider = (provider: Field, argoMetric: ArgoMetric): readonly Row[] => {
-  const authentication = at(provider, 'authentication');
+const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMetric): readonly ConversionRow[] => {
+  const authentication = getSubfield(provider, 'authentication');
   return [
-    addressRow(at(provider, 'address'), readMetricSetting(argoMetric, 'provider', 'prometheus', 'address')),
-    ...[at(provider, 'headers'), at(authentication, 'basicAuth')].filter(hasChildFields).map(headersRow),
-    ...[at(authentication, 'oauth2')]
+    convertPrometheusAddress(
+      getSubfield(provider, 'address'),
+      readMetricSetting(argoMetric, 'provider', 'prometheus', 'address'),
+    ),
+    ...[getSubfield(provider, 'headers'), getSubfield(authentication, 'basicAuth')]
+      .filter(hasChildFields)
+      .map(buildPrometheusHeadersRow),
+    ...[getSubfield(authentication, 'oauth2')]
       .filter(hasChildFields)
       .map((authField) =>
-        byHand(authField, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'),
+        buildManualStepRow(authField, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'),
       ),
-    ...[at(authentication, 'sigv4')].filter(hasChildFields).map((authField) => ({
-      ...byHand(
+    ...[getSubfield(authentication, 'sigv4')].filter(hasChildFields).map((authField) => ({
+      ...buildManualStepRow(
         authField,
         'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.',
       ),
       inputs: { 'prometheus-login': 'aws' },
     })),
-    ...fatesIn(provider, [
-      ['timeout', lost, 'The request timeout is not configurable.'],
-      ['rangeQuery', changed, 'The action polls instant queries instead of running a range query.'],
-      isOn(provider, 'insecure') ? ['insecure', byHand, UNVERIFIED] : ['insecure', carried, 'Disabled.'],
+    ...applyFieldMappings(provider, [
+      ['timeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
+      ['rangeQuery', buildChangedRow, 'The action polls instant queries instead of running a range query.'],
+      isFieldTrue(provider, 'insecure')
+        ? ['insecure', buildManualStepRow, TLS_VERIFICATION_NOTE]
+        : ['insecure', buildConvertedRow, 'Disabled.'],
     ]),
   ];
 };
 
-const VENDOR_FIELD_MAPPINGS: Fates = [
-  ['query queries formula apiVersion address profile secretRef', carried, '`store`'],
-  ['interval aggregator', changed, 'There is one measurement per minute.'],
-  ['timeout requestTimeout', lost, 'The request timeout is not configurable.'],
+const VENDOR_FIELD_MAPPINGS: FieldMappings = [
+  ['query queries formula apiVersion address profile secretRef', buildConvertedRow, '`store`'],
+  ['interval aggregator', buildChangedRow, 'There is one measurement per minute.'],
+  ['timeout requestTimeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
 ];
 
 /**
  * A Datadog metric may have named queries and a formula that combines them. The queries are substituted into the
  * formula.
  */
-const resolveProviderQuery = (provider: Field): Field => {
-  const queries = at(provider, 'queries');
-  const [first] = partsOf(queries);
-  if (first === undefined) return at(provider, 'query');
+const resolveProviderQuery = (provider: SourceField): SourceField => {
+  const queries = getSubfield(provider, 'queries');
+  const [first] = listChildFields(queries);
+  if (first === undefined) return getSubfield(provider, 'query');
   return {
     ...queries,
-    value: (textAt(provider, 'formula') || keyOf(first)).replace(/\w+/g, (name) => textAt(queries, name) || name),
+    value: (readFieldText(provider, 'formula') || getFieldKey(first)).replace(
+      /\w+/g,
+      (name) => readFieldText(queries, name) || name,
+    ),
   };
 };
 
 const convertMetricQuery = (
-  thresholdMetric: Limited,
-  provider: Field,
+  thresholdMetric: ThresholdMetric,
+  provider: SourceField,
   argoMetric: ArgoMetric,
-  conversionContext: AnalysisInput,
-): Translated => {
-  const type = keyOf(provider);
-  if (type === 'prometheus') return prometheusMetric(thresholdMetric, conversionContext);
+  conversionContext: MetricConversionContext,
+): MetricConversion => {
+  const type = getFieldKey(provider);
+  if (type === 'prometheus') return convertPrometheusMetric(thresholdMetric, conversionContext);
   const address = readMetricSetting(argoMetric, 'provider', type, 'address');
-  const conversion = vendorMetric(
+  const conversion = convertVendorMetric(
     thresholdMetric,
     { type, field: provider, address, hasLogin: false },
     conversionContext,
   );
-  return conversion.ok ? ok([...conversion.value, ...fatesIn(provider, VENDOR_FIELD_MAPPINGS)]) : conversion;
+  return conversion.ok ? ok([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS)]) : conversion;
 };
 
 const convertMetricByProvider = (
   argoMetric: ArgoMetric,
-  provider: Field,
-  conversionContext: AnalysisInput,
-): Translated => {
+  provider: SourceField,
+  conversionContext: MetricConversionContext,
+): MetricConversion => {
   const { metric, fill, isDry } = argoMetric;
-  if (keyOf(provider) === 'web')
+  if (getFieldKey(provider) === 'web')
     return convertArgoWebMetric(
       argoMetric,
       mergeMetricConditions(argoMetric),
       buildMetricTimingConfig(argoMetric),
       conversionContext,
     );
-  const why = keyOf(provider) === 'prometheus' ? null : whyNotOf(keyOf(provider));
+  const why = getFieldKey(provider) === 'prometheus' ? null : explainUnsupportedProvider(getFieldKey(provider));
   if (why !== null) return problem(why);
   const field = resolveProviderQuery(provider);
   const [condition, query] = [mergeMetricConditions(argoMetric), fill(field)];
@@ -424,7 +471,7 @@ const convertMetricByProvider = (
   if (!query.ok) return query;
   const thresholdMetric = {
     ...condition.value,
-    name: textAt(metric, 'name'),
+    name: readFieldText(metric, 'name'),
     field,
     query: query.value,
     pace: buildMetricTimingConfig(argoMetric),
@@ -435,18 +482,25 @@ const convertMetricByProvider = (
   return conversion.ok ? ok([...conversion.value, ...buildMetricConditionRows(metric, condition.value)]) : conversion;
 };
 
-const buildRowsForArgoMetric = (argoMetric: ArgoMetric, conversionContext: AnalysisInput): readonly Row[] => {
+const buildRowsForArgoMetric = (
+  argoMetric: ArgoMetric,
+  conversionContext: MetricConversionContext,
+): readonly ConversionRow[] => {
   const { metric } = argoMetric;
-  const provider = partsOf(at(metric, 'provider')).find(isGiven);
+  const provider = listChildFields(getSubfield(metric, 'provider')).find(isFieldSet);
   const conversion =
     provider === undefined
       ? problem('it has no `provider`')
       : convertMetricByProvider(argoMetric, provider, conversionContext);
   return [
     ...(conversion.ok
-      ? [...conversion.value, ...fatesIn(metric, METRIC_FIELD_MAPPINGS), ...buildFailureLimitRows(argoMetric)]
-      : [leftOut(metric, textAt(metric, 'name'), conversion.problem)]),
-    ...(provider !== undefined && keyOf(provider) === 'prometheus'
+      ? [
+          ...conversion.value,
+          ...applyFieldMappings(metric, METRIC_FIELD_MAPPINGS),
+          ...buildFailureLimitRows(argoMetric),
+        ]
+      : [buildSkippedMetricRow(metric, readFieldText(metric, 'name'), conversion.problem)]),
+    ...(provider !== undefined && getFieldKey(provider) === 'prometheus'
       ? convertArgoPrometheusProvider(provider, argoMetric)
       : []),
   ];
@@ -456,11 +510,11 @@ const buildRowsForArgoMetric = (argoMetric: ArgoMetric, conversionContext: Analy
  * Converts all analyses of a Rollout. The analyses in `experiments` are not converted, but they also cause a fallback
  * preset to be added.
  */
-export const metricRows = (
-  analyses: readonly Field[],
-  experiments: readonly Field[],
-  conversionContext: AnalysisInput,
-): readonly Row[] => {
+export const convertArgoAnalyses = (
+  analyses: readonly SourceField[],
+  experiments: readonly SourceField[],
+  conversionContext: MetricConversionContext,
+): readonly ConversionRow[] => {
   const rows = analyses.flatMap((analysis) => {
     const collected = collectAnalysisMetrics(analysis, conversionContext.world);
     const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, conversionContext));
@@ -474,39 +528,43 @@ export const metricRows = (
 // The functions below convert the timing and the failure limits of a Rollout's analyses. Source: argo-rollouts 9f8d111,
 // analysis/analysis.go (`assessMetricStatus`).
 
-const isBackgroundAnalysis = (analysis: Field): boolean =>
-  keyOf(analysis) === 'analysis' && !analysis.path.includes('steps');
+const isBackgroundAnalysis = (analysis: SourceField): boolean =>
+  getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
 
 /** True if Argo Rollouts starts this analysis only after the canary has already run at a lower weight without it. */
-const startsAfterFirstWeight = (analysis: Field): boolean => {
-  if (keyOf(analysis) !== 'analysis') return false;
+const startsAfterFirstWeight = (analysis: SourceField): boolean => {
+  if (getFieldKey(analysis) !== 'analysis') return false;
   const index = isBackgroundAnalysis(analysis)
-    ? (numberAt(analysis, 'startingStep') ?? 0)
+    ? (readFieldNumber(analysis, 'startingStep') ?? 0)
     : Number(analysis.path.at(-2));
-  const stepsUpToAnalysis = itemsOf(at(specOf(analysis.source), 'strategy', 'canary', 'steps')).slice(0, index + 1);
+  const stepsUpToAnalysis = listFieldItems(
+    getSubfield(getSpecField(analysis.source), 'strategy', 'canary', 'steps'),
+  ).slice(0, index + 1);
   const firstUseIndex = stepsUpToAnalysis.findIndex(
-    (step) => canonical(at(step, 'analysis').value ?? null) === canonical(analysis.value),
+    (step) => toCanonicalJson(getSubfield(step, 'analysis').value ?? null) === toCanonicalJson(analysis.value),
   );
   const weights = stepsUpToAnalysis
     .slice(0, firstUseIndex < 0 ? undefined : firstUseIndex)
-    .map((step) => numberAt(step, 'setWeight') || null);
+    .map((step) => readFieldNumber(step, 'setWeight') || null);
   return new Set(weights.filter((weight) => weight !== null)).size > 1;
 };
 
-const buildLateAnalysisRows = (analysis: Field): readonly Row[] => {
+const buildLateAnalysisRows = (analysis: SourceField): readonly ConversionRow[] => {
   const text =
     'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
-  return startsAfterFirstWeight(analysis) ? [remark(byHand(analysis, text))] : [];
+  return startsAfterFirstWeight(analysis) ? [markRowAsRemark(buildManualStepRow(analysis, text))] : [];
 };
 
-const HOUR_MS = 60 * MINUTE;
+const HOUR_MS = 60 * ONE_MINUTE_MS;
 
 /** Converts Argo's `failureLimit` to `failed-checks` or `failure-limit`, with a note on how the behaviour differs. */
-const convertFailureLimit = (argoMetric: ArgoMetric): readonly [Keys, string] => {
-  const readNumberSetting = (key: string): number | null => numberIn(readMetricSetting(argoMetric, key));
+const convertFailureLimit = (argoMetric: ArgoMetric): readonly [ConfigValues, string] => {
+  const readNumberSetting = (key: string): number | null => parseFiniteNumber(readMetricSetting(argoMetric, key));
   const limit = readNumberSetting('failureLimit') ?? 0;
   if (limit < 0) {
-    const measurementsPerHour = Math.ceil(HOUR_MS / (durationIn(readMetricSetting(argoMetric, 'interval')) || MINUTE));
+    const measurementsPerHour = Math.ceil(
+      HOUR_MS / (parseDurationOrSeconds(readMetricSetting(argoMetric, 'interval')) || ONE_MINUTE_MS),
+    );
     const count = readNumberSetting('count') ?? 0;
     const checks =
       count > 0 ? Math.max(1, count - (readNumberSetting('consecutiveSuccessLimit') ?? 1) + 1) : measurementsPerHour;
@@ -526,10 +584,10 @@ const convertFailureLimit = (argoMetric: ArgoMetric): readonly [Keys, string] =>
   ];
 };
 
-const buildMetricTimingConfig = (argoMetric: ArgoMetric): Keys => {
-  const every = durationIn(readMetricSetting(argoMetric, 'interval'));
-  return { ...(every === null ? {} : { every: formatDuration(every) }), ...convertFailureLimit(argoMetric)[0] };
+const buildMetricTimingConfig = (argoMetric: ArgoMetric): ConfigValues => {
+  const every = parseDurationOrSeconds(readMetricSetting(argoMetric, 'interval'));
+  return { ...(every === null ? {} : { every: formatDurationInput(every) }), ...convertFailureLimit(argoMetric)[0] };
 };
 
-const buildFailureLimitRows = (argoMetric: ArgoMetric): readonly Row[] =>
-  fatesIn(argoMetric.metric, [['failureLimit', changed, convertFailureLimit(argoMetric)[1]]]);
+const buildFailureLimitRows = (argoMetric: ArgoMetric): readonly ConversionRow[] =>
+  applyFieldMappings(argoMetric.metric, [['failureLimit', buildChangedRow, convertFailureLimit(argoMetric)[1]]]);

@@ -1,58 +1,58 @@
-import { texts } from '../../workloads/deployment/read/shape.ts';
-import { alertRow } from '../alerts.ts';
+import { asStringMap } from '../../workloads/deployment/read/shape.ts';
+import { convertAlertProvider } from '../alerts.ts';
 import {
-  APPROVAL,
-  BEFORE_USERS,
-  byPodsRow,
-  cohortIn,
-  courseRows,
-  type Held,
-  MINUTE,
-  ONE_COHORT,
-  switchRows,
-  unfit,
+  APPROVAL_BEFORE_JOB_NOTE,
+  APPROVAL_STEP_NOTE,
+  buildReplicaSplitRow,
+  buildSelectorSwitchRows,
+  type ConvertedStep,
+  convertHeaderMatchToCohort,
+  convertStepsToConfigRows,
+  findStepWeightProblem,
+  ONE_MINUTE_MS,
+  SINGLE_COHORT_NOTE,
 } from '../course.ts';
-import type { Names } from '../metrics/arms.ts';
+import type { CanaryIdentifiers } from '../metrics/arms.ts';
 import {
-  at,
-  durationAt,
-  entryIn,
-  type Field,
-  isGiven,
-  isOn,
-  itemsOf,
-  keyOf,
-  numberAt,
-  partsOf,
-  type Source,
-  specOf,
-  textAt,
-  wholeOf,
+  getFieldKey,
+  getOwnProperty,
+  getRootField,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  isFieldTrue,
+  listChildFields,
+  listFieldItems,
+  readFieldDuration,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
 } from '../read/field.ts';
 import {
-  appsOf,
-  deploymentRows,
-  imageRow,
-  namespaceRow,
-  otherWorkload,
-  partial,
-  type Release,
-  type World,
+  buildImageInputRow,
+  buildIncompleteObjectRow,
+  checkWorkloadKindSupported,
+  convertDeploymentReference,
+  convertSourceNamespace,
+  listSelectorLabelValues,
+  type MigrationContext,
+  type SourceRelease,
 } from '../release.ts';
 import {
-  becomes,
-  becomesDuration,
-  byHand,
-  carried,
-  changed,
-  type Fates,
-  fatesIn,
-  lost,
-  type Row,
-  remark,
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConversionRow,
+  type FieldMappings,
+  mapDurationToConfig,
+  mapFieldToConfig,
+  markRowAsRemark,
 } from '../row.ts';
-import { canaryPodRows } from './canary-pods.ts';
-import { lengthOf, metricRows } from './metrics.ts';
+import { convertArgoCanaryPodSettings } from './canary-pods.ts';
+import { computeAnalysisDuration, convertArgoAnalyses } from './metrics.ts';
 
 type RouteKindsByField = Readonly<Record<string, string>>;
 
@@ -90,33 +90,35 @@ const ROUTE_DISCOVERY_NOTE =
   'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
 const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
 
-const ROUTE_FIELD_MAPPINGS: Fates = [
-  ['routes rules', changed, 'Every rule that points to the Service is split, not only these.'],
-  ['tlsRoutes tcpRoutes', lost, 'Only the `http` rules of a VirtualService are split.'],
-  ['useHeaderRoutes', carried, 'A preview is created for each route.'],
+const ROUTE_FIELD_MAPPINGS: FieldMappings = [
+  ['routes rules', buildChangedRow, 'Every rule that points to the Service is split, not only these.'],
+  ['tlsRoutes tcpRoutes', buildUnsupportedRow, 'Only the `http` rules of a VirtualService are split.'],
+  ['useHeaderRoutes', buildConvertedRow, 'A preview is created for each route.'],
 ];
 
-const ROUTER_FIELD_MAPPINGS: Fates = [
+const ROUTER_FIELD_MAPPINGS: FieldMappings = [
   [
     'destinationRule',
-    changed,
+    buildChangedRow,
     'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
   ],
-  ['servicePort rootService', carried, 'Read from the route.'],
-  ['annotationPrefix', lost, 'The annotation prefix is not configurable.'],
-  ['stickinessConfig', lost, '`sticky` does not support ALB. Each request is routed independently.'],
+  ['servicePort rootService', buildConvertedRow, 'Read from the route.'],
+  ['annotationPrefix', buildUnsupportedRow, 'The annotation prefix is not configurable.'],
+  ['stickinessConfig', buildUnsupportedRow, '`sticky` does not support ALB. Each request is routed independently.'],
   [
     'additionalIngressAnnotations canaryIngressAnnotations',
-    byHand,
+    buildManualStepRow,
     'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
   ],
-  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', byHand, ROUTE_DISCOVERY_NOTE],
+  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', buildManualStepRow, ROUTE_DISCOVERY_NOTE],
 ];
 
-const convertRouteNamespace = (holder: Field): readonly Row[] => {
-  const isSameNamespace = textAt(holder, 'namespace') === holder.source.namespace;
-  return fatesIn(holder, [
-    isSameNamespace ? ['namespace', carried, '`namespace`'] : ['namespace', byHand, OTHER_NAMESPACE_NOTE],
+const convertRouteNamespace = (holder: SourceField): readonly ConversionRow[] => {
+  const isSameNamespace = readFieldText(holder, 'namespace') === holder.source.namespace;
+  return applyFieldMappings(holder, [
+    isSameNamespace
+      ? ['namespace', buildConvertedRow, '`namespace`']
+      : ['namespace', buildManualStepRow, OTHER_NAMESPACE_NOTE],
   ]);
 };
 
@@ -131,76 +133,85 @@ const parseVirtualServiceReference = (text: string): readonly string[] => {
 };
 
 /** A route reference is either a plain name or an object with a `name` field. */
-const convertRouteReference = (route: Field, kind: string): readonly Row[] => {
-  const field = isGiven(at(route, 'name')) ? at(route, 'name') : route;
+const convertRouteReference = (route: SourceField, kind: string): readonly ConversionRow[] => {
+  const field = isFieldSet(getSubfield(route, 'name')) ? getSubfield(route, 'name') : route;
   const [name = '', namespace = null] =
-    kind === 'virtualservice' ? parseVirtualServiceReference(textAt(field)) : [textAt(field)];
+    kind === 'virtualservice' ? parseVirtualServiceReference(readFieldText(field)) : [readFieldText(field)];
   if (name === '') return [];
   const config = { route: [`${kind}/${name}`] };
   const isSameNamespace = namespace === null || namespace === route.source.namespace;
   return [
-    isSameNamespace ? becomes(field, config) : byHand(field, OTHER_NAMESPACE_NOTE, config),
-    ...fatesIn(route, ROUTE_FIELD_MAPPINGS),
+    isSameNamespace ? mapFieldToConfig(field, config) : buildManualStepRow(field, OTHER_NAMESPACE_NOTE, config),
+    ...applyFieldMappings(route, ROUTE_FIELD_MAPPINGS),
     ...convertRouteNamespace(route),
   ];
 };
 
-const convertRouterSettings = (router: Field, kinds: RouteKindsByField): readonly Row[] => {
+const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): readonly ConversionRow[] => {
   const routes = Object.entries(kinds).flatMap(([key, kind]) => {
-    const field = at(router, key);
-    return (Array.isArray(field.value) ? itemsOf(field) : [field]).flatMap((route) =>
+    const field = getSubfield(router, key);
+    return (Array.isArray(field.value) ? listFieldItems(field) : [field]).flatMap((route) =>
       convertRouteReference(route, kind),
     );
   });
-  const settingRows = [...fatesIn(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
+  const settingRows = [...applyFieldMappings(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
   if (routes.length > 0) return [...routes, ...settingRows];
-  if (keyOf(router) === 'smi')
-    return [remark(becomes(router, { route: [`trafficsplit/${router.source.name}`] })), ...settingRows];
-  return [byHand(router, ROUTE_DISCOVERY_NOTE)];
+  if (getFieldKey(router) === 'smi')
+    return [
+      markRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
+      ...settingRows,
+    ];
+  return [buildManualStepRow(router, ROUTE_DISCOVERY_NOTE)];
 };
 
-const convertArgoTrafficRouting = (routing: Field): readonly Row[] => {
-  if (!isGiven(routing)) return [byPodsRow(routing)];
+const convertArgoTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
+  if (!isFieldSet(routing)) return [buildReplicaSplitRow(routing)];
   return [
-    ...partsOf(routing).flatMap((router) => {
-      const kinds = entryIn(ROUTE_KINDS_BY_ROUTER, keyOf(router));
+    ...listChildFields(routing).flatMap((router) => {
+      const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, getFieldKey(router));
       return kinds === undefined ? [] : convertRouterSettings(router, kinds);
     }),
-    ...partsOf(at(routing, 'plugins')).flatMap((plugin) => convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS)),
-    ...fatesIn(routing, [
-      ['appMesh', byHand, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
-      ['managedRoutes', carried, 'Preview rules are created and removed automatically.'],
-      ['maxTrafficWeight', carried, 'The weights, as percentages.'],
+    ...listChildFields(getSubfield(routing, 'plugins')).flatMap((plugin) =>
+      convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS),
+    ),
+    ...applyFieldMappings(routing, [
+      ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
+      ['managedRoutes', buildConvertedRow, 'Preview rules are created and removed automatically.'],
+      ['maxTrafficWeight', buildConvertedRow, 'The weights, as percentages.'],
     ]),
   ];
 };
 
 /** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
-interface WeightStage extends Held {
+interface WeightStage extends ConvertedStep {
   /** The `setWeight` step that starts this stage. Null for the stage before the first weight. */
-  readonly field: Field | null;
-  readonly holds: readonly Field[];
+  readonly field: SourceField | null;
+  readonly holds: readonly SourceField[];
 }
 
 const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
 
-const isIndefinitePause = (hold: Field): boolean => keyOf(hold) === 'pause' && !isGiven(at(hold, 'duration'));
+const isIndefinitePause = (hold: SourceField): boolean =>
+  getFieldKey(hold) === 'pause' && !isFieldSet(getSubfield(hold, 'duration'));
 
 const groupStepsByWeight = (
-  parts: readonly Field[],
+  parts: readonly SourceField[],
   maxTrafficWeight: number,
-  context: World,
+  context: MigrationContext,
 ): readonly WeightStage[] => {
   const stages: WeightStage[] = [];
   let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
   for (const part of parts) {
-    const setWeight = keyOf(part) === 'setWeight' ? numberAt(part) : null;
+    const setWeight = getFieldKey(part) === 'setWeight' ? readFieldNumber(part) : null;
     const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
     if (weight !== stage.weight) {
       stages.push(stage);
       stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
-    } else if (HOLDING_STEP_TYPES.includes(keyOf(part)) && isGiven(part)) {
-      const durationMs = keyOf(part) === 'analysis' ? lengthOf(part, context) : (durationAt(part, 'duration') ?? 0);
+    } else if (HOLDING_STEP_TYPES.includes(getFieldKey(part)) && isFieldSet(part)) {
+      const durationMs =
+        getFieldKey(part) === 'analysis'
+          ? computeAnalysisDuration(part, context)
+          : (readFieldDuration(part, 'duration') ?? 0);
       const approval = stage.approval || isIndefinitePause(part);
       stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
     }
@@ -208,40 +219,54 @@ const groupStepsByWeight = (
   return [...stages, stage];
 };
 
-const convertPauseStep = (pause: Field, isFirst: boolean, isKept: boolean): readonly Row[] => {
+const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly ConversionRow[] => {
   if (isIndefinitePause(pause)) {
-    const advice = isFirst ? BEFORE_USERS : `This weight is dropped, so the previous step waits instead. ${APPROVAL}`;
-    return [remark(isKept ? changed(pause, APPROVAL) : byHand(pause, advice))];
+    const advice = isFirst
+      ? APPROVAL_BEFORE_JOB_NOTE
+      : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
+    return [markRowAsRemark(isKept ? buildChangedRow(pause, APPROVAL_STEP_NOTE) : buildManualStepRow(pause, advice))];
   }
-  const duration = at(pause, 'duration');
-  if (durationAt(duration) === null) return [];
+  const duration = getSubfield(pause, 'duration');
+  if (readFieldDuration(duration) === null) return [];
   return [
-    isKept ? carried(duration, '`interval`') : lost(duration, 'The weight that this pause applied to has no step.'),
+    isKept
+      ? buildConvertedRow(duration, '`interval`')
+      : buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.'),
   ];
 };
 
-const convertHeaderRouteStep = (part: Field): Row => {
-  const [match, ...otherMatches] = itemsOf(at(part, 'match'));
-  if (match === undefined) return changed(part, 'A preview lasts until the rollout ends.');
-  const preview = otherMatches.length > 0 ? null : cohortIn(textAt(match, 'headerName'), at(match, 'headerValue'));
+const convertHeaderRouteStep = (part: SourceField): ConversionRow => {
+  const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
+  if (match === undefined) return buildChangedRow(part, 'A preview lasts until the rollout ends.');
+  const preview =
+    otherMatches.length > 0
+      ? null
+      : convertHeaderMatchToCohort(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
   return preview === null
-    ? byHand(part, `Not converted. ${ONE_COHORT}`)
-    : changed(part, 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.', {
-        preview,
-      });
+    ? buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`)
+    : buildChangedRow(
+        part,
+        'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.',
+        {
+          preview,
+        },
+      );
 };
 
-const convertAuxiliaryStep = (part: Field): readonly Row[] => {
-  if (!isGiven(part))
+const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
+  if (!isFieldSet(part))
     return [
-      byHand(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
+      buildManualStepRow(
+        part,
+        'This step is empty and had no effect. If the following lines belong to it, indent them further.',
+      ),
     ];
-  switch (keyOf(part)) {
+  switch (getFieldKey(part)) {
     case 'analysis':
-      return [remark(changed(part, 'Its metrics are analysed in every step, not only this one.'))];
+      return [markRowAsRemark(buildChangedRow(part, 'Its metrics are analysed in every step, not only this one.'))];
     case 'experiment':
       return [
-        lost(
+        buildUnsupportedRow(
           part,
           'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
         ),
@@ -250,31 +275,40 @@ const convertAuxiliaryStep = (part: Field): readonly Row[] => {
       return [convertHeaderRouteStep(part)];
     case 'setMirrorRoute':
       return [
-        byHand(
+        buildManualStepRow(
           part,
           'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.',
         ),
       ];
     case 'plugin':
-      return [byHand(part, 'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.')];
+      return [
+        buildManualStepRow(
+          part,
+          'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.',
+        ),
+      ];
     default:
       return [];
   }
 };
 
-const convertArgoCanarySteps = (canary: Field, context: World): readonly Row[] => {
-  const parts = itemsOf(at(canary, 'steps')).flatMap(partsOf);
+const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
   const rows = parts.flatMap(convertAuxiliaryStep);
-  const stages = groupStepsByWeight(parts, numberAt(canary, 'trafficRouting', 'maxTrafficWeight') || 100, context);
+  const stages = groupStepsByWeight(
+    parts,
+    readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100,
+    context,
+  );
   const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
   const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
-  const steps: Held[] = [];
+  const steps: ConvertedStep[] = [];
   for (const stage of stages) {
     const { field, weight, holds } = stage;
     const weightProblem =
       weight === steps.at(-1)?.weight
         ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
-        : unfit(weight, steps, !isGiven(at(canary, 'trafficRouting')));
+        : findStepWeightProblem(weight, steps, !isFieldSet(getSubfield(canary, 'trafficRouting')));
     const isSkipped = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
     const isKept = !isSkipped && weightProblem === null && (weight > 0 || hasPreview);
     // If a dropped weight required approval, the previous step requires it instead.
@@ -284,70 +318,77 @@ const convertArgoCanarySteps = (canary: Field, context: World): readonly Row[] =
       ...(previousStep === undefined ? [] : [{ ...previousStep, approval: true }]),
     );
     if (field !== null && isSkipped && weight < 100)
-      rows.push(changed(field, 'Not converted, because no pause or analysis holds this weight.'));
-    if (field !== null && !isSkipped && weightProblem !== null) rows.push(lost(field, weightProblem));
+      rows.push(buildChangedRow(field, 'Not converted, because no pause or analysis holds this weight.'));
+    if (field !== null && !isSkipped && weightProblem !== null) rows.push(buildUnsupportedRow(field, weightProblem));
     rows.push(
       ...holds
-        .filter((hold) => keyOf(hold) === 'pause')
+        .filter((hold) => getFieldKey(hold) === 'pause')
         .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)),
     );
   }
-  const weights = parts.filter((part) => keyOf(part) === 'setWeight' && numberAt(part) !== null);
-  return [...rows, ...weights.map((part) => carried(part, 'The weights.')), ...courseRows(at(canary, 'steps'), steps)];
+  const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
+  return [
+    ...rows,
+    ...weights.map((part) => buildConvertedRow(part, 'The weights.')),
+    ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
+  ];
 };
 
 const MOVE_TO_DEPLOYMENT_NOTE = 'Move this to the Deployment that replaces the Rollout in your manifests.';
 
 // The Rollout's fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
-const SPEC_FIELD_MAPPINGS: Fates = [
-  ['replicas selector template minReadySeconds revisionHistoryLimit', byHand, MOVE_TO_DEPLOYMENT_NOTE],
-  ['workloadRef.scaleDown', carried, 'Not needed, because the Deployment runs the pods.'],
-  ['progressDeadlineAbort', changed, 'Pods that are not ready in time always trigger a rollback.'],
-  ['paused', changed, 'Use `command: pause` to pause a running rollout.'],
-  ['restartAt', lost, 'Use `kubectl rollout restart`.'],
-  ['analysis', lost, 'There is no AnalysisRun. Measurements appear in the report.'],
+const SPEC_FIELD_MAPPINGS: FieldMappings = [
+  ['replicas selector template minReadySeconds revisionHistoryLimit', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
+  ['workloadRef.scaleDown', buildConvertedRow, 'Not needed, because the Deployment runs the pods.'],
+  ['progressDeadlineAbort', buildChangedRow, 'Pods that are not ready in time always trigger a rollback.'],
+  ['paused', buildChangedRow, 'Use `command: pause` to pause a running rollout.'],
+  ['restartAt', buildUnsupportedRow, 'Use `kubectl rollout restart`.'],
+  ['analysis', buildUnsupportedRow, 'There is no AnalysisRun. Measurements appear in the report.'],
   [
     'strategy.type strategy.rollingUpdate',
-    byHand,
+    buildManualStepRow,
     'This is a Deployment strategy, which Argo Rollouts ignores. Move it to the Deployment.',
   ],
 ];
 
-const STRATEGY_FIELD_MAPPINGS: Fates = [
-  ['maxSurge maxUnavailable', byHand, MOVE_TO_DEPLOYMENT_NOTE],
-  ['antiAffinity', lost, 'No anti-affinity is added between canary and stable.'],
+const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
+  ['maxSurge maxUnavailable', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
+  ['antiAffinity', buildUnsupportedRow, 'No anti-affinity is added between canary and stable.'],
   [
     'canaryMetadata stableMetadata previewMetadata activeMetadata',
-    lost,
+    buildUnsupportedRow,
     'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
   ],
-  ['scaleDownDelayRevisionLimit', carried, 'Not needed, because older versions keep no pods.'],
-  ['replicaProgressThreshold', lost, 'The ready threshold is not configurable.'],
-  ['pingPong', byHand, 'Stable has a single Service. Point the route at it, and set `service`.'],
+  ['scaleDownDelayRevisionLimit', buildConvertedRow, 'Not needed, because older versions keep no pods.'],
+  ['replicaProgressThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
+  ['pingPong', buildManualStepRow, 'Stable has a single Service. Point the route at it, and set `service`.'],
   [
     'canaryService',
-    byHand,
+    buildManualStepRow,
     'Remove this Service and its route backend from your manifests. The action creates a canary Service for each rollout.',
   ],
   [
     'previewService',
-    byHand,
+    buildManualStepRow,
     'This Service is no longer switched. Send testers to `SERVICE-canary`, which exists during a rollout.',
   ],
 ];
 
-const convertCanaryStrategy = (canary: Field, context: World): readonly Row[] => {
-  const [service, dynamicStableScale] = [at(canary, 'stableService'), at(canary, 'dynamicStableScale')];
+const convertCanaryStrategy = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const [service, dynamicStableScale] = [
+    getSubfield(canary, 'stableService'),
+    getSubfield(canary, 'dynamicStableScale'),
+  ];
   const inPlaceNote =
     'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
   return [
-    ...convertArgoTrafficRouting(at(canary, 'trafficRouting')),
-    ...(isGiven(service) ? [becomes(service, { service: textAt(service) })] : []),
+    ...convertArgoTrafficRouting(getSubfield(canary, 'trafficRouting')),
+    ...(isFieldSet(service) ? [mapFieldToConfig(service, { service: readFieldText(service) })] : []),
     ...convertArgoCanarySteps(canary, context),
-    ...becomesDuration(at(canary, 'scaleDownDelaySeconds'), 'drain'),
-    ...(isOn(dynamicStableScale)
-      ? [changed(dynamicStableScale, inPlaceNote, { 'promote-at': 'last-step' })]
-      : fatesIn(canary, [['dynamicStableScale', carried, 'Disabled.']])),
+    ...mapDurationToConfig(getSubfield(canary, 'scaleDownDelaySeconds'), 'drain'),
+    ...(isFieldTrue(dynamicStableScale)
+      ? [buildChangedRow(dynamicStableScale, inPlaceNote, { 'promote-at': 'last-step' })]
+      : applyFieldMappings(canary, [['dynamicStableScale', buildConvertedRow, 'Disabled.']])),
   ];
 };
 
@@ -355,116 +396,130 @@ const ANALYSED_AFTER_SWITCH_NOTE =
   'Its metrics are now analysed after the switch, when users have the new version. To catch failures before that, add `load` or `checks`.';
 const DEFAULT_SCALE_DOWN_DELAY_MS = 30_000;
 
-const convertBlueGreenStrategy = (blueGreen: Field, context: World): readonly Row[] => {
-  const [autoPromotion, activeService] = [at(blueGreen, 'autoPromotionEnabled'), at(blueGreen, 'activeService')];
+const convertBlueGreenStrategy = (blueGreen: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const [autoPromotion, activeService] = [
+    getSubfield(blueGreen, 'autoPromotionEnabled'),
+    getSubfield(blueGreen, 'activeService'),
+  ];
   const computePhaseDuration = (key: string, defaultMs: number, analysis: string): number =>
-    Math.max(1000, durationAt(blueGreen, key) ?? defaultMs, lengthOf(at(blueGreen, analysis), context));
-  const beforeSwitchMs = computePhaseDuration('autoPromotionSeconds', MINUTE, 'prePromotionAnalysis');
+    Math.max(
+      1000,
+      readFieldDuration(blueGreen, key) ?? defaultMs,
+      computeAnalysisDuration(getSubfield(blueGreen, analysis), context),
+    );
+  const beforeSwitchMs = computePhaseDuration('autoPromotionSeconds', ONE_MINUTE_MS, 'prePromotionAnalysis');
   const afterSwitchMs = computePhaseDuration(
     'scaleDownDelaySeconds',
     DEFAULT_SCALE_DOWN_DELAY_MS,
     'postPromotionAnalysis',
   );
-  const isGated = isGiven(autoPromotion) && !isOn(autoPromotion);
+  const isGated = isFieldSet(autoPromotion) && !isFieldTrue(autoPromotion);
   return [
-    ...(isGiven(activeService) ? [becomes(activeService, { service: textAt(activeService) })] : []),
-    ...switchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated),
+    ...(isFieldSet(activeService) ? [mapFieldToConfig(activeService, { service: readFieldText(activeService) })] : []),
+    ...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated),
     ...(isGated
-      ? [changed(autoPromotion, APPROVAL)]
-      : fatesIn(blueGreen, [['autoPromotionEnabled', carried, 'The steps.']])),
-    ...fatesIn(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', carried, 'The steps.']]),
-    ...[at(blueGreen, 'prePromotionAnalysis')]
-      .filter(isGiven)
-      .map((analysis) => remark(byHand(analysis, ANALYSED_AFTER_SWITCH_NOTE))),
+      ? [buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE)]
+      : applyFieldMappings(blueGreen, [['autoPromotionEnabled', buildConvertedRow, 'The steps.']])),
+    ...applyFieldMappings(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedRow, 'The steps.']]),
+    ...[getSubfield(blueGreen, 'prePromotionAnalysis')]
+      .filter(isFieldSet)
+      .map((analysis) => markRowAsRemark(buildManualStepRow(analysis, ANALYSED_AFTER_SWITCH_NOTE))),
   ];
 };
 
-const convertRollbackWindow = (window: Field): readonly Row[] => {
-  if (!isGiven(window)) return [];
-  if (!numberAt(window, 'revisions')) return [carried(window, 'Disabled.')];
+const convertRollbackWindow = (window: SourceField): readonly ConversionRow[] => {
+  if (!isFieldSet(window)) return [];
+  if (!readFieldNumber(window, 'revisions')) return [buildConvertedRow(window, 'Disabled.')];
   const text =
     'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
-  return [{ ...changed(window, text), isFastRollback: true }];
+  return [{ ...buildChangedRow(window, text), isFastRollback: true }];
 };
 
-export const strategyOf = (spec: Field): Field =>
-  at(spec, 'strategy', isGiven(at(spec, 'strategy', 'blueGreen')) ? 'blueGreen' : 'canary');
+export const getArgoStrategyField = (spec: SourceField): SourceField =>
+  getSubfield(spec, 'strategy', isFieldSet(getSubfield(spec, 'strategy', 'blueGreen')) ? 'blueGreen' : 'canary');
 
-export const deploymentNameOf = (spec: Field): string => textAt(spec, 'workloadRef', 'name') || spec.source.name;
+export const getRolloutDeploymentName = (spec: SourceField): string =>
+  readFieldText(spec, 'workloadRef', 'name') || spec.source.name;
 
-const collectCanaryIdentifiers = (strategy: Field, context: World): Names => {
+const collectCanaryIdentifiers = (strategy: SourceField, context: MigrationContext): CanaryIdentifiers => {
   const { name } = strategy.source;
   const readLabels = (...keys: readonly string[]): Readonly<Record<string, string>> =>
-    Object.assign({}, ...keys.map((key) => texts(at(strategy, key, 'labels').value)));
+    Object.assign({}, ...keys.map((key) => asStringMap(getSubfield(strategy, key, 'labels').value)));
   const services = ['stableService', 'canaryService', 'activeService', 'previewService'].map((key) =>
-    textAt(strategy, key),
+    readFieldText(strategy, key),
   );
   return {
     // The pods are named after the Rollout, even if its `workloadRef` refers to a Deployment with another name.
     deployment: name,
     services: [name, ...services.filter(Boolean)],
-    apps: appsOf(strategy.source, deploymentNameOf(specOf(strategy.source)), context),
-    canaryService: textAt(strategy, 'canaryService') || textAt(strategy, 'previewService'),
-    stableService: textAt(strategy, 'stableService'),
+    apps: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
+    canaryService: readFieldText(strategy, 'canaryService') || readFieldText(strategy, 'previewService'),
+    stableService: readFieldText(strategy, 'stableService'),
     isShared: true,
     labels: readLabels('canaryMetadata', 'previewMetadata'),
-    byPods: !isGiven(at(strategy, 'trafficRouting')),
-    isSwitch: keyOf(strategy) === 'blueGreen',
+    byPods: !isFieldSet(getSubfield(strategy, 'trafficRouting')),
+    isSwitch: getFieldKey(strategy) === 'blueGreen',
   };
 };
 
-const convertStrategyAnalyses = (strategy: Field, context: World): readonly Row[] => {
-  const steps = itemsOf(at(strategy, 'steps'));
+const convertStrategyAnalyses = (strategy: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const steps = listFieldItems(getSubfield(strategy, 'steps'));
   const analyses = [
-    ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => at(strategy, key)),
-    ...steps.map((step) => at(step, 'analysis')),
+    ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => getSubfield(strategy, key)),
+    ...steps.map((step) => getSubfield(step, 'analysis')),
   ];
-  const experiments = steps.map((step) => at(step, 'experiment', 'analyses'));
-  return metricRows(analyses.filter(isGiven), experiments.filter(isGiven), {
+  const experiments = steps.map((step) => getSubfield(step, 'experiment', 'analyses'));
+  return convertArgoAnalyses(analyses.filter(isFieldSet), experiments.filter(isFieldSet), {
     world: context,
     names: collectCanaryIdentifiers(strategy, context),
   });
 };
 
-const convertNotificationAnnotations = (source: Source): readonly Row[] =>
-  partsOf(at(wholeOf(source), 'metadata', 'annotations'))
-    .filter((annotation) => keyOf(annotation).startsWith('notifications.argoproj.io/subscribe.'))
-    .map((annotation) => alertRow(annotation, keyOf(annotation).split('.').at(-1) ?? ''));
+const convertNotificationAnnotations = (source: SourceObject): readonly ConversionRow[] =>
+  listChildFields(getSubfield(getRootField(source), 'metadata', 'annotations'))
+    .filter((annotation) => getFieldKey(annotation).startsWith('notifications.argoproj.io/subscribe.'))
+    .map((annotation) => convertAlertProvider(annotation, getFieldKey(annotation).split('.').at(-1) ?? ''));
 
-const convertRolloutSpec = (spec: Field, context: World): readonly Row[] => {
+const convertRolloutSpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
   const { source } = spec;
   const [reference, strategy, deadline] = [
-    at(spec, 'workloadRef'),
-    strategyOf(spec),
-    at(spec, 'progressDeadlineSeconds'),
+    getSubfield(spec, 'workloadRef'),
+    getArgoStrategyField(spec),
+    getSubfield(spec, 'progressDeadlineSeconds'),
   ];
-  if (!isGiven(reference) && !(isGiven(at(spec, 'template')) && isGiven(at(spec, 'selector'))))
-    return [partial(spec, '`template` with a `selector`, and no `workloadRef`')];
-  const unsupportedRow = otherWorkload(reference);
+  if (
+    !isFieldSet(reference) &&
+    !(isFieldSet(getSubfield(spec, 'template')) && isFieldSet(getSubfield(spec, 'selector')))
+  )
+    return [buildIncompleteObjectRow(spec, '`template` with a `selector`, and no `workloadRef`')];
+  const unsupportedRow = checkWorkloadKindSupported(reference);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const name = at(wholeOf(source), 'metadata', 'name');
+  const name = getSubfield(getRootField(source), 'metadata', 'name');
   return [
-    ...(isGiven(reference)
-      ? deploymentRows(reference, context)
-      : [becomes(name, { deployment: source.name }), imageRow(name, at(spec, 'template'), source.name)]),
-    namespaceRow(source),
-    ...(isGiven(deadline)
-      ? becomesDuration(deadline, 'ready-timeout')
-      : [becomes(deadline, { 'ready-timeout': '10m' })]),
-    ...fatesIn(spec, SPEC_FIELD_MAPPINGS),
-    ...fatesIn(strategy, STRATEGY_FIELD_MAPPINGS),
-    ...(keyOf(strategy) === 'canary'
+    ...(isFieldSet(reference)
+      ? convertDeploymentReference(reference, context)
+      : [
+          mapFieldToConfig(name, { deployment: source.name }),
+          buildImageInputRow(name, getSubfield(spec, 'template'), source.name),
+        ]),
+    convertSourceNamespace(source),
+    ...(isFieldSet(deadline)
+      ? mapDurationToConfig(deadline, 'ready-timeout')
+      : [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })]),
+    ...applyFieldMappings(spec, SPEC_FIELD_MAPPINGS),
+    ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
+    ...(getFieldKey(strategy) === 'canary'
       ? convertCanaryStrategy(strategy, context)
       : convertBlueGreenStrategy(strategy, context)),
-    ...canaryPodRows(strategy),
-    ...convertRollbackWindow(at(spec, 'rollbackWindow')),
+    ...convertArgoCanaryPodSettings(strategy),
+    ...convertRollbackWindow(getSubfield(spec, 'rollbackWindow')),
     ...convertStrategyAnalyses(strategy, context),
     ...convertNotificationAnnotations(source),
   ];
 };
 
-export const fromRollout = (source: Source, context: World): Release => ({
+export const convertArgoRollout = (source: SourceObject, context: MigrationContext): SourceRelease => ({
   tool: 'Argo Rollouts',
-  field: specOf(source),
-  rows: convertRolloutSpec(specOf(source), context),
+  field: getSpecField(source),
+  rows: convertRolloutSpec(getSpecField(source), context),
 });

@@ -1,46 +1,62 @@
-import { alertRow } from '../alerts.ts';
-import { APPROVAL, BEFORE_USERS } from '../course.ts';
-import { at, entryIn, type Field, isGiven, isOn, itemsOf, type Source, specOf, textAt } from '../read/field.ts';
-import { ALERT_PROVIDER, named } from '../read/sources.ts';
+import { convertAlertProvider } from '../alerts.ts';
+import { APPROVAL_BEFORE_JOB_NOTE, APPROVAL_STEP_NOTE } from '../course.ts';
 import {
-  appsOf,
-  deploymentRows,
-  namespaceRow,
-  notRead,
-  otherWorkload,
-  partial,
-  type Release,
-  type World,
+  getOwnProperty,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  isFieldTrue,
+  listFieldItems,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
+} from '../read/field.ts';
+import { ALERT_PROVIDER_KIND, findReferencedSource } from '../read/sources.ts';
+import {
+  buildIncompleteObjectRow,
+  buildMissingReferenceRow,
+  checkWorkloadKindSupported,
+  convertDeploymentReference,
+  convertSourceNamespace,
+  listSelectorLabelValues,
+  type MigrationContext,
+  type SourceRelease,
 } from '../release.ts';
 import {
-  becomes,
-  becomesDuration,
-  byHand,
-  carried,
-  changed,
-  type Fates,
-  fatesIn,
-  type Inputs,
-  lost,
-  type Row,
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConversionRow,
+  type FieldMappings,
+  mapDurationToConfig,
+  mapFieldToConfig,
+  type StepInputValues,
 } from '../row.ts';
-import { isLoadTest, loadRows } from './load.ts';
-import { metricRows } from './metrics.ts';
-import { apexOf, providerOf, routeRows } from './provider.ts';
-import { stepRows } from './steps.ts';
+import { convertLoadTestWebhooks, isLoadTestWebhook } from './load.ts';
+import { convertFlaggerMetrics } from './metrics.ts';
+import { convertFlaggerRouting, detectFlaggerMeshProvider, getApexServiceName } from './provider.ts';
+import { convertFlaggerSteps } from './steps.ts';
 
 const MOVE_TEST_ADVICE = 'Move this test to a Job or workflow, and add it to `checks`';
-const GATE_WEBHOOK_NOTE = `The gate webhook is not called. ${APPROVAL}`;
+const GATE_WEBHOOK_NOTE = `The gate webhook is not called. ${APPROVAL_STEP_NOTE}`;
 
 /** The report note for each `type` of Flagger webhook. Source: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
-const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [make: typeof byHand, text: string]>> = {
-  'confirm-rollout': [byHand, BEFORE_USERS],
-  'pre-rollout': [byHand, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
-  rollout: [byHand, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
-  'confirm-traffic-increase': [changed, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
-  'confirm-promotion': [changed, GATE_WEBHOOK_NOTE],
-  'post-rollout': [byHand, 'Call it from a step after the release, using `if: always()` and the `status` output.'],
-  rollback: [byHand, 'The webhook is not called. Have that system send `/canary abort` or `command: abort`.'],
+const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [make: typeof buildManualStepRow, text: string]>> = {
+  'confirm-rollout': [buildManualStepRow, APPROVAL_BEFORE_JOB_NOTE],
+  'pre-rollout': [buildManualStepRow, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
+  rollout: [buildManualStepRow, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
+  'confirm-traffic-increase': [buildChangedRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
+  'confirm-promotion': [buildChangedRow, GATE_WEBHOOK_NOTE],
+  'post-rollout': [
+    buildManualStepRow,
+    'Call it from a step after the release, using `if: always()` and the `status` output.',
+  ],
+  rollback: [
+    buildManualStepRow,
+    'The webhook is not called. Have that system send `/canary abort` or `command: abort`.',
+  ],
 };
 
 /**
@@ -50,149 +66,172 @@ const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [make: typeof byHand, t
 const SIMPLE_CURL_PATTERN =
   /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
 
-const convertFlaggerWebhook = (hook: Field, canaryService: string): readonly Row[] => {
-  const type = textAt(hook, 'type') || 'rollout';
-  if (type === 'event') return [alertRow(hook, type)];
-  const command = ['rollout', 'pre-rollout'].includes(type) ? textAt(hook, 'metadata', 'cmd') : '';
-  const servicePort = textAt(specOf(hook.source), 'service', 'port');
+const convertFlaggerWebhook = (hook: SourceField, canaryService: string): readonly ConversionRow[] => {
+  const type = readFieldText(hook, 'type') || 'rollout';
+  if (type === 'event') return [convertAlertProvider(hook, type)];
+  const command = ['rollout', 'pre-rollout'].includes(type) ? readFieldText(hook, 'metadata', 'cmd') : '';
+  const servicePort = readFieldText(getSpecField(hook.source), 'service', 'port');
   const [, host, port = servicePort, path = '/', body] = SIMPLE_CURL_PATTERN.exec(command) ?? [];
   if (host === canaryService && port === servicePort) {
     const checks = [{ path, ...(body === undefined ? {} : { body }) }];
     return [
-      changed(
+      buildChangedRow(
         hook,
         'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.',
         { checks },
       ),
     ];
   }
-  const mapping = entryIn(WEBHOOK_MAPPINGS, type);
+  const mapping = getOwnProperty(WEBHOOK_MAPPINGS, type);
   return mapping === undefined ? [] : [mapping[0](hook, mapping[1])];
 };
 
-const convertFlaggerWebhooks = (analysis: Field, canaryService: string, provider: string): readonly Row[] => {
-  const hooks = itemsOf(at(analysis, 'webhooks'));
+const convertFlaggerWebhooks = (
+  analysis: SourceField,
+  canaryService: string,
+  provider: string,
+): readonly ConversionRow[] => {
+  const hooks = listFieldItems(getSubfield(analysis, 'webhooks'));
   return [
-    ...hooks.filter((hook) => !isLoadTest(hook)).flatMap((hook) => convertFlaggerWebhook(hook, canaryService)),
-    ...loadRows(hooks.filter(isLoadTest), provider),
+    ...hooks.filter((hook) => !isLoadTestWebhook(hook)).flatMap((hook) => convertFlaggerWebhook(hook, canaryService)),
+    ...convertLoadTestWebhooks(hooks.filter(isLoadTestWebhook), provider),
   ];
 };
 
-const convertFlaggerAlerts = (analysis: Field, { sources }: World): readonly Row[] =>
-  itemsOf(at(analysis, 'alerts')).flatMap((alert) => {
-    const name = textAt(alert, 'providerRef', 'name');
-    const provider = named(
+const convertFlaggerAlerts = (analysis: SourceField, { sources }: MigrationContext): readonly ConversionRow[] =>
+  listFieldItems(getSubfield(analysis, 'alerts')).flatMap((alert) => {
+    const name = readFieldText(alert, 'providerRef', 'name');
+    const provider = findReferencedSource(
       sources,
       alert.source,
-      ALERT_PROVIDER,
+      ALERT_PROVIDER_KIND,
       name,
-      textAt(alert, 'providerRef', 'namespace') || undefined,
+      readFieldText(alert, 'providerRef', 'namespace') || undefined,
     );
-    if (provider === null) return [notRead(alert, ALERT_PROVIDER.kind, name)];
-    const spec = specOf(provider);
+    if (provider === null) return [buildMissingReferenceRow(alert, ALERT_PROVIDER_KIND.kind, name)];
+    const spec = getSpecField(provider);
     return [
-      alertRow(at(spec, 'type'), textAt(spec, 'type')),
-      ...fatesIn(spec, [
-        ['address secretRef channel', carried, 'Not read. A repository secret holds the destination.'],
-        ['username', lost, "Messages use the webhook's own name."],
-        ['proxy', byHand, 'Set `HTTPS_PROXY` on the job.'],
+      convertAlertProvider(getSubfield(spec, 'type'), readFieldText(spec, 'type')),
+      ...applyFieldMappings(spec, [
+        ['address secretRef channel', buildConvertedRow, 'Not read. A repository secret holds the destination.'],
+        ['username', buildUnsupportedRow, "Messages use the webhook's own name."],
+        ['proxy', buildManualStepRow, 'Set `HTTPS_PROXY` on the job.'],
       ]),
-      ...fatesIn(alert, [
-        ['name providerRef', carried, 'See its AlertProvider.'],
-        ['severity', lost, 'Notifications cannot be filtered by severity.'],
+      ...applyFieldMappings(alert, [
+        ['name providerRef', buildConvertedRow, 'See its AlertProvider.'],
+        ['severity', buildUnsupportedRow, 'Notifications cannot be filtered by severity.'],
       ]),
     ];
   });
 
 // The Canary's fields are defined in flagger 1.44.0, pkg/apis/flagger/v1beta1/canary.go.
-const SPEC_FIELD_MAPPINGS: Fates = [
+const SPEC_FIELD_MAPPINGS: FieldMappings = [
   [
     'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
-    carried,
+    buildConvertedRow,
     'The autoscaler is discovered and held during the rollout.',
   ],
   [
     'autoscalerRef.primaryScalerQueries autoscalerRef.primaryScalerReplicas',
-    byHand,
+    buildManualStepRow,
     "There is no primary with its own autoscaler. Before the cutover, copy these values to your autoscaler, adapted to the Deployment's pods.",
   ],
-  ['upstreamRef', byHand, "Add these settings to your Service's Upstream."],
-  ['revertOnDeletion', carried, 'Not needed, because nothing stays in the cluster.'],
+  ['upstreamRef', buildManualStepRow, "Add these settings to your Service's Upstream."],
+  ['revertOnDeletion', buildConvertedRow, 'Not needed, because nothing stays in the cluster.'],
 ];
 
-const SERVICE_FIELD_MAPPINGS: Fates = [
+const SERVICE_FIELD_MAPPINGS: FieldMappings = [
   [
     'port portName targetPort appProtocol trafficDistribution portDiscovery headless apex',
-    byHand,
+    buildManualStepRow,
     'Flagger generated the Service from this. Add the Service to your manifests.',
   ],
   [
     'timeout backendTimeout gateways gatewayRefs hosts delegation trafficPolicy match rewrite retries headers mirror corsPolicy meshName backends',
-    byHand,
+    buildManualStepRow,
     'Flagger generated the route from this. Add the route to your manifests. The action only changes its weights.',
   ],
-  ['primary canary unmanagedMetadata', lost, "There is no primary, and the canary's Service is a copy of yours."],
+  [
+    'primary canary unmanagedMetadata',
+    buildUnsupportedRow,
+    "There is no primary, and the canary's Service is a copy of yours.",
+  ],
 ];
 
-const ANALYSIS_FIELD_MAPPINGS: Fates = [
-  ['stepWeightPromotion', changed, 'Traffic returns to the updated stable in two analysed steps, 20% and 100%.'],
-  ['primaryReadyThreshold canaryReadyThreshold', lost, 'The ready threshold is not configurable.'],
+const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
+  [
+    'stepWeightPromotion',
+    buildChangedRow,
+    'Traffic returns to the updated stable in two analysed steps, 20% and 100%.',
+  ],
+  ['primaryReadyThreshold canaryReadyThreshold', buildUnsupportedRow, 'The ready threshold is not configurable.'],
 ];
 
 /** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
-export const analysisOf = (spec: Field): Field =>
-  at(spec, isGiven(at(spec, 'analysis')) || !isGiven(at(spec, 'canaryAnalysis')) ? 'analysis' : 'canaryAnalysis');
+export const getCanaryAnalysisField = (spec: SourceField): SourceField =>
+  getSubfield(
+    spec,
+    isFieldSet(getSubfield(spec, 'analysis')) || !isFieldSet(getSubfield(spec, 'canaryAnalysis'))
+      ? 'analysis'
+      : 'canaryAnalysis',
+  );
 
-const convertBooleanField = (field: Field, text: string, inputs: Inputs = {}): readonly Row[] =>
-  isGiven(field) ? [isOn(field) ? { ...changed(field, text), inputs } : carried(field, 'Disabled.')] : [];
+const convertBooleanField = (
+  field: SourceField,
+  text: string,
+  inputs: StepInputValues = {},
+): readonly ConversionRow[] =>
+  isFieldSet(field)
+    ? [isFieldTrue(field) ? { ...buildChangedRow(field, text), inputs } : buildConvertedRow(field, 'Disabled.')]
+    : [];
 
-const convertCanarySpec = (spec: Field, context: World): readonly Row[] => {
-  const target = at(spec, 'targetRef');
-  const deployment = textAt(target, 'name');
-  if (deployment === '') return [partial(spec, '`targetRef`')];
-  const isKnative = textAt(target, 'apiVersion').startsWith('serving.knative.dev/');
-  const unsupportedRow = isKnative ? null : otherWorkload(target);
+const convertCanarySpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const target = getSubfield(spec, 'targetRef');
+  const deployment = readFieldText(target, 'name');
+  if (deployment === '') return [buildIncompleteObjectRow(spec, '`targetRef`')];
+  const isKnative = readFieldText(target, 'apiVersion').startsWith('serving.knative.dev/');
+  const unsupportedRow = isKnative ? null : checkWorkloadKindSupported(target);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const provider = isKnative ? 'knative' : providerOf(spec, context.sources);
-  const [analysis, deadline] = [analysisOf(spec), at(spec, 'progressDeadlineSeconds')];
-  const services = [apexOf(spec), `${apexOf(spec)}-canary`];
+  const provider = isKnative ? 'knative' : detectFlaggerMeshProvider(spec, context.sources);
+  const [analysis, deadline] = [getCanaryAnalysisField(spec), getSubfield(spec, 'progressDeadlineSeconds')];
+  const services = [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`];
   const names = {
     deployment,
     services,
-    apps: appsOf(spec.source, deployment, context),
+    apps: listSelectorLabelValues(spec.source, deployment, context),
     labels: {},
-    canaryService: `${apexOf(spec)}-canary`,
+    canaryService: `${getApexServiceName(spec)}-canary`,
     byPods: provider === 'kubernetes',
     isSwitch: provider === 'kubernetes',
   };
   return [
-    ...deploymentRows(target, context, isKnative ? 'ksvc/' : ''),
-    namespaceRow(spec.source),
-    ...routeRows(spec, provider),
-    ...(isGiven(deadline)
-      ? becomesDuration(deadline, 'ready-timeout')
-      : [becomes(deadline, { 'ready-timeout': '10m' })]),
+    ...convertDeploymentReference(target, context, isKnative ? 'ksvc/' : ''),
+    convertSourceNamespace(spec.source),
+    ...convertFlaggerRouting(spec, provider),
+    ...(isFieldSet(deadline)
+      ? mapDurationToConfig(deadline, 'ready-timeout')
+      : [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })]),
     ...convertBooleanField(
-      at(spec, 'suspend'),
+      getSubfield(spec, 'suspend'),
       'Flagger is suspended, but the workflow will release unless you disable it.',
     ),
     ...convertBooleanField(
-      at(spec, 'skipAnalysis'),
+      getSubfield(spec, 'skipAnalysis'),
       'Converted to `skip-analysis: true`. The new version gets all traffic once its pods are ready, without steps, approvals or checks. Remove it to run the converted analysis.',
       { 'skip-analysis': 'true' },
     ),
-    ...fatesIn(spec, SPEC_FIELD_MAPPINGS),
-    ...fatesIn(at(spec, 'service'), SERVICE_FIELD_MAPPINGS),
-    ...fatesIn(analysis, ANALYSIS_FIELD_MAPPINGS),
-    ...stepRows(analysis, provider),
-    ...metricRows({ spec, analysis, provider, world: context, names }),
-    ...convertFlaggerWebhooks(analysis, `${apexOf(spec)}-canary`, provider),
+    ...applyFieldMappings(spec, SPEC_FIELD_MAPPINGS),
+    ...applyFieldMappings(getSubfield(spec, 'service'), SERVICE_FIELD_MAPPINGS),
+    ...applyFieldMappings(analysis, ANALYSIS_FIELD_MAPPINGS),
+    ...convertFlaggerSteps(analysis, provider),
+    ...convertFlaggerMetrics({ spec, analysis, provider, world: context, names }),
+    ...convertFlaggerWebhooks(analysis, `${getApexServiceName(spec)}-canary`, provider),
     ...convertFlaggerAlerts(analysis, context),
   ];
 };
 
-export const fromCanary = (source: Source, context: World): Release => ({
+export const convertFlaggerCanary = (source: SourceObject, context: MigrationContext): SourceRelease => ({
   tool: 'Flagger',
-  field: specOf(source),
-  rows: convertCanarySpec(specOf(source), context),
+  field: getSpecField(source),
+  rows: convertCanarySpec(getSpecField(source), context),
 });

@@ -1,17 +1,18 @@
 // Converts the `hey` commands of Flagger's load tester to the `load` input.
-import { MOST_LOAD_RATE } from '../../rollout/model/load.ts';
-import { isPodPath } from '../../util/pod-path.ts';
+import { MAX_LOAD_RATE } from '../../rollout/model/load.ts';
+import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { type Field, numberIn, specOf, textAt } from '../read/field.ts';
-import { byHand, changed, expression, type Row } from '../row.ts';
-import { apexOf } from './provider.ts';
+import { getSpecField, parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
+import { buildChangedRow, buildManualStepRow, type ConversionRow, toActionsExpression } from '../row.ts';
+import { getApexServiceName } from './provider.ts';
 
 const LOAD_TOOL_PATTERN = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
 
-const getWebhookCommand = (hook: Field): string => textAt(hook, 'metadata', 'cmd');
+const getWebhookCommand = (hook: SourceField): string => readFieldText(hook, 'metadata', 'cmd');
 
-export const isLoadTest = (hook: Field): boolean =>
-  ['', 'rollout', 'pre-rollout'].includes(textAt(hook, 'type')) && LOAD_TOOL_PATTERN.test(getWebhookCommand(hook));
+export const isLoadTestWebhook = (hook: SourceField): boolean =>
+  ['', 'rollout', 'pre-rollout'].includes(readFieldText(hook, 'type')) &&
+  LOAD_TOOL_PATTERN.test(getWebhookCommand(hook));
 
 // These flags and defaults are those of `hey`. Source: rakyll/hey 0003fee, hey.go.
 const HEY_VALUE_FLAGS = ['z', 'n', 'c', 'q', 'm', 'H', 'A', 'T', 't', 'o', 'd', 'D', 'a', 'host', 'cpus'];
@@ -55,15 +56,15 @@ const getHeyHttpMethod = (hey: HeyCommand): string => getHeyFlagValue(hey, 'm').
 const listHeyHeaders = ({ flags }: HeyCommand): readonly string[] =>
   flags.flatMap(([name, value]) => (['H', 'A'].includes(name) && !/^host:/i.test(value) ? [value] : []));
 
-const targetsServiceDirectly = ({ url }: HeyCommand, spec: Field): boolean =>
-  [apexOf(spec), `${apexOf(spec)}-canary`].includes(url.hostname.split('.')[0] ?? '');
+const targetsServiceDirectly = ({ url }: HeyCommand, spec: SourceField): boolean =>
+  [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`].includes(url.hostname.split('.')[0] ?? '');
 
 /**
  * Rejects a `hey` command that `load` cannot express. URL parameters, bodies and headers can hold secrets, so they are
  * never printed.
  */
-const readConvertibleHeyCommand = (hook: Field): Result<HeyCommand, string> => {
-  const [hey, spec] = [parseHeyCommand(getWebhookCommand(hook)), specOf(hook.source)];
+const readConvertibleHeyCommand = (hook: SourceField): Result<HeyCommand, string> => {
+  const [hey, spec] = [parseHeyCommand(getWebhookCommand(hook)), getSpecField(hook.source)];
   if (hey === null)
     return problem(
       'Only a single `hey` command over HTTP converts. List its requests in `load`, or run it as a Job in `checks`',
@@ -82,11 +83,11 @@ const readConvertibleHeyCommand = (hook: Field): Result<HeyCommand, string> => {
     return problem(
       'The API server does not forward `Authorization`. Add it to `load`, with `load-url` and `load-headers`',
     );
-  if (hey.url.search !== '' || !isPodPath(hey.url.pathname))
+  if (hey.url.search !== '' || !isSafePodProxyPath(hey.url.pathname))
     return problem('Its URL has parameters, which may be secret, or special characters. Add its path to `load`');
   if (
     targetsServiceDirectly(hey, spec) &&
-    (hey.url.port || '80') !== (textAt(spec, 'service', 'port') || hey.url.port || '80')
+    (hey.url.port || '80') !== (readFieldText(spec, 'service', 'port') || hey.url.port || '80')
   )
     return problem("It does not use the Service's main port. Add it to `load`, with the pod's `port`");
   return ok(hey);
@@ -95,21 +96,22 @@ const readConvertibleHeyCommand = (hook: Field): Result<HeyCommand, string> => {
 const LOAD_NOT_COUNTED_NOTE =
   'They do not count for `metrics`: if the service has no users, remove `metrics` or set `on-no-data: ignore`.';
 
-const convertHeyCommandToLoad = (hook: Field, hey: HeyCommand, maxRate: number): Row => {
+const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: number): ConversionRow => {
   // The `-q` flag of `hey` limits the rate of each worker, and `-c` sets the number of workers.
   const requestedRate = Math.ceil(
-    (numberIn(getHeyFlagValue(hey, 'q')) ?? 0) * (numberIn(getHeyFlagValue(hey, 'c')) ?? HEY_DEFAULT_WORKERS),
+    (parseFiniteNumber(getHeyFlagValue(hey, 'q')) ?? 0) *
+      (parseFiniteNumber(getHeyFlagValue(hey, 'c')) ?? HEY_DEFAULT_WORKERS),
   );
   const rate = Math.min(maxRate, requestedRate > 0 ? requestedRate : FALLBACK_REQUESTS_PER_SECOND);
   const seconds = Math.min(
     MAX_TIMEOUT_SECONDS,
-    (numberIn(getHeyFlagValue(hey, 't')) ?? HEY_DEFAULT_TIMEOUT_SECONDS) || Infinity,
+    (parseFiniteNumber(getHeyFlagValue(hey, 't')) ?? HEY_DEFAULT_TIMEOUT_SECONDS) || Infinity,
   );
   const method = getHeyHttpMethod(hey) === 'GET' ? {} : { method: getHeyHttpMethod(hey) };
   const request = { path: hey.url.pathname, ...method, rate, within: `${seconds}s` };
   const hasHeaders = listHeyHeaders(hey).length > 0;
   const tasks = [
-    ...(targetsServiceDirectly(hey, specOf(hook.source))
+    ...(targetsServiceDirectly(hey, getSpecField(hook.source))
       ? []
       : ['Requests bypass the router, so check that the pods serve this path.']),
     ...(hasHeaders ? ['Create the secret `LOAD_HEADERS` with one `Name: value` per line.'] : []),
@@ -117,22 +119,22 @@ const convertHeyCommandToLoad = (hook: Field, hey: HeyCommand, maxRate: number):
   const rateNote = rate === requestedRate ? '' : ` (was ${requestedRate > 0 ? requestedRate : 'unlimited'})`;
   const text = `Converted to \`load\`, which sends ${rate} requests/s${rateNote} to each version until the last step, through \`pods/proxy\`, and compares the responses. ${LOAD_NOT_COUNTED_NOTE}`;
   return {
-    ...(tasks.length > 0 ? byHand : changed)(hook, [...tasks, text].join(' '), { load: [request] }),
-    ...(hasHeaders && { inputs: { 'load-headers': expression('secrets.LOAD_HEADERS') } }),
+    ...(tasks.length > 0 ? buildManualStepRow : buildChangedRow)(hook, [...tasks, text].join(' '), { load: [request] }),
+    ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
   };
 };
 
 /** The converted load tests share the maximum request rate of `load` equally. */
-export const loadRows = (hooks: readonly Field[], provider: string): readonly Row[] => {
+export const convertLoadTestWebhooks = (hooks: readonly SourceField[], provider: string): readonly ConversionRow[] => {
   if (provider === 'knative')
     return hooks.map((hook) =>
-      byHand(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'),
+      buildManualStepRow(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'),
     );
   const loadTests = hooks.map((hook) => ({ hook, hey: readConvertibleHeyCommand(hook) }));
-  const maxRate = Math.max(1, Math.floor(MOST_LOAD_RATE.proxy / loadTests.filter(({ hey }) => hey.ok).length));
+  const maxRate = Math.max(1, Math.floor(MAX_LOAD_RATE.proxy / loadTests.filter(({ hey }) => hey.ok).length));
   return loadTests.map(({ hook, hey }) =>
     hey.ok
       ? convertHeyCommandToLoad(hook, hey.value, maxRate)
-      : byHand(hook, `The load test is not converted. ${hey.problem}.`),
+      : buildManualStepRow(hook, `The load test is not converted. ${hey.problem}.`),
   );
 };

@@ -1,46 +1,54 @@
-import { formatDuration } from '../../config/text/durations.ts';
+import { formatDurationInput } from '../../config/text/durations.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { MINUTE } from '../course.ts';
+import { ONE_MINUTE_MS } from '../course.ts';
 import {
-  type AnalysisInput,
-  accepted,
-  addressRow,
-  headersRow,
-  type Limited,
-  type Limits,
-  leftOut,
-  ON_EVIDENCE,
-  percentText,
-  prometheusMetric,
-  type Translated,
-  UNVERIFIED,
+  buildPrometheusHeadersRow,
+  buildSkippedMetricRow,
+  COMPARED_WITH_STABLE_NOTE,
+  convertPrometheusAddress,
+  convertPrometheusMetric,
+  formatPercentSetting,
+  type MetricConversion,
+  type MetricConversionContext,
+  type ThresholdMetric,
+  type ThresholdRange,
+  TLS_VERIFICATION_NOTE,
+  validateConvertedMetric,
   withFallbackPreset,
 } from '../metrics/prometheus.ts';
-import { filled } from '../metrics/variables.ts';
-import { vendorMetric } from '../metrics/vendors.ts';
+import { substituteTemplateVariables } from '../metrics/variables.ts';
+import { convertVendorMetric } from '../metrics/vendors.ts';
 import {
-  at,
-  durationAt,
-  entryIn,
-  type Field,
-  isGiven,
-  isOn,
-  itemsOf,
-  numberAt,
-  specOf,
-  textAt,
+  getOwnProperty,
+  getSpecField,
+  getSubfield,
+  isFieldSet,
+  isFieldTrue,
+  listFieldItems,
+  readFieldDuration,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
 } from '../read/field.ts';
-import { METRIC_TEMPLATE, named } from '../read/sources.ts';
-import { notRead } from '../release.ts';
-import { byHand, carried, changed, fatesIn, type Keys, lost, type Row } from '../row.ts';
-import { apexOf, metricsServerOf } from './provider.ts';
-import { intervalOf } from './steps.ts';
+import { findReferencedSource, METRIC_TEMPLATE_KIND } from '../read/sources.ts';
+import { buildMissingReferenceRow } from '../release.ts';
+import {
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConfigValues,
+  type ConversionRow,
+} from '../row.ts';
+import { getApexServiceName, resolveFlaggerMetricsServer } from './provider.ts';
+import { readFlaggerIntervalMs } from './steps.ts';
 
 // Converts a Canary's metrics. Flagger's evaluation of them is in flagger 1.44.0, pkg/controller/scheduler_metrics.go.
 
-export interface Analysed extends AnalysisInput {
-  readonly spec: Field;
-  readonly analysis: Field;
+export interface FlaggerAnalysisContext extends MetricConversionContext {
+  readonly spec: SourceField;
+  readonly analysis: SourceField;
   readonly provider: string;
 }
 
@@ -70,55 +78,63 @@ const HISTOGRAMS_BY_PRESET: Readonly<Record<string, string>> = {
   http: 'http_request_duration_seconds_bucket{kubernetes_namespace="{{namespace}}", kubernetes_pod_name=~"{{pods}}"}',
 };
 
-const isFlaggerBuiltInMetric = (metric: Field, ...names: readonly string[]): boolean =>
-  names.includes(textAt(metric, 'name')) && !isGiven(at(metric, 'templateRef')) && textAt(metric, 'query') === '';
+const isFlaggerBuiltInMetric = (metric: SourceField, ...names: readonly string[]): boolean =>
+  names.includes(readFieldText(metric, 'name')) &&
+  !isFieldSet(getSubfield(metric, 'templateRef')) &&
+  readFieldText(metric, 'query') === '';
 
 /** Flagger's older `threshold` field is a minimum for the success rate, and a maximum for all other metrics. */
-const readMetricThresholds = (metric: Field): Limits => {
-  const range = at(metric, 'thresholdRange');
-  const legacyThreshold = isGiven(at(metric, 'threshold')) ? numberAt(metric, 'threshold') : 0;
-  const [min, max] = isGiven(range)
-    ? [numberAt(range, 'min'), numberAt(range, 'max')]
+const readMetricThresholds = (metric: SourceField): ThresholdRange => {
+  const range = getSubfield(metric, 'thresholdRange');
+  const legacyThreshold = isFieldSet(getSubfield(metric, 'threshold')) ? readFieldNumber(metric, 'threshold') : 0;
+  const [min, max] = isFieldSet(range)
+    ? [readFieldNumber(range, 'min'), readFieldNumber(range, 'max')]
     : isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC)
       ? [legacyThreshold, null]
       : [null, legacyThreshold];
   return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
 };
 
-const listThresholdFields = (metric: Field): readonly Field[] =>
-  [at(metric, 'threshold'), at(metric, 'thresholdRange', 'min'), at(metric, 'thresholdRange', 'max')].filter(
-    (field) => numberAt(field) !== null,
-  );
+const listThresholdFields = (metric: SourceField): readonly SourceField[] =>
+  [
+    getSubfield(metric, 'threshold'),
+    getSubfield(metric, 'thresholdRange', 'min'),
+    getSubfield(metric, 'thresholdRange', 'max'),
+  ].filter((field) => readFieldNumber(field) !== null);
 
 const convertCommonMetricFields = (
-  metric: Field,
-  convertThreshold: (field: Field) => Row = (field) => carried(field, 'The threshold.'),
-): readonly Row[] => [
+  metric: SourceField,
+  convertThreshold: (field: SourceField) => ConversionRow = (field) => buildConvertedRow(field, 'The threshold.'),
+): readonly ConversionRow[] => [
   ...listThresholdFields(metric).map(convertThreshold),
-  ...fatesIn(metric, [
+  ...applyFieldMappings(metric, [
     [
       'name templateRef.name templateRef.namespace templateRef.kind templateRef.apiVersion templateVariables',
-      carried,
+      buildConvertedRow,
       '`metrics`',
     ],
     [
       'interval',
-      changed,
+      buildChangedRow,
       'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
     ],
   ]),
 ];
 
-const buildMetricTimingConfig = ({ analysis }: Analysed): Keys => ({
-  every: formatDuration(intervalOf(analysis)),
-  'failed-checks': numberAt(analysis, 'threshold') || 1,
+const buildMetricTimingConfig = ({ analysis }: FlaggerAnalysisContext): ConfigValues => ({
+  every: formatDurationInput(readFlaggerIntervalMs(analysis)),
+  'failed-checks': readFieldNumber(analysis, 'threshold') || 1,
 });
 
-const convertRequestDurationMetric = (metric: Field, preset: string, context: Analysed): readonly Row[] => {
-  const [histogram, limits] = [entryIn(HISTOGRAMS_BY_PRESET, preset), readMetricThresholds(metric)];
+const convertRequestDurationMetric = (
+  metric: SourceField,
+  preset: string,
+  context: FlaggerAnalysisContext,
+): readonly ConversionRow[] => {
+  const [histogram, limits] = [getOwnProperty(HISTOGRAMS_BY_PRESET, preset), readMetricThresholds(metric)];
   if (histogram === undefined || Object.keys(limits).length === 0)
     return convertCommonMetricFields(metric, (field) =>
-      lost(
+      buildUnsupportedRow(
         field,
         'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.',
       ),
@@ -127,25 +143,33 @@ const convertRequestDurationMetric = (metric: Field, preset: string, context: An
   const metrics = [
     { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
   ];
-  return [carried(at(metric, 'name'), '`metrics`', { metrics }), ...convertCommonMetricFields(metric)];
+  return [
+    buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
+    ...convertCommonMetricFields(metric),
+  ];
 };
 
 /** One preset replaces both of Flagger's built-in metrics, `request-success-rate` and `request-duration`. */
-const convertBuiltInMetrics = (metrics: readonly Field[], context: Analysed): readonly Row[] => {
-  const preset = entryIn(PRESETS_BY_PROVIDER, context.provider) ?? 'auto';
+const convertBuiltInMetrics = (
+  metrics: readonly SourceField[],
+  context: FlaggerAnalysisContext,
+): readonly ConversionRow[] => {
+  const preset = getOwnProperty(PRESETS_BY_PROVIDER, context.provider) ?? 'auto';
   const successMetrics = metrics.filter((metric) => isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC));
   const minSuccessRate = Math.max(0, ...successMetrics.map((metric) => readMetricThresholds(metric).min ?? 0));
   const hasCeiling = minSuccessRate > 0 && minSuccessRate < 100;
-  const config = { metrics: [{ preset, ...(hasCeiling ? { ceiling: percentText(100 - minSuccessRate) } : {}) }] };
-  const convertThreshold = (field: Field): Row =>
-    hasCeiling && numberAt(field) === minSuccessRate
-      ? changed(field, ON_EVIDENCE)
-      : lost(
+  const config = {
+    metrics: [{ preset, ...(hasCeiling ? { ceiling: formatPercentSetting(100 - minSuccessRate) } : {}) }],
+  };
+  const convertThreshold = (field: SourceField): ConversionRow =>
+    hasCeiling && readFieldNumber(field) === minSuccessRate
+      ? buildChangedRow(field, COMPARED_WITH_STABLE_NOTE)
+      : buildUnsupportedRow(
           field,
           "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.",
         );
   return metrics.flatMap((metric) => [
-    carried(at(metric, 'name'), '`metrics`', config),
+    buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', config),
     ...(successMetrics.includes(metric)
       ? convertCommonMetricFields(metric, convertThreshold)
       : convertRequestDurationMetric(metric, preset, context)),
@@ -156,102 +180,117 @@ const convertBuiltInMetrics = (metrics: readonly Field[], context: Analysed): re
  * Substitutes Flagger's template variables into the query. They are defined by `TemplateFunctions` in
  * pkg/apis/flagger/v1beta1/metric.go.
  */
-const buildThresholdMetric = (metric: Field, field: Field, context: Analysed): Result<Limited, string> => {
+const buildThresholdMetric = (
+  metric: SourceField,
+  field: SourceField,
+  context: FlaggerAnalysisContext,
+): Result<ThresholdMetric, string> => {
   const { spec, names } = context;
   const values: Readonly<Record<string, string>> = {
     name: spec.source.name,
     namespace: '{{namespace}}',
     target: names.deployment,
-    service: apexOf(spec),
-    ingress: textAt(spec, 'ingressRef', 'name') || names.deployment,
-    route: textAt(spec, 'routeRef', 'name') || names.deployment,
+    service: getApexServiceName(spec),
+    ingress: readFieldText(spec, 'ingressRef', 'name') || names.deployment,
+    route: readFieldText(spec, 'routeRef', 'name') || names.deployment,
     interval: '{{window}}',
   };
-  const query = filled(textAt(field), (name) => {
-    const templateVariable = at(metric, 'templateVariables', name.replace(/^variables\./, ''));
-    return entryIn(values, name) ?? (isGiven(templateVariable) ? textAt(templateVariable) : null);
+  const query = substituteTemplateVariables(readFieldText(field), (name) => {
+    const templateVariable = getSubfield(metric, 'templateVariables', name.replace(/^variables\./, ''));
+    return getOwnProperty(values, name) ?? (isFieldSet(templateVariable) ? readFieldText(templateVariable) : null);
   });
   if (!query.ok) return query;
   return ok({
-    name: textAt(metric, 'name'),
+    name: readFieldText(metric, 'name'),
     field,
     query: query.value,
     limits: readMetricThresholds(metric),
     pace: buildMetricTimingConfig(context),
     isDry: false,
-    range: formatDuration(durationAt(metric, 'interval') ?? MINUTE),
+    range: formatDurationInput(readFieldDuration(metric, 'interval') ?? ONE_MINUTE_MS),
   });
 };
 
-const convertFlaggerPrometheusProvider = (provider: Field): readonly Row[] => [
-  addressRow(at(provider, 'address')),
-  ...[at(provider, 'secretRef'), at(provider, 'headers')].filter(isGiven).map(headersRow),
-  ...fatesIn(provider, [
-    ['type', carried, '`prometheus`'],
-    isOn(provider, 'insecureSkipVerify')
-      ? ['insecureSkipVerify', byHand, UNVERIFIED]
-      : ['insecureSkipVerify', carried, 'Disabled.'],
+const convertFlaggerPrometheusProvider = (provider: SourceField): readonly ConversionRow[] => [
+  convertPrometheusAddress(getSubfield(provider, 'address')),
+  ...[getSubfield(provider, 'secretRef'), getSubfield(provider, 'headers')]
+    .filter(isFieldSet)
+    .map(buildPrometheusHeadersRow),
+  ...applyFieldMappings(provider, [
+    ['type', buildConvertedRow, '`prometheus`'],
+    isFieldTrue(provider, 'insecureSkipVerify')
+      ? ['insecureSkipVerify', buildManualStepRow, TLS_VERIFICATION_NOTE]
+      : ['insecureSkipVerify', buildConvertedRow, 'Disabled.'],
   ]),
 ];
 
-const isPrometheusProvider = (provider: Field): boolean => ['', 'prometheus'].includes(textAt(provider, 'type'));
+const isPrometheusProvider = (provider: SourceField): boolean =>
+  ['', 'prometheus'].includes(readFieldText(provider, 'type'));
 
 /** `holder` is the field that contains the query, either the MetricTemplate's `spec` or the metric itself. */
-const convertMetricByProvider = (metric: Field, holder: Field, context: Analysed): Translated => {
-  if (textAt(holder, 'query') === '') return problem('it has no query and is not a Flagger built-in');
-  const thresholdMetric = buildThresholdMetric(metric, at(holder, 'query'), context);
+const convertMetricByProvider = (
+  metric: SourceField,
+  holder: SourceField,
+  context: FlaggerAnalysisContext,
+): MetricConversion => {
+  if (readFieldText(holder, 'query') === '') return problem('it has no query and is not a Flagger built-in');
+  const thresholdMetric = buildThresholdMetric(metric, getSubfield(holder, 'query'), context);
   if (!thresholdMetric.ok) return thresholdMetric;
-  const provider = at(holder, 'provider');
-  if (isPrometheusProvider(provider)) return prometheusMetric(thresholdMetric.value, context);
+  const provider = getSubfield(holder, 'provider');
+  if (isPrometheusProvider(provider)) return convertPrometheusMetric(thresholdMetric.value, context);
   const sourceProvider = {
-    type: textAt(provider, 'type'),
+    type: readFieldText(provider, 'type'),
     field: provider,
-    address: textAt(provider, 'address'),
-    hasLogin: isGiven(at(provider, 'secretRef')),
+    address: readFieldText(provider, 'address'),
+    hasLogin: isFieldSet(getSubfield(provider, 'secretRef')),
   };
   const conversion =
     sourceProvider.type === 'externalmetrics'
       ? convertExternalMetric(thresholdMetric.value, context)
-      : vendorMetric(thresholdMetric.value, sourceProvider, context);
+      : convertVendorMetric(thresholdMetric.value, sourceProvider, context);
   return conversion.ok
-    ? ok([...conversion.value, ...fatesIn(provider, [['type address secretRef', carried, 'The metrics provider.']])])
+    ? ok([
+        ...conversion.value,
+        ...applyFieldMappings(provider, [['type address secretRef', buildConvertedRow, 'The metrics provider.']]),
+      ])
     : conversion;
 };
 
-const convertCustomMetric = (metric: Field, context: Analysed): readonly Row[] => {
-  const reference = at(metric, 'templateRef');
-  const name = textAt(reference, 'name');
-  const template = named(
+const convertCustomMetric = (metric: SourceField, context: FlaggerAnalysisContext): readonly ConversionRow[] => {
+  const reference = getSubfield(metric, 'templateRef');
+  const name = readFieldText(reference, 'name');
+  const template = findReferencedSource(
     context.world.sources,
     metric.source,
-    METRIC_TEMPLATE,
+    METRIC_TEMPLATE_KIND,
     name,
-    textAt(reference, 'namespace') || undefined,
+    readFieldText(reference, 'namespace') || undefined,
   );
-  if (isGiven(reference) && template === null) return [notRead(metric, METRIC_TEMPLATE.kind, name)];
-  const holder = template === null ? metric : specOf(template);
-  const provider = at(holder, 'provider');
+  if (isFieldSet(reference) && template === null)
+    return [buildMissingReferenceRow(metric, METRIC_TEMPLATE_KIND.kind, name)];
+  const holder = template === null ? metric : getSpecField(template);
+  const provider = getSubfield(holder, 'provider');
   const providerRows =
     template !== null && isPrometheusProvider(provider) ? convertFlaggerPrometheusProvider(provider) : [];
   const conversion = convertMetricByProvider(metric, holder, context);
   if (conversion.ok) return [...conversion.value, ...convertCommonMetricFields(metric), ...providerRows];
   return [
-    ...[metric, holder].map((field) => leftOut(field, textAt(metric, 'name'), conversion.problem)),
+    ...[metric, holder].map((field) => buildSkippedMetricRow(field, readFieldText(metric, 'name'), conversion.problem)),
     ...providerRows,
   ];
 };
 
-export const metricRows = (context: Analysed): readonly Row[] => {
+export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly ConversionRow[] => {
   const { spec, analysis, world } = context;
-  const metrics = itemsOf(at(analysis, 'metrics'));
+  const metrics = listFieldItems(getSubfield(analysis, 'metrics'));
   const builtInMetrics = metrics.filter((metric) =>
     isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC, DURATION_METRIC),
   );
   const customRows = metrics
     .filter((metric) => !builtInMetrics.includes(metric))
     .flatMap((metric) => convertCustomMetric(metric, context));
-  const server = metricsServerOf(spec, world.sources);
-  const hasBuiltIn = metrics.some((metric) => !isGiven(at(metric, 'templateRef')));
+  const server = resolveFlaggerMetricsServer(spec, world.sources);
+  const hasBuiltIn = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
   const hasAddress =
     server !== '' || !customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
   const thresholdNote =
@@ -260,11 +299,11 @@ export const metricRows = (context: Analysed): readonly Row[] => {
     ...convertBuiltInMetrics(builtInMetrics, context),
     ...customRows,
     ...(hasBuiltIn && hasAddress
-      ? [addressRow(at(spec, 'metricsServer'), server)]
-      : fatesIn(spec, [['metricsServer', carried, 'No metric uses it.']])),
-    ...fatesIn(analysis, [['threshold', changed, thresholdNote]]),
+      ? [convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server)]
+      : applyFieldMappings(spec, [['metricsServer', buildConvertedRow, 'No metric uses it.']])),
+    ...applyFieldMappings(analysis, [['threshold', buildChangedRow, thresholdNote]]),
   ];
-  return metrics.length === 0 ? rows : withFallbackPreset(at(analysis, 'metrics'), rows, server);
+  return metrics.length === 0 ? rows : withFallbackPreset(getSubfield(analysis, 'metrics'), rows, server);
 };
 
 /**
@@ -274,9 +313,9 @@ export const metricRows = (context: Analysed): readonly Row[] => {
 const EXTERNAL_QUERY_PATTERN = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
 const convertExternalMetric = (
-  { name, field, query, limits, pace }: Limited,
-  conversionContext: AnalysisInput,
-): Translated => {
+  { name, field, query, limits, pace }: ThresholdMetric,
+  conversionContext: MetricConversionContext,
+): MetricConversion => {
   const [, external, search] = EXTERNAL_QUERY_PATTERN.exec(query) ?? [];
   if (external === undefined) return problem('its query is not in the form `NAMESPACE/NAME?labelSelector=…`');
   const { deployment, services } = conversionContext.names;
@@ -287,5 +326,5 @@ const convertExternalMetric = (
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
   const text =
     "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-  return accepted([changed(field, text, { metrics })], conversionContext);
+  return validateConvertedMetric([buildChangedRow(field, text, { metrics })], conversionContext);
 };

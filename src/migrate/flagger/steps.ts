@@ -1,7 +1,33 @@
 import type { Ms } from '../../util/units.ts';
-import { cohortIn, courseRows, type Held, LOW_WEIGHT, MINUTE, ONE_COHORT, switchRows } from '../course.ts';
-import { at, durationAt, type Field, isGiven, isOn, itemsOf, keyOf, numberAt, partsOf, textAt } from '../read/field.ts';
-import { byHand, carried, changed, fatesIn, lost, type Row } from '../row.ts';
+import {
+  buildSelectorSwitchRows,
+  type ConvertedStep,
+  convertHeaderMatchToCohort,
+  convertStepsToConfigRows,
+  FALLBACK_WEIGHT_PERCENT,
+  ONE_MINUTE_MS,
+  SINGLE_COHORT_NOTE,
+} from '../course.ts';
+import {
+  getFieldKey,
+  getSubfield,
+  isFieldSet,
+  isFieldTrue,
+  listChildFields,
+  listFieldItems,
+  readFieldDuration,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
+} from '../read/field.ts';
+import {
+  applyFieldMappings,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConversionRow,
+} from '../row.ts';
 
 // Converts a Canary's steps. The scheduling and its defaults follow flagger 1.44.0, pkg/controller/scheduler.go.
 const MIN_INTERVAL_MS: Ms = 10_000;
@@ -9,29 +35,38 @@ const ITERATIONS_WITHOUT_ROUTER = 10;
 const GATE_WEBHOOK_TYPES = ['confirm-promotion', 'confirm-traffic-increase'];
 const WEIGHT_FIELDS = 'stepWeight stepWeights maxWeight';
 
-export const intervalOf = (analysis: Field): Ms =>
-  Math.max(MIN_INTERVAL_MS, durationAt(analysis, 'interval') ?? MINUTE);
+export const readFlaggerIntervalMs = (analysis: SourceField): Ms =>
+  Math.max(MIN_INTERVAL_MS, readFieldDuration(analysis, 'interval') ?? ONE_MINUTE_MS);
 
 interface StepConversion {
-  readonly steps: readonly Omit<Held, 'approval'>[];
-  readonly rows: readonly Row[];
+  readonly steps: readonly Omit<ConvertedStep, 'approval'>[];
+  readonly rows: readonly ConversionRow[];
 }
 
 /** `stepWeight` overrides `stepWeights`, and is added repeatedly until the maximum weight is reached or exceeded. */
-const convertStepWeights = (analysis: Field): StepConversion => {
-  const weightFields = itemsOf(at(analysis, 'stepWeights'));
-  const listedWeights = weightFields.flatMap((field) => numberAt(field) ?? []);
-  const step = Math.floor(numberAt(analysis, 'stepWeight') ?? 0);
-  const maxWeight = Math.min(100, listedWeights.at(-1) ?? (numberAt(analysis, 'maxWeight') || 100));
+const convertStepWeights = (analysis: SourceField): StepConversion => {
+  const weightFields = listFieldItems(getSubfield(analysis, 'stepWeights'));
+  const listedWeights = weightFields.flatMap((field) => readFieldNumber(field) ?? []);
+  const step = Math.floor(readFieldNumber(analysis, 'stepWeight') ?? 0);
+  const maxWeight = Math.min(100, listedWeights.at(-1) ?? (readFieldNumber(analysis, 'maxWeight') || 100));
   const weights =
     step > 0 ? Array.from({ length: Math.ceil(maxWeight / step) }, (_, index) => (index + 1) * step) : listedWeights;
-  const sourceFields = [...weightFields, ...['stepWeight', 'maxWeight', 'iterations'].map((key) => at(analysis, key))];
+  const sourceFields = [
+    ...weightFields,
+    ...['stepWeight', 'maxWeight', 'iterations'].map((key) => getSubfield(analysis, key)),
+  ];
   return {
-    steps: weights.map((weight) => ({ weight: Math.min(100, weight), intervalMs: intervalOf(analysis) })),
+    steps: weights.map((weight) => ({ weight: Math.min(100, weight), intervalMs: readFlaggerIntervalMs(analysis) })),
     rows: [
-      ...sourceFields.filter((field) => numberAt(field) !== null).map((field) => carried(field, 'The weights.')),
-      ...fatesIn(analysis, [
-        ['match', lost, 'Weights apply to all requests on the route. Use `match` to start with selected users.'],
+      ...sourceFields
+        .filter((field) => readFieldNumber(field) !== null)
+        .map((field) => buildConvertedRow(field, 'The weights.')),
+      ...applyFieldMappings(analysis, [
+        [
+          'match',
+          buildUnsupportedRow,
+          'Weights apply to all requests on the route. Use `match` to start with selected users.',
+        ],
       ]),
     ],
   };
@@ -41,55 +76,62 @@ const convertStepWeights = (analysis: Field): StepConversion => {
  * In Flagger, a request needs to match only one of the conditions, but all headers of that condition. Only the first
  * condition with a single exact header or cookie is converted.
  */
-const convertMatchConditions = (match: Field, provider: string): readonly Row[] => {
-  const cohorts = itemsOf(match).map((condition) => {
-    const [header, ...otherHeaders] = partsOf(at(condition, 'headers'));
-    return header === undefined || otherHeaders.length > 0 || partsOf(condition).length > 1
+const convertMatchConditions = (match: SourceField, provider: string): readonly ConversionRow[] => {
+  const cohorts = listFieldItems(match).map((condition) => {
+    const [header, ...otherHeaders] = listChildFields(getSubfield(condition, 'headers'));
+    return header === undefined || otherHeaders.length > 0 || listChildFields(condition).length > 1
       ? null
-      : cohortIn(keyOf(header), header, provider === 'nginx');
+      : convertHeaderMatchToCohort(getFieldKey(header), header, provider === 'nginx');
   });
   const chosenIndex = cohorts.findIndex((cohort) => cohort !== null);
   const text =
     'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
-  return itemsOf(match).map((condition, index) =>
+  return listFieldItems(match).map((condition, index) =>
     index === chosenIndex
-      ? changed(condition, text, { match: cohorts[index] ?? '' })
-      : byHand(condition, `Not converted. ${ONE_COHORT}`),
+      ? buildChangedRow(condition, text, { match: cohorts[index] ?? '' })
+      : buildManualStepRow(condition, `Not converted. ${SINGLE_COHORT_NOTE}`),
   );
 };
 
-const convertIterationsToSteps = (analysis: Field, iterations: number, provider: string): StepConversion => {
-  const intervalMs = iterations * intervalOf(analysis);
-  const cohortRows = convertMatchConditions(at(analysis, 'match'), provider);
+const convertIterationsToSteps = (analysis: SourceField, iterations: number, provider: string): StepConversion => {
+  const intervalMs = iterations * readFlaggerIntervalMs(analysis);
+  const cohortRows = convertMatchConditions(getSubfield(analysis, 'match'), provider);
   const hasCohort = cohortRows.some(({ fate }) => fate === 'changed');
   const text = hasCohort
-    ? `Matched users get the canary for this many intervals. Then ${LOW_WEIGHT}% of all traffic gets it for the same time, with analysis.`
-    : `Flagger sent no general traffic to the canary. Now it gets ${LOW_WEIGHT}% for this many intervals, and is compared with stable.`;
+    ? `Matched users get the canary for this many intervals. Then ${FALLBACK_WEIGHT_PERCENT}% of all traffic gets it for the same time, with analysis.`
+    : `Flagger sent no general traffic to the canary. Now it gets ${FALLBACK_WEIGHT_PERCENT}% for this many intervals, and is compared with stable.`;
   return {
-    steps: [...(hasCohort ? [0] : []), LOW_WEIGHT].map((weight) => ({ weight, intervalMs })),
+    steps: [...(hasCohort ? [0] : []), FALLBACK_WEIGHT_PERCENT].map((weight) => ({ weight, intervalMs })),
     rows: [
-      changed(at(analysis, 'iterations'), text),
+      buildChangedRow(getSubfield(analysis, 'iterations'), text),
       ...cohortRows,
-      ...fatesIn(analysis, [[WEIGHT_FIELDS, carried, 'Flagger also ignores this when `iterations` is set.']]),
+      ...applyFieldMappings(analysis, [
+        [WEIGHT_FIELDS, buildConvertedRow, 'Flagger also ignores this when `iterations` is set.'],
+      ]),
     ],
   };
 };
 
-const convertMirrorSettings = (analysis: Field, provider: string): readonly Row[] => {
-  if (!isOn(analysis, 'mirror')) return fatesIn(analysis, [['mirror mirrorWeight', carried, 'Disabled.']]);
+const convertMirrorSettings = (analysis: SourceField, provider: string): readonly ConversionRow[] => {
+  if (!isFieldTrue(analysis, 'mirror'))
+    return applyFieldMappings(analysis, [['mirror mirrorWeight', buildConvertedRow, 'Disabled.']]);
   // Flagger's A/B testing code (`runAB`) never mirrors traffic.
-  if ((numberAt(analysis, 'iterations') ?? 0) > 0 && itemsOf(at(analysis, 'match')).length > 0)
-    return fatesIn(analysis, [['mirror mirrorWeight', carried, 'Flagger also ignores this in an A/B test.']]);
+  if ((readFieldNumber(analysis, 'iterations') ?? 0) > 0 && listFieldItems(getSubfield(analysis, 'match')).length > 0)
+    return applyFieldMappings(analysis, [
+      ['mirror mirrorWeight', buildConvertedRow, 'Flagger also ignores this in an A/B test.'],
+    ]);
   if (!['istio', 'gatewayapi', ''].includes(provider))
-    return fatesIn(analysis, [['mirror mirrorWeight', lost, 'Traffic mirroring requires Istio or Gateway API.']]);
-  const config = { mirror: `${numberAt(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
+    return applyFieldMappings(analysis, [
+      ['mirror mirrorWeight', buildUnsupportedRow, 'Traffic mirroring requires Istio or Gateway API.'],
+    ]);
+  const config = { mirror: `${readFieldNumber(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
   return [
-    changed(
-      at(analysis, 'mirror'),
+    buildChangedRow(
+      getSubfield(analysis, 'mirror'),
       'Converted to `mirror`, which runs for one interval before the canary gets users.',
       config,
     ),
-    ...fatesIn(analysis, [['mirrorWeight', carried, '`mirror`']]),
+    ...applyFieldMappings(analysis, [['mirrorWeight', buildConvertedRow, '`mirror`']]),
   ];
 };
 
@@ -97,24 +139,29 @@ const convertMirrorSettings = (analysis: Field, provider: string): readonly Row[
  * Without a router, Flagger always runs blue-green. The converted release analyses metrics after the switch for as long
  * as Flagger did before it.
  */
-const convertBlueGreenSteps = (analysis: Field, gates: readonly string[]): readonly Row[] => {
-  const durationMs = (numberAt(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * intervalOf(analysis);
+const convertBlueGreenSteps = (analysis: SourceField, gates: readonly string[]): readonly ConversionRow[] => {
+  const durationMs =
+    (readFieldNumber(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * readFlaggerIntervalMs(analysis);
   return [
-    ...switchRows(
+    ...buildSelectorSwitchRows(
       analysis,
       durationMs,
       durationMs,
       gates.some((gate) => GATE_WEBHOOK_TYPES.includes(gate)),
     ),
-    ...fatesIn(analysis, [
-      ['iterations', carried, 'The steps.'],
-      [`${WEIGHT_FIELDS} match`, carried, 'Flagger also ignores this without a router.'],
+    ...applyFieldMappings(analysis, [
+      ['iterations', buildConvertedRow, 'The steps.'],
+      [`${WEIGHT_FIELDS} match`, buildConvertedRow, 'Flagger also ignores this without a router.'],
     ]),
   ];
 };
 
-const convertRouterBasedSteps = (analysis: Field, gates: readonly string[], provider: string): readonly Row[] => {
-  const iterations = numberAt(analysis, 'iterations') ?? 0;
+const convertRouterBasedSteps = (
+  analysis: SourceField,
+  gates: readonly string[],
+  provider: string,
+): readonly ConversionRow[] => {
+  const iterations = readFieldNumber(analysis, 'iterations') ?? 0;
   const { steps, rows } =
     iterations > 0 ? convertIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
   const gatedSteps = steps.map((step, index) => ({
@@ -124,7 +171,7 @@ const convertRouterBasedSteps = (analysis: Field, gates: readonly string[], prov
   }));
   return [
     ...rows,
-    ...courseRows(
+    ...convertStepsToConfigRows(
       analysis,
       gatedSteps,
       gates.some((gate) => GATE_WEBHOOK_TYPES.includes(gate)),
@@ -135,23 +182,25 @@ const convertRouterBasedSteps = (analysis: Field, gates: readonly string[], prov
 const STICKY_NOTE =
   'Converted to `sticky: true`, which pins users to either version until the weight is 100%. The cookie has a generated name and fixed attributes, so an app that reads it by name must change.';
 
-const convertSessionAffinity = (affinity: Field, provider: string): readonly Row[] => {
-  if (!isGiven(affinity)) return [];
+const convertSessionAffinity = (affinity: SourceField, provider: string): readonly ConversionRow[] => {
+  if (!isFieldSet(affinity)) return [];
   if (!['istio', 'gatewayapi', ''].includes(provider))
-    return [carried(affinity, 'Flagger also ignores this with this provider.')];
+    return [buildConvertedRow(affinity, 'Flagger also ignores this with this provider.')];
   const routerNote = provider === 'istio' ? '' : ' The plan checks that your router supports it.';
-  return [changed(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
+  return [buildChangedRow(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
 };
 
-export const stepRows = (analysis: Field, provider: string): readonly Row[] => {
-  const gates = itemsOf(at(analysis, 'webhooks')).map((hook) => textAt(hook, 'type'));
-  const interval = at(analysis, 'interval');
+export const convertFlaggerSteps = (analysis: SourceField, provider: string): readonly ConversionRow[] => {
+  const gates = listFieldItems(getSubfield(analysis, 'webhooks')).map((hook) => readFieldText(hook, 'type'));
+  const interval = getSubfield(analysis, 'interval');
   return [
     ...(provider === 'kubernetes'
       ? convertBlueGreenSteps(analysis, gates)
       : convertRouterBasedSteps(analysis, gates, provider)),
-    ...(isGiven(interval) && durationAt(interval) !== null ? [carried(interval, '`interval`')] : []),
+    ...(isFieldSet(interval) && readFieldDuration(interval) !== null
+      ? [buildConvertedRow(interval, '`interval`')]
+      : []),
     ...convertMirrorSettings(analysis, provider),
-    ...convertSessionAffinity(at(analysis, 'sessionAffinity'), provider),
+    ...convertSessionAffinity(getSubfield(analysis, 'sessionAffinity'), provider),
   ];
 };

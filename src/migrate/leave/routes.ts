@@ -1,23 +1,30 @@
-import { addAt, applied, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
-import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
+import {
+  applyJsonPatch,
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  escapePointerSegment,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
 import type { Json } from '../../util/units.ts';
 import {
-  at,
-  type Field,
-  itemsOf,
-  keyOf,
-  numberAt,
-  partsOf,
-  type Source,
-  specOf,
-  textAt,
-  titleOf,
-  wholeOf,
+  formatSourceTitle,
+  getFieldKey,
+  getRootField,
+  getSpecField,
+  getSubfield,
+  listChildFields,
+  listFieldItems,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
+  type SourceObject,
 } from '../read/field.ts';
-import type { World } from '../release.ts';
-import { patch } from './order.ts';
+import type { MigrationContext } from '../release.ts';
+import { formatKubectlPatch } from './order.ts';
 
-export interface Rerouting {
+export interface BackendRewrite {
   /** The Service that currently gets the traffic. `to` is the Service that gets it after the cutover. */
   readonly from: string;
   readonly to: string;
@@ -26,40 +33,52 @@ export interface Rerouting {
   readonly canarySubset?: string;
 }
 
-export interface Rerouted {
-  readonly route: Source;
-  readonly operations: readonly Operation[];
+export interface RoutePatch {
+  readonly route: SourceObject;
+  readonly operations: readonly PatchOperation[];
 }
 
 /** The fields in which the supported route kinds list their weighted backends. */
 const BACKEND_LIST_KEYS = ['backendRefs', 'services', 'route', 'backends', 'alternateBackends'];
 const BACKEND_NAME_PATHS = [['destination', 'host'], ['serviceName'], ['service'], ['name']];
 
-export const pointerOf = ({ path }: Field): string => path.map((key) => `/${pointerPart(String(key))}`).join('');
+export const toFieldJsonPointer = ({ path }: SourceField): string =>
+  path.map((key) => `/${escapePointerSegment(String(key))}`).join('');
 
-const listBackendFields = (field: Field): readonly Field[] =>
-  BACKEND_LIST_KEYS.includes(keyOf(field)) && Array.isArray(field.value)
-    ? itemsOf(field)
-    : partsOf(field).flatMap(listBackendFields);
+const listBackendFields = (field: SourceField): readonly SourceField[] =>
+  BACKEND_LIST_KEYS.includes(getFieldKey(field)) && Array.isArray(field.value)
+    ? listFieldItems(field)
+    : listChildFields(field).flatMap(listBackendFields);
 
 const buildBackendPatchOperations = (
-  backend: Field,
-  { from, to, canary, canarySubset }: Rerouting,
+  backend: SourceField,
+  { from, to, canary, canarySubset }: BackendRewrite,
   isSoleBackend: boolean,
-): readonly Operation[] => {
-  const field = BACKEND_NAME_PATHS.map((path) => at(backend, ...path)).find((candidate) => textAt(candidate) !== '');
+): readonly PatchOperation[] => {
+  const field = BACKEND_NAME_PATHS.map((path) => getSubfield(backend, ...path)).find(
+    (candidate) => readFieldText(candidate) !== '',
+  );
   const { namespace } = backend.source;
   const service =
-    field === undefined ? null : serviceOfHost(textAt(field), textAt(backend, 'namespace') || (namespace ?? ''));
-  if (field === undefined || service?.namespace !== namespace || !['', 'Service'].includes(textAt(backend, 'kind')))
+    field === undefined
+      ? null
+      : parseServiceHost(readFieldText(field), readFieldText(backend, 'namespace') || (namespace ?? ''));
+  if (
+    field === undefined ||
+    service?.namespace !== namespace ||
+    !['', 'Service'].includes(readFieldText(backend, 'kind'))
+  )
     return [];
-  const guard = testOf(pointerOf(field), textAt(field));
+  const guard = buildTestOperation(toFieldJsonPointer(field), readFieldText(field));
   const isCanary =
-    service.name === canary || (service.name === from && textAt(backend, 'destination', 'subset') === canarySubset);
+    service.name === canary ||
+    (service.name === from && readFieldText(backend, 'destination', 'subset') === canarySubset);
   if (isCanary)
-    return isSoleBackend || (numberAt(backend, 'weight') ?? 0) > 0 ? [] : [guard, removeAt(pointerOf(backend))];
+    return isSoleBackend || (readFieldNumber(backend, 'weight') ?? 0) > 0
+      ? []
+      : [guard, buildRemoveOperation(toFieldJsonPointer(backend))];
   return service.name === from && from !== to
-    ? [guard, addAt(pointerOf(field), hostForService(textAt(field), to))]
+    ? [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(readFieldText(field), to))]
     : [];
 };
 
@@ -67,44 +86,54 @@ const buildBackendPatchOperations = (
  * A rule whose only backend is the canary was written by the user, and removing that backend would leave it empty. An
  * OpenShift Route always has another backend outside `alternateBackends`.
  */
-const isOnlyBackendOfRule = ({ source, path }: Field): boolean =>
-  path.at(-2) !== 'alternateBackends' && itemsOf(at(wholeOf(source), ...path.slice(0, -1))).length === 1;
+const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
+  path.at(-2) !== 'alternateBackends' &&
+  listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
 
-export const routesIn = ({ sources, catalogue }: World): readonly Source[] =>
+export const listRouteSources = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
   sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 
 /**
  * Patches one backend at a time, last first so that the indexes stay valid. A whole rule is never written, because its
  * headers may be secrets.
  */
-export const reroute = (routes: readonly Source[], rewrite: Rerouting): readonly Rerouted[] =>
+export const buildCutoverRoutePatches = (
+  routes: readonly SourceObject[],
+  rewrite: BackendRewrite,
+): readonly RoutePatch[] =>
   routes.map((route) => ({
     route,
-    operations: listBackendFields(specOf(route))
+    operations: listBackendFields(getSpecField(route))
       .toReversed()
       .flatMap((backend) => buildBackendPatchOperations(backend, rewrite, isOnlyBackendOfRule(backend))),
   }));
 
-export const written = (routePatches: readonly Rerouted[]): readonly Rerouted[] =>
+export const selectNonEmptyRoutePatches = (routePatches: readonly RoutePatch[]): readonly RoutePatch[] =>
   routePatches.filter(({ operations }) => operations.length > 0);
 
-export const rerouteCommands = (routePatches: readonly Rerouted[]): readonly string[] =>
-  written(routePatches).map(({ route, operations }) => patch(route, operations));
+export const buildRoutePatchCommands = (routePatches: readonly RoutePatch[]): readonly string[] =>
+  selectNonEmptyRoutePatches(routePatches).map(({ route, operations }) => formatKubectlPatch(route, operations));
 
 /**
  * Returns a note on why a Service must be kept, or null if no patched route refers to it. Annotations are searched too,
  * because an ALB Ingress has its backends there.
  */
-export const stillNamed = (routePatches: readonly Rerouted[], service: string): string | null => {
+export const explainRemainingServiceReference = (
+  routePatches: readonly RoutePatch[],
+  service: string,
+): string | null => {
   const referringPatch = routePatches.find(({ route, operations }) => {
-    const patchedRoute = wholeOf({ ...route, content: applied(route.content as Json, operations) });
-    const actions = partsOf(at(patchedRoute, 'metadata', 'annotations')).filter((annotation) =>
-      keyOf(annotation).includes('/actions.'),
+    const patchedRoute = getRootField({ ...route, content: applyJsonPatch(route.content as Json, operations) });
+    const actions = listChildFields(getSubfield(patchedRoute, 'metadata', 'annotations')).filter((annotation) =>
+      getFieldKey(annotation).includes('/actions.'),
     );
-    const text = [JSON.stringify(at(patchedRoute, 'spec').value), ...actions.map((action) => textAt(action))].join();
+    const text = [
+      JSON.stringify(getSubfield(patchedRoute, 'spec').value),
+      ...actions.map((action) => readFieldText(action)),
+    ].join();
     return text.split(/[^a-z0-9-]+/).includes(service);
   });
   return referringPatch === undefined
     ? null
-    : `The Service \`${service}\` is kept and points to the Deployment, because \`${titleOf(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+    : `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceTitle(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };

@@ -1,13 +1,13 @@
-import { selectsByVersion } from '../../config/metrics/syntax.ts';
-import { nodesOf, readable } from '../../promql/tree.ts';
+import { hasPerVersionPlaceholder } from '../../config/metrics/syntax.ts';
+import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 /** These placeholders stand for the pod template hashes, which Argo Rollouts only knows during a rollout. */
-export const CANARY_HASH = 'HASH_OF_CANARY';
-export const STABLE_HASH = 'HASH_OF_STABLE';
+export const CANARY_HASH_PLACEHOLDER = 'HASH_OF_CANARY';
+export const STABLE_HASH_PLACEHOLDER = 'HASH_OF_STABLE';
 
 /** The names and labels by which a Flagger or Argo Rollouts query may select the canary. */
-export interface Names {
+export interface CanaryIdentifiers {
   readonly deployment: string;
   /** The names of stable's and the canary's Services. */
   readonly services: readonly string[];
@@ -27,7 +27,7 @@ export interface Names {
   readonly isShared?: boolean;
 }
 
-export interface Matcher {
+export interface SourceLabelMatcher {
   readonly label: string;
   readonly operator: string;
   /** The matcher's value as written between its quotes, without unescaping. */
@@ -35,21 +35,26 @@ export interface Matcher {
   readonly quote: string;
 }
 
-export type Node = ReturnType<typeof readable>['top'];
+export type QuerySyntaxNode = ReturnType<typeof parseTreeWithPlaceholders>['top'];
 
-export const sliceOf = (node: Node | null | undefined, query: string): string =>
+export const getSyntaxNodeText = (node: QuerySyntaxNode | null | undefined, query: string): string =>
   query.slice(node?.from ?? 0, node?.to ?? 0);
 
-export const matcherNodes = (node: Node): readonly Node[] =>
-  nodesOf(node).filter(({ name }) => name === 'UnquotedLabelMatcher');
+export const listLabelMatcherNodes = (node: QuerySyntaxNode): readonly QuerySyntaxNode[] =>
+  listSyntaxNodes(node).filter(({ name }) => name === 'UnquotedLabelMatcher');
 
-export const matcherOf = (node: Node, query: string): Matcher => {
-  const literal = sliceOf(node.getChild('StringLiteral'), query);
-  const operator = sliceOf(node.getChild('MatchOp'), query);
-  return { label: sliceOf(node.firstChild, query), operator, value: literal.slice(1, -1), quote: literal.charAt(0) };
+export const parseLabelMatcherNode = (node: QuerySyntaxNode, query: string): SourceLabelMatcher => {
+  const literal = getSyntaxNodeText(node.getChild('StringLiteral'), query);
+  const operator = getSyntaxNodeText(node.getChild('MatchOp'), query);
+  return {
+    label: getSyntaxNodeText(node.firstChild, query),
+    operator,
+    value: literal.slice(1, -1),
+    quote: literal.charAt(0),
+  };
 };
 
-export const matcherText = ({ label, operator, value, quote }: Matcher): string =>
+export const formatSourceLabelMatcher = ({ label, operator, value, quote }: SourceLabelMatcher): string =>
   `${label}${operator}${quote}${value}${quote}`;
 
 const POD_LABEL_PATTERN = /(?:^|_)pod(?:_name)?$/;
@@ -94,7 +99,11 @@ const buildPodLabelMatcher = (metric: string): string | null => {
 /** A pattern such as `checkout.*` would also match `checkout-canary`. */
 const hasWildcardAfterPlaceholder = (value: string): boolean => /\}\}-?\.[*+]/.test(value);
 
-const rewriteServiceMatcher = (matcher: Matcher, metric: string, names: Names): string | null => {
+const rewriteServiceMatcher = (
+  matcher: SourceLabelMatcher,
+  metric: string,
+  names: CanaryIdentifiers,
+): string | null => {
   const [value] = names.services
     .filter((name) => PROXY_METRIC_PATTERN.test(metric) || startsWithWholeName(matcher.value, name))
     .toSorted((a, b) => b.length - a.length)
@@ -104,19 +113,23 @@ const rewriteServiceMatcher = (matcher: Matcher, metric: string, names: Names): 
   const isRouterLabel =
     PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
   if (names.byPods || !isRouterLabel) return buildPodLabelMatcher(metric);
-  if (!hasWildcardAfterPlaceholder(value)) return matcherText({ ...matcher, value });
+  if (!hasWildcardAfterPlaceholder(value)) return formatSourceLabelMatcher({ ...matcher, value });
   const canaryExclusion = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
-  return `${matcherText({ ...matcher, value })}, ${matcherText(canaryExclusion)}`;
+  return `${formatSourceLabelMatcher({ ...matcher, value })}, ${formatSourceLabelMatcher(canaryExclusion)}`;
 };
 
 /**
  * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
  * select a version.
  */
-const rewriteMatcherForEitherVersion = (matcher: Matcher, metric: string, names: Names): string | null => {
+const rewriteMatcherForEitherVersion = (
+  matcher: SourceLabelMatcher,
+  metric: string,
+  names: CanaryIdentifiers,
+): string | null => {
   const { label, operator, value } = matcher;
   if (operator.startsWith('!')) return null;
-  const hasHash = value.includes(CANARY_HASH);
+  const hasHash = value.includes(CANARY_HASH_PLACEHOLDER);
   const namesWorkload = [names.deployment, ...names.services].includes(
     value.replace(/^(?:\^|\.\*)|(?:\$|-?\.[*+])$/g, ''),
   );
@@ -124,7 +137,7 @@ const rewriteMatcherForEitherVersion = (matcher: Matcher, metric: string, names:
     return hasHash || namesWorkload || startsWithWholeName(value, names.deployment) ? `${label}=~"{{pods}}"` : null;
   if (hasHash || names.labels[label] === value) return buildPodLabelMatcher(metric);
   const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
-  if (podValue !== null) return matcherText({ ...matcher, value: podValue });
+  if (podValue !== null) return formatSourceLabelMatcher({ ...matcher, value: podValue });
   if (WORKLOAD_LABEL_PATTERN.test(label)) return namesWorkload ? `${label}="{{deployment}}"` : null;
   if (APP_LABEL_PATTERN.test(label))
     return namesWorkload || names.apps.includes(value) ? buildPodLabelMatcher(metric) : null;
@@ -132,9 +145,9 @@ const rewriteMatcherForEitherVersion = (matcher: Matcher, metric: string, names:
 };
 
 /** True if the label matcher excluded stable's series when Flagger or Argo Rollouts ran the query. */
-const selectsOnlyCanary = ({ label, operator, value }: Matcher, names: Names): boolean => {
+const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names: CanaryIdentifiers): boolean => {
   if (operator.startsWith('!')) return /primary|stable/.test(value);
-  if (value.includes(CANARY_HASH) || names.labels[label] === value) return true;
+  if (value.includes(CANARY_HASH_PLACEHOLDER) || names.labels[label] === value) return true;
   if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
   if (names.isShared === true || replaceNameInLabelValue(value, names.deployment, '') === null) return false;
   // Flagger's primary is named `NAME-primary`, which only a trailing wildcard matches. The Service `NAME` does not
@@ -157,7 +170,7 @@ const compactQueryWhitespace = (query: string): string =>
     )
     .trim();
 
-export interface ForArms {
+export interface VersionNeutralQuery {
   readonly query: string;
   /** The labels whose matchers were replaced with matchers on a different label. */
   readonly replaced: readonly string[];
@@ -165,14 +178,14 @@ export interface ForArms {
   readonly wasWider: boolean;
 }
 
-export const CANNOT_TELL =
+export const NO_VERSION_LABEL_REASON =
   'its query has no known label that distinguishes canary from stable, so it might measure both together';
 
-export const READS_STABLE =
+export const READS_STABLE_REASON =
   'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
 
-interface RewrittenMatcher extends Matcher {
-  readonly node: Node;
+interface RewrittenMatcher extends SourceLabelMatcher {
+  readonly node: QuerySyntaxNode;
   readonly instead: string | null;
 }
 
@@ -180,7 +193,10 @@ interface RewrittenMatcher extends Matcher {
  * Detects a query that compares the canary with stable. With one placeholder for both, it would compare a version with
  * itself and never fail.
  */
-const selectsStableSeries = (matchers: readonly RewrittenMatcher[], { deployment, services }: Names): boolean => {
+const selectsStableSeries = (
+  matchers: readonly RewrittenMatcher[],
+  { deployment, services }: CanaryIdentifiers,
+): boolean => {
   const positiveMatchers = matchers.filter(({ operator }) => !operator.startsWith('!'));
   const primaryNames = [deployment, ...services].map((name) => `${name}-primary`);
   return positiveMatchers.some(
@@ -191,21 +207,25 @@ const selectsStableSeries = (matchers: readonly RewrittenMatcher[], { deployment
 };
 
 /** Rewrites a Flagger or Argo Rollouts query for the canary with placeholders, so that it works for either version. */
-export const forArms = (sourceQuery: string, names: Names): Result<ForArms, string> => {
+export const rewriteQueryForEitherVersion = (
+  sourceQuery: string,
+  names: CanaryIdentifiers,
+): Result<VersionNeutralQuery, string> => {
   const text = compactQueryWhitespace(sourceQuery);
-  const matchers = matcherNodes(readable(text).top).map((node): RewrittenMatcher => {
-    const matcher = matcherOf(node, text);
+  const matchers = listLabelMatcherNodes(parseTreeWithPlaceholders(text).top).map((node): RewrittenMatcher => {
+    const matcher = parseLabelMatcherNode(node, text);
     return {
       ...matcher,
       node,
       instead: rewriteMatcherForEitherVersion(
         matcher,
-        sliceOf(node.parent?.parent?.getChild('Identifier'), text),
+        getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text),
         names,
       ),
     };
   });
-  if (text.includes(STABLE_HASH) || selectsStableSeries(matchers, names)) return problem(READS_STABLE);
+  if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
+    return problem(READS_STABLE_REASON);
   const query = matchers.reduceRight(
     (rest, { node, instead }) =>
       instead === null ? rest : `${rest.slice(0, node.from)}${instead}${rest.slice(node.to)}`,
@@ -215,12 +235,12 @@ export const forArms = (sourceQuery: string, names: Names): Result<ForArms, stri
     matchers.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label),
   );
   const wasWider = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
-  if (selectsByVersion(query) && !query.includes(CANARY_HASH))
+  if (hasPerVersionPlaceholder(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
     return ok({ query, replaced: [...replacedLabels], wasWider });
   return problem(
     query.includes('nginx_ingress')
       ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
-      : `${CANNOT_TELL}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
+      : `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
   );
 };
 
@@ -228,11 +248,15 @@ export const forArms = (sourceQuery: string, names: Names): Result<ForArms, stri
  * If two queries measure the same value for the canary and for stable, returns one query for either version. Otherwise
  * returns null.
  */
-export const ofBothArms = (canary: string, stable: string, names: Names): ForArms | null => {
-  const canaryQuery = forArms(canary, names);
+export const mergeCanaryAndStableQueries = (
+  canary: string,
+  stable: string,
+  names: CanaryIdentifiers,
+): VersionNeutralQuery | null => {
+  const canaryQuery = rewriteQueryForEitherVersion(canary, names);
   if (!canaryQuery.ok || canaryQuery.value.wasWider) return null;
   const stableAsCanary = [
-    stable.replaceAll(STABLE_HASH, CANARY_HASH),
+    stable.replaceAll(STABLE_HASH_PLACEHOLDER, CANARY_HASH_PLACEHOLDER),
     ...['', '-canary'].map((suffix) => stable.replaceAll('-primary', suffix)),
     ...[names.stableService ?? '']
       .filter(Boolean)

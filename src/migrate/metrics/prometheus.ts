@@ -1,31 +1,40 @@
 // Converts Prometheus metrics. The query's syntax tree shows whether its result is an error ratio, a total or a single
 // series.
-import { expressionOf } from '../../config/metrics/syntax.ts';
-import { listed } from '../../config/text/words.ts';
-import { nodesOf, readable } from '../../promql/tree.ts';
+import { getRootExpressionNode } from '../../config/metrics/syntax.ts';
+import { formatBacktickList } from '../../config/text/words.ts';
+import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { check } from '../print/check.ts';
-import { keysOf } from '../print/settle.ts';
-import { type Field, numberIn, textAt } from '../read/field.ts';
-import type { World } from '../release.ts';
-import { becomes, byHand, carried, changed, expression, type Keys, type Row, remark } from '../row.ts';
+import { validateGeneratedConfig } from '../print/check.ts';
+import { mergeRowsIntoConfig } from '../print/settle.ts';
+import { parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
+import type { MigrationContext } from '../release.ts';
 import {
-  forArms,
-  type Matcher,
-  matcherNodes,
-  matcherOf,
-  matcherText,
-  type Names,
-  type Node,
-  ofBothArms,
-  sliceOf,
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  type ConfigValues,
+  type ConversionRow,
+  mapFieldToConfig,
+  markRowAsRemark,
+  toActionsExpression,
+} from '../row.ts';
+import {
+  type CanaryIdentifiers,
+  formatSourceLabelMatcher,
+  getSyntaxNodeText,
+  listLabelMatcherNodes,
+  mergeCanaryAndStableQueries,
+  parseLabelMatcherNode,
+  type QuerySyntaxNode,
+  rewriteQueryForEitherVersion,
+  type SourceLabelMatcher,
 } from './arms.ts';
 
-export type Limits = { readonly min?: number; readonly max?: number };
+export type ThresholdRange = { readonly min?: number; readonly max?: number };
 
 interface Counter {
   readonly metric: string;
-  readonly matchers: readonly Matcher[];
+  readonly matchers: readonly SourceLabelMatcher[];
   /** The functions and the range around the selector. Two counters form a ratio only if these are identical. */
   readonly around: string;
 }
@@ -41,7 +50,7 @@ interface RatioTerm {
   readonly all?: Counter;
 }
 
-const parseCounterRate = (node: Node, query: string): RatioTerm | null => {
+const parseCounterRate = (node: QuerySyntaxNode, query: string): RatioTerm | null => {
   const call = node.getChild('FunctionCallBody')?.getChild('FunctionCall');
   const selector = call?.getChild('FunctionCallBody')?.getChild('MatrixSelector')?.getChild('VectorSelector');
   if (selector === null || selector === undefined) return null;
@@ -49,10 +58,10 @@ const parseCounterRate = (node: Node, query: string): RatioTerm | null => {
     ' ',
     '',
   );
-  const metric = sliceOf(selector.getChild('Identifier'), query);
+  const metric = getSyntaxNodeText(selector.getChild('Identifier'), query);
   const isPlainSelector = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
   if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText)) return null;
-  const matchers = matcherNodes(selector).map((matcherNode) => matcherOf(matcherNode, query));
+  const matchers = listLabelMatcherNodes(selector).map((matcherNode) => parseLabelMatcherNode(matcherNode, query));
   return { offset: 0, scale: 1, part: { metric, matchers, around: wrapperText } };
 };
 
@@ -77,13 +86,13 @@ const combineRatioTerms = (left: RatioTerm, operator: string, right: RatioTerm):
 /** Matches a guard against missing data or zero traffic, such as `or vector(0)` or `> 0`. */
 const NO_DATA_GUARD_PATTERN = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
 
-const parseRatioTerm = (node: Node | null, query: string): RatioTerm | null => {
+const parseRatioTerm = (node: QuerySyntaxNode | null, query: string): RatioTerm | null => {
   if (node === null) return null;
   if (node.name === 'ParenExpr') return parseRatioTerm(node.firstChild, query);
   if (node.name === 'AggregateExpr') return parseCounterRate(node, query);
-  if (node.name === 'FunctionCall' && sliceOf(node.firstChild, query) === 'scalar')
+  if (node.name === 'FunctionCall' && getSyntaxNodeText(node.firstChild, query) === 'scalar')
     return parseRatioTerm(node.lastChild?.firstChild ?? null, query);
-  const number = numberIn(sliceOf(node, query));
+  const number = parseFiniteNumber(getSyntaxNodeText(node, query));
   if (number !== null) return { offset: number, scale: 0 };
   const { firstChild: first, lastChild: last } = node;
   if (node.name !== 'BinaryExpr' || first === null || last === null) return null;
@@ -97,10 +106,10 @@ const parseRatioTerm = (node: Node | null, query: string): RatioTerm | null => {
 
 const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 
-const formatSeriesSelector = (metric: string, matchers: readonly Matcher[]): string =>
-  `${metric}{${[...new Set(matchers.map(matcherText))].join(', ')}}`;
+const formatSeriesSelector = (metric: string, matchers: readonly SourceLabelMatcher[]): string =>
+  `${metric}{${[...new Set(matchers.map(formatSourceLabelMatcher))].join(', ')}}`;
 
-export const percentText = (percent: number): string => `${Number(percent.toFixed(6))}%`;
+export const formatPercentSetting = (percent: number): string => `${Number(percent.toFixed(6))}%`;
 
 /**
  * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`, and sums
@@ -115,12 +124,12 @@ const isRequestCounter = ({ metric, matchers }: Counter): boolean =>
  * Converts a threshold on an error or success ratio of one counter to `requests`, `failures` and `ceiling`. Returns
  * null for any other query.
  */
-export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
-  const term = parseRatioTerm(expressionOf(readable(query).top), query);
+export const convertRatioToErrorCounters = (query: string, { min, max }: ThresholdRange): ConfigValues | null => {
+  const term = parseRatioTerm(getRootExpressionNode(parseTreeWithPlaceholders(query).top), query);
   if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all)) return null;
   const { part, all, offset, scale } = term;
-  const hasMatcher = ({ matchers }: Counter, matcher: Matcher): boolean =>
-    matchers.map(matcherText).includes(matcherText(matcher));
+  const hasMatcher = ({ matchers }: Counter, matcher: SourceLabelMatcher): boolean =>
+    matchers.map(formatSourceLabelMatcher).includes(formatSourceLabelMatcher(matcher));
   const [distinguishingMatcher, ...otherMatchers] = part.matchers.filter((matcher) => !hasMatcher(all, matcher));
   const isSubset =
     part.metric === all.metric &&
@@ -135,10 +144,10 @@ export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
     return null;
   const ratioBounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
   const [minRatio, maxRatio] = [Math.min(...ratioBounds), Math.max(...ratioBounds)];
-  const buildCounterConfig = (failures: readonly Matcher[], ceiling: number): Keys => ({
+  const buildCounterConfig = (failures: readonly SourceLabelMatcher[], ceiling: number): ConfigValues => ({
     requests: formatSeriesSelector(all.metric, all.matchers),
     failures: formatSeriesSelector(all.metric, failures),
-    ceiling: percentText(100 * ceiling),
+    ceiling: formatPercentSetting(100 * ceiling),
   });
   // The direction of the threshold shows whether the numerator counts failures or successes.
   if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1) return buildCounterConfig(part.matchers, maxRatio);
@@ -149,36 +158,41 @@ export const asCounted = (query: string, { min, max }: Limits): Keys | null => {
   );
 };
 
-const parseRootExpression = (query: string): Node | null => expressionOf(readable(query).top);
-const getFunctionName = (node: Node | null | undefined, query: string): string =>
-  sliceOf(node?.firstChild, query).toLowerCase();
+const parseRootExpression = (query: string): QuerySyntaxNode | null =>
+  getRootExpressionNode(parseTreeWithPlaceholders(query).top);
+const getFunctionName = (node: QuerySyntaxNode | null | undefined, query: string): string =>
+  getSyntaxNodeText(node?.firstChild, query).toLowerCase();
 
-const listExpressionOperands = (node: Node): readonly Node[] => {
+const listExpressionOperands = (node: QuerySyntaxNode): readonly QuerySyntaxNode[] => {
   if (node.name === 'BinaryExpr') return [node.firstChild, node.lastChild].filter((operand) => operand !== null);
   if (node.name === 'ParenExpr' || node.name === 'UnaryExpr') return node.lastChild === null ? [] : [node.lastChild];
   return node.getChild('FunctionCallBody')?.getChildren('Expr') ?? [];
 };
 
-const isRangeVectorNode = ({ name }: Node): boolean => name === 'MatrixSelector' || name === 'SubqueryExpr';
-const isNumberLiteralNode = ({ name }: Node): boolean => name === 'NumberDurationLiteral';
+const isRangeVectorNode = ({ name }: QuerySyntaxNode): boolean => name === 'MatrixSelector' || name === 'SubqueryExpr';
+const isNumberLiteralNode = ({ name }: QuerySyntaxNode): boolean => name === 'NumberDurationLiteral';
 
 /**
  * True if the expression returns at most one series. `removedLabels` are the labels that an enclosing function removes.
  */
-const isSingleSeriesExpression = (node: Node, query: string, removedLabels: readonly string[] = []): boolean => {
+const isSingleSeriesExpression = (
+  node: QuerySyntaxNode,
+  query: string,
+  removedLabels: readonly string[] = [],
+): boolean => {
   const name = getFunctionName(node, query);
   if (isNumberLiteralNode(node) || node.name === 'StringLiteral') return true;
   if (node.name === 'FunctionCall' && name === 'scalar') return true;
   if (node.name === 'AggregateExpr') {
     const modifier = node.getChild('AggregateModifier');
     if (modifier === null) return !['topk', 'bottomk', 'count_values'].includes(name);
-    const fixedLabels = matcherNodes(node)
-      .map((matcherNode) => matcherOf(matcherNode, query))
+    const fixedLabels = listLabelMatcherNodes(node)
+      .map((matcherNode) => parseLabelMatcherNode(matcherNode, query))
       .flatMap(({ label, operator }) => (operator === '=' ? [label] : []));
     const labels = modifier.getChild('GroupingLabels')?.getChildren('LabelName') ?? [];
     return (
       getFunctionName(modifier, query) === 'by' &&
-      labels.every((label) => [...removedLabels, ...fixedLabels].includes(sliceOf(label, query)))
+      labels.every((label) => [...removedLabels, ...fixedLabels].includes(getSyntaxNodeText(label, query)))
     );
   }
   if (!['FunctionCall', 'BinaryExpr', 'ParenExpr', 'UnaryExpr'].includes(node.name)) return false;
@@ -188,7 +202,7 @@ const isSingleSeriesExpression = (node: Node, query: string, removedLabels: read
 };
 
 /** True if the query returns at most one series, however many pods there are. */
-export const givesOneSeries = (query: string): boolean => {
+export const isSingleSeriesQuery = (query: string): boolean => {
   const root = parseRootExpression(query);
   // A range vector is left unchanged here, because metric validation reports it as an error.
   return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
@@ -198,7 +212,7 @@ export const givesOneSeries = (query: string): boolean => {
  * Returns the power by which the value grows with traffic or pod count. It is 1 for a sum, and 0 for an average or a
  * ratio of sums.
  */
-const computeTrafficScalingExponent = (node: Node, query: string): number => {
+const computeTrafficScalingExponent = (node: QuerySyntaxNode, query: string): number => {
   const name = getFunctionName(node, query);
   if (node.name === 'AggregateExpr' && (name === 'sum' || name === 'count')) return 1;
   if (node.name === 'FunctionCall' && name.startsWith('histogram_')) return name === 'histogram_count' ? 1 : 0;
@@ -209,7 +223,7 @@ const computeTrafficScalingExponent = (node: Node, query: string): number => {
 };
 
 /** True if the query's value is a total, which is lower for a version that gets less of the traffic. */
-export const isTotal = (query: string): boolean => {
+export const isTrafficDependentTotal = (query: string): boolean => {
   const root = parseRootExpression(query);
   return root !== null && computeTrafficScalingExponent(root, query) > 0;
 };
@@ -219,23 +233,23 @@ export const isTotal = (query: string): boolean => {
  * `irate` are per second, so they are unaffected.
  */
 const isRangeSensitiveQuery = (query: string): boolean =>
-  nodesOf(readable(query).top)
+  listSyntaxNodes(parseTreeWithPlaceholders(query).top)
     .filter(isRangeVectorNode)
     .some((range) => !['rate', 'irate'].includes(getFunctionName(range.parent?.parent, query)));
 
 /** The report rows of a converted metric, or the reason why it cannot be converted. */
-export type Translated = Result<readonly Row[], string>;
+export type MetricConversion = Result<readonly ConversionRow[], string>;
 
 /** A metric with one value that is checked against thresholds, as in Flagger and Argo Rollouts. */
-export interface Limited {
+export interface ThresholdMetric {
   readonly name: string;
   /** The source field that contains the query. */
-  readonly field: Field;
+  readonly field: SourceField;
   /** The query, with the controller's template variables substituted. */
   readonly query: string;
-  readonly limits: Limits;
+  readonly limits: ThresholdRange;
   /** The interval and the failure limit, which apply if the metric remains a `query` metric. */
-  readonly pace: Keys;
+  readonly pace: ConfigValues;
   readonly isDry: boolean;
   /** The range of the original query, such as `1m`, which the `{{window}}` placeholder has replaced. */
   readonly range?: string;
@@ -248,25 +262,29 @@ export interface Limited {
   readonly isLate?: boolean;
 }
 
-export interface AnalysisInput {
-  readonly world: World;
-  readonly names: Names;
+export interface MetricConversionContext {
+  readonly world: MigrationContext;
+  readonly names: CanaryIdentifiers;
 }
 
-export const ON_EVIDENCE =
+export const COMPARED_WITH_STABLE_NOTE =
   'The canary is compared with stable, so it can be rolled back below your threshold, which is kept as `ceiling`.';
 
-export const dryKeys = ({ isDry }: Pick<Limited, 'isDry'>): Keys => (isDry ? { 'dry-run': true } : {});
+export const buildDryRunConfig = ({ isDry }: Pick<ThresholdMetric, 'isDry'>): ConfigValues =>
+  isDry ? { 'dry-run': true } : {};
 
 /** Each metric is validated separately, so that an invalid one does not discard the others. */
-export const accepted = (rows: readonly Row[], { world, names }: AnalysisInput): Translated => {
-  const { config, inputs } = keysOf(rows);
+export const validateConvertedMetric = (
+  rows: readonly ConversionRow[],
+  { world, names }: MetricConversionContext,
+): MetricConversion => {
+  const { config, inputs } = mergeRowsIntoConfig(rows);
   const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
-  const [issue] = check({ ...baseConfig, ...config }, inputs, world.catalogue).issues;
+  const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, world.catalogue).issues;
   return issue === undefined ? ok(rows) : problem(issue.message);
 };
 
-export const WIDER =
+export const NARROWED_TO_CANARY_NOTE =
   "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
 
 /** A minimum this small comes from `> 0`. It only requires some traffic, which holds at any weight. */
@@ -279,7 +297,7 @@ const MINIMUM_ON_TOTAL_REASON =
  * A `query` must return one number, so several series are reduced with `min` or `max`. Each of the two thresholds
  * becomes a separate metric.
  */
-const aggregateToSingleSeries = (query: string, { limits, series }: Limited): readonly Keys[] => {
+const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMetric): readonly ConfigValues[] => {
   const { min, max } = limits;
   const [maxAggregator, minAggregator] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
   return [
@@ -291,47 +309,51 @@ const aggregateToSingleSeries = (query: string, { limits, series }: Limited): re
 const withOriginalRangeIfNeeded = (query: string, range: string | undefined): string =>
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
-const convertToQueryMetric = (sourceQuery: string, metric: Limited): readonly Row[] => {
+const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): readonly ConversionRow[] => {
   const { name, field, limits, pace, range, series } = metric;
   const query = withOriginalRangeIfNeeded(sourceQuery, range);
-  const isSingleSeries = givesOneSeries(query) || Object.keys(limits).length === 0;
+  const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
   const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
     name,
     language: 'promql',
     ...keys,
     ...pace,
-    ...dryKeys(metric),
+    ...buildDryRunConfig(metric),
   }));
   const severalSeriesNote =
     'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
   return [
     isSingleSeries || series !== undefined
-      ? carried(field, '`query`', { metrics })
-      : changed(field, severalSeriesNote, { metrics }),
+      ? buildConvertedRow(field, '`query`', { metrics })
+      : buildChangedRow(field, severalSeriesNote, { metrics }),
   ];
 };
 
-const stripParentheses = (node: Node | null): Node | null =>
+const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null =>
   node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 
 /**
  * Converts a threshold on `CANARY / STABLE` to `max-decrease` and `max-increase`. Returns null for any other query. A
  * ratio of totals depends on the weight, so it is left to the user.
  */
-const convertCanaryToStableRatio = (metric: Limited, { names }: AnalysisInput): Row | null => {
+const convertCanaryToStableRatio = (
+  metric: ThresholdMetric,
+  { names }: MetricConversionContext,
+): ConversionRow | null => {
   const { name, field, query, limits, pace, range } = metric;
   const { min, max } = limits;
   const root = stripParentheses(parseRootExpression(query));
   if (names.isSwitch === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
   const [canary = '', stable = ''] = listExpressionOperands(root).map((operand) =>
-    sliceOf(stripParentheses(operand), query),
+    getSyntaxNodeText(stripParentheses(operand), query),
   );
-  const mergedQuery = ofBothArms(canary, stable, names);
-  if (mergedQuery === null || isTotal(mergedQuery.query) || !givesOneSeries(mergedQuery.query)) return null;
+  const mergedQuery = mergeCanaryAndStableQueries(canary, stable, names);
+  if (mergedQuery === null || isTrafficDependentTotal(mergedQuery.query) || !isSingleSeriesQuery(mergedQuery.query))
+    return null;
   if ((min ?? max) === undefined || (min !== undefined && (min <= 0 || min >= 1)) || (max ?? 2) <= 1) return null;
   const keys = {
-    ...(min === undefined ? {} : { 'max-decrease': percentText(100 * (1 - min)) }),
-    ...(max === undefined ? {} : { 'max-increase': percentText(100 * (max - 1)) }),
+    ...(min === undefined ? {} : { 'max-decrease': formatPercentSetting(100 * (1 - min)) }),
+    ...(max === undefined ? {} : { 'max-increase': formatPercentSetting(100 * (max - 1)) }),
   };
   const metrics = [
     {
@@ -340,42 +362,49 @@ const convertCanaryToStableRatio = (metric: Limited, { names }: AnalysisInput): 
       query: withOriginalRangeIfNeeded(mergedQuery.query, range),
       ...keys,
       ...pace,
-      ...dryKeys(metric),
+      ...buildDryRunConfig(metric),
     },
   ];
-  return changed(
+  return buildChangedRow(
     field,
-    `The ratio of canary to stable is now ${listed(Object.keys(keys))}, on one query for both versions.`,
+    `The ratio of canary to stable is now ${formatBacktickList(Object.keys(keys))}, on one query for both versions.`,
     { metrics },
   );
 };
 
-export const prometheusMetric = (metric: Limited, conversionContext: AnalysisInput): Translated => {
+export const convertPrometheusMetric = (
+  metric: ThresholdMetric,
+  conversionContext: MetricConversionContext,
+): MetricConversion => {
   const { name, field, limits, series, isLate } = metric;
   const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
-  if (ratioRow !== null) return accepted([ratioRow], conversionContext);
-  const rewrittenQuery = forArms(metric.query, conversionContext.names);
+  if (ratioRow !== null) return validateConvertedMetric([ratioRow], conversionContext);
+  const rewrittenQuery = rewriteQueryForEitherVersion(metric.query, conversionContext.names);
   if (!rewrittenQuery.ok) return rewrittenQuery;
   const { query, replaced, wasWider } = rewrittenQuery.value;
-  if ((wasWider || isLate === true) && (limits.min ?? 0) > NEAR_ZERO_THRESHOLD && isTotal(query))
+  if ((wasWider || isLate === true) && (limits.min ?? 0) > NEAR_ZERO_THRESHOLD && isTrafficDependentTotal(query))
     return problem(MINIMUM_ON_TOTAL_REASON);
-  if (series === 'any' && Object.keys(limits).length > 1 && !givesOneSeries(query))
+  if (series === 'any' && Object.keys(limits).length > 1 && !isSingleSeriesQuery(query))
     return problem('it passes if any series is within a range. Rewrite the query to return one value');
-  const counterConfig = asCounted(query, limits);
-  const metrics = [{ name, language: 'promql', ...counterConfig, ...dryKeys(metric) }];
-  const relabelNote = `The query now selects each version by pod or workload instead of ${listed(replaced)}. The plan checks that your series have that label.`;
+  const counterConfig = convertRatioToErrorCounters(query, limits);
+  const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
+  const relabelNote = `The query now selects each version by pod or workload instead of ${formatBacktickList(replaced)}. The plan checks that your series have that label.`;
   const rows = [
     ...(counterConfig === null
       ? convertToQueryMetric(query, metric)
-      : [changed(field, `Converted to \`requests\` and \`failures\`. ${ON_EVIDENCE}`, { metrics })]),
-    ...(replaced.length > 0 ? [changed(field, relabelNote)] : []),
-    ...(wasWider ? [changed(field, WIDER)] : []),
+      : [
+          buildChangedRow(field, `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`, {
+            metrics,
+          }),
+        ]),
+    ...(replaced.length > 0 ? [buildChangedRow(field, relabelNote)] : []),
+    ...(wasWider ? [buildChangedRow(field, NARROWED_TO_CANARY_NOTE)] : []),
   ];
-  return accepted(rows, conversionContext);
+  return validateConvertedMetric(rows, conversionContext);
 };
 
-export const leftOut = (field: Field, name: string, why: string): Row =>
-  byHand(field, `The metric \`${name}\` is not converted, because ${why}.`);
+export const buildSkippedMetricRow = (field: SourceField, name: string, why: string): ConversionRow =>
+  buildManualStepRow(field, `The metric \`${name}\` is not converted, because ${why}.`);
 
 const IN_CLUSTER_URL_PATTERN =
   /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
@@ -389,7 +418,7 @@ const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{
  * Converts an in-cluster URL to a `service://` address, and keeps a public URL unchanged. Returns null for a loopback
  * address, a host without a namespace, or a URL with credentials or parameters.
  */
-export const reachable = (address: string): string | null => {
+export const toRunnerReachableUrl = (address: string): string | null => {
   const [, scheme, name, namespace = '', svc, port, path = ''] = IN_CLUSTER_URL_PATTERN.exec(address) ?? [];
   if (name === undefined || (svc === undefined && TOP_LEVEL_DOMAIN_PATTERN.test(namespace)))
     return /^https?:\/\/(?!127\.)[\w-]+(?:\.[\w-]+)+(?::\d+)?(?:\/[\w./:-]*)?$/.test(address) ? address : null;
@@ -397,39 +426,43 @@ export const reachable = (address: string): string | null => {
   return `service://${namespace}/${service}${path.replace(/\/$/, '')}`;
 };
 
-export const addressRow = (field: Field, address: string = textAt(field)): Row => {
-  const prometheus = reachable(address);
-  if (prometheus !== null) return becomes(field, { prometheus });
+export const convertPrometheusAddress = (field: SourceField, address: string = readFieldText(field)): ConversionRow => {
+  const prometheus = toRunnerReachableUrl(address);
+  if (prometheus !== null) return mapFieldToConfig(field, { prometheus });
   const why = /[@?]/.test(address)
     ? 'The URL may contain credentials'
     : 'The sources do not show how a runner can reach Prometheus';
   const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
-  return { ...byHand(field, text), inputs: { prometheus: expression('secrets.PROMETHEUS_URL') } };
+  return { ...buildManualStepRow(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
 };
 
-export const headersRow = (field: Field): Row => ({
-  ...byHand(
+export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => ({
+  ...buildManualStepRow(
     field,
     'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.',
   ),
-  inputs: { 'prometheus-headers': expression('secrets.PROMETHEUS_HEADERS') },
+  inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
 
-export const UNVERIFIED = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
+export const TLS_VERIFICATION_NOTE = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
 
 /**
  * Adds `preset: auto` if no metric could be converted, so that a release does not lose its analysis. `address` is the
  * Prometheus URL to use if no row sets one.
  */
-export const withFallbackPreset = (field: Field, rows: readonly Row[], address = ''): readonly Row[] => {
-  const { config, inputs } = keysOf(rows);
+export const withFallbackPreset = (
+  field: SourceField,
+  rows: readonly ConversionRow[],
+  address = '',
+): readonly ConversionRow[] => {
+  const { config, inputs } = mergeRowsIntoConfig(rows);
   if ('metrics' in config || 'checks' in config) return rows;
   const text =
     'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
   const fallbackRows = [
-    byHand(field, text, { metrics: [{ preset: 'auto' }] }),
-    ...(hasAddress ? [] : [addressRow(field, address)]),
+    buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] }),
+    ...(hasAddress ? [] : [convertPrometheusAddress(field, address)]),
   ];
-  return [...rows, ...fallbackRows.map(remark)];
+  return [...rows, ...fallbackRows.map(markRowAsRemark)];
 };

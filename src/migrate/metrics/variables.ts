@@ -1,11 +1,14 @@
-import { quote } from '../../config/text/words.ts';
+import { quoteUserValue } from '../../config/text/words.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
 /**
  * Replaces each `{{ name }}` in the text. `findValue` returns null for a variable that is unknown or secret, which
  * makes the substitution fail.
  */
-export const filled = (text: string, findValue: (name: string) => string | null): Result<string, string> => {
+export const substituteTemplateVariables = (
+  text: string,
+  findValue: (name: string) => string | null,
+): Result<string, string> => {
   const unresolved: string[] = [];
   const result = text.replace(/\{\{([^{}]*)\}\}/g, (placeholder: string, name: string) => {
     const value = findValue(name.trim());
@@ -13,5 +16,7 @@ export const filled = (text: string, findValue: (name: string) => string | null)
     return value ?? placeholder;
   });
   const [first] = unresolved;
-  return first === undefined ? ok(result) : problem(`${quote(first)} is a secret or has no value in the sources`);
+  return first === undefined
+    ? ok(result)
+    : problem(`${quoteUserValue(first)} is a secret or has no value in the sources`);
 };

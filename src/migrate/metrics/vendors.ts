@@ -1,39 +1,51 @@
-import { selectsByVersion } from '../../config/metrics/syntax.ts';
+import { hasPerVersionPlaceholder } from '../../config/metrics/syntax.ts';
 import { isDnsSubdomain } from '../../config/text/names.ts';
-import { listed } from '../../config/text/words.ts';
+import { formatBacktickList } from '../../config/text/words.ts';
 import { problem } from '../../util/units.ts';
-import { entryIn, type Field } from '../read/field.ts';
-import { byHand, changed, expression, type Inputs, remark } from '../row.ts';
-import { CANARY_HASH, CANNOT_TELL, type Names, READS_STABLE, STABLE_HASH } from './arms.ts';
+import { getOwnProperty, type SourceField } from '../read/field.ts';
 import {
-  type AnalysisInput,
-  accepted,
-  dryKeys,
-  type Limited,
-  reachable,
-  type Translated,
-  WIDER,
+  buildChangedRow,
+  buildManualStepRow,
+  markRowAsRemark,
+  type StepInputValues,
+  toActionsExpression,
+} from '../row.ts';
+import {
+  CANARY_HASH_PLACEHOLDER,
+  type CanaryIdentifiers,
+  NO_VERSION_LABEL_REASON,
+  READS_STABLE_REASON,
+  STABLE_HASH_PLACEHOLDER,
+} from './arms.ts';
+import {
+  buildDryRunConfig,
+  type MetricConversion,
+  type MetricConversionContext,
+  NARROWED_TO_CANARY_NOTE,
+  type ThresholdMetric,
+  toRunnerReachableUrl,
+  validateConvertedMetric,
 } from './prometheus.ts';
 
 /** The metrics provider that a Flagger or Argo Rollouts metric queries. */
-export interface Asking {
+export interface SourceProvider {
   /** The provider's type in Flagger or Argo Rollouts, such as `datadog`. */
   readonly type: string;
-  readonly field: Field;
+  readonly field: SourceField;
   readonly address: string;
   readonly hasLogin: boolean;
 }
 
 interface VendorConverter {
-  readonly inputs: (provider: Asking) => Inputs;
+  readonly inputs: (provider: SourceProvider) => StepInputValues;
   /** Converts the query and removes its time range, which the action adds itself. */
   readonly query: (sourceQuery: string) => string;
   readonly note?: string;
 }
 
-const formatSecretExpression = (name: string): string => expression(`secrets.${name}`);
-const getProviderUrlOrSecret = ({ address }: Asking): string =>
-  reachable(address) ?? formatSecretExpression('STORE_URL');
+const formatSecretExpression = (name: string): string => toActionsExpression(`secrets.${name}`);
+const getProviderUrlOrSecret = ({ address }: SourceProvider): string =>
+  toRunnerReachableUrl(address) ?? formatSecretExpression('STORE_URL');
 
 /** The action accepts these providers' queries in the same language that Flagger and Argo Rollouts use. */
 const VENDOR_CONVERTERS: Readonly<Record<string, VendorConverter>> = {
@@ -45,7 +57,7 @@ const VENDOR_CONVERTERS: Readonly<Record<string, VendorConverter>> = {
     query: (sourceQuery) =>
       sourceQuery
         .replace(/([{(,]) | (?=[})])/g, '$1')
-        .replace(new RegExp(`[\\w.-]+:[\\w*-]*${CANARY_HASH}[*-]*`, 'g'), 'kube_deployment:{{deployment}}'),
+        .replace(new RegExp(`[\\w.-]+:[\\w*-]*${CANARY_HASH_PLACEHOLDER}[*-]*`, 'g'), 'kube_deployment:{{deployment}}'),
     note: ' Check the `site`.',
   },
   newrelic: {
@@ -89,9 +101,9 @@ const UNSUPPORTED_PROVIDER_ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Returns the reason why this provider's queries cannot be converted, or null if they can. */
-export const whyNotOf = (type: string): string | null =>
-  entryIn(VENDOR_CONVERTERS, type.toLowerCase()) === undefined
-    ? (entryIn(UNSUPPORTED_PROVIDER_ADVICE, type.toLowerCase()) ??
+export const explainUnsupportedProvider = (type: string): string | null =>
+  getOwnProperty(VENDOR_CONVERTERS, type.toLowerCase()) === undefined
+    ? (getOwnProperty(UNSUPPORTED_PROVIDER_ADVICE, type.toLowerCase()) ??
       `the provider \`${type}\` is not supported. Keep the controller if you need it`)
     : null;
 
@@ -99,7 +111,11 @@ export const whyNotOf = (type: string): string | null =>
  * Replaces Deployment and Service names with placeholders, as in `kube_deployment:checkout`, `deploymentName =
  * 'checkout'` or `eq("k8s.workload.name","checkout")`. Graphite has no labels, so path segments are replaced.
  */
-const insertVersionPlaceholders = (query: string, store: string, { deployment, services, byPods }: Names): string => {
+const insertVersionPlaceholders = (
+  query: string,
+  store: string,
+  { deployment, services, byPods }: CanaryIdentifiers,
+): string => {
   const replaceName = (text: string, key: string, name: string, placeholder: string): string => {
     const prefixPattern = store === 'graphite' ? String.raw`\.` : `(?:${key})(?:[._]?name)?["'\`]? ?[:=,] ?["']?`;
     return isDnsSubdomain(name)
@@ -112,10 +128,14 @@ const insertVersionPlaceholders = (query: string, store: string, { deployment, s
   );
 };
 
-export const vendorMetric = (metric: Limited, provider: Asking, conversionContext: AnalysisInput): Translated => {
+export const convertVendorMetric = (
+  metric: ThresholdMetric,
+  provider: SourceProvider,
+  conversionContext: MetricConversionContext,
+): MetricConversion => {
   const store = provider.type.toLowerCase();
-  const vendor = entryIn(VENDOR_CONVERTERS, store);
-  if (vendor === undefined) return problem(whyNotOf(store) ?? '');
+  const vendor = getOwnProperty(VENDOR_CONVERTERS, store);
+  if (vendor === undefined) return problem(explainUnsupportedProvider(store) ?? '');
   const query = insertVersionPlaceholders(
     vendor.query(metric.query.replace(/\s+/g, ' ')),
     store,
@@ -126,11 +146,12 @@ export const vendorMetric = (metric: Limited, provider: Asking, conversionContex
       .match(/(?<=_service\w*\W{1,5})[\w-]+/g)
       ?.filter((name) => conversionContext.names.services.includes(name)),
   );
-  if (query.includes(STABLE_HASH) || query.includes('-primary') || services.size > 1) return problem(READS_STABLE);
-  if (!selectsByVersion(query) || query.includes(CANARY_HASH))
-    return problem(`${CANNOT_TELL}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
+  if (query.includes(STABLE_HASH_PLACEHOLDER) || query.includes('-primary') || services.size > 1)
+    return problem(READS_STABLE_REASON);
+  if (!hasPerVersionPlaceholder(query) || query.includes(CANARY_HASH_PLACEHOLDER))
+    return problem(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
   const { every: _, ...pace } = metric.pace;
-  const metrics = [{ name: metric.name, query, ...metric.limits, ...pace, ...dryKeys(metric) }];
+  const metrics = [{ name: metric.name, query, ...metric.limits, ...pace, ...buildDryRunConfig(metric) }];
   const inputs = { store, ...vendor.inputs(provider) };
   const secrets =
     Object.values(inputs)
@@ -138,15 +159,24 @@ export const vendorMetric = (metric: Limited, provider: Asking, conversionContex
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
   const { isShared, canaryService } = conversionContext.names;
-  const selectsCanary = [CANARY_HASH, canaryService || CANARY_HASH].some((name) => metric.query.includes(name));
+  const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) =>
+    metric.query.includes(name),
+  );
   const wasWider = !selectsCanary && (isShared === true || !query.includes('{{deployment}}'));
-  return accepted(
+  return validateConvertedMetric(
     [
-      { ...changed(metric.field, text, { metrics }), inputs },
-      ...(wasWider ? [changed(metric.field, WIDER)] : []),
+      { ...buildChangedRow(metric.field, text, { metrics }), inputs },
+      ...(wasWider ? [buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE)] : []),
       ...(secrets.length === 0
         ? []
-        : [remark(byHand(provider.field, `Create the secrets ${listed(secrets)}.${vendor.note ?? ''}`))]),
+        : [
+            markRowAsRemark(
+              buildManualStepRow(
+                provider.field,
+                `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`,
+              ),
+            ),
+          ]),
     ],
     conversionContext,
   );

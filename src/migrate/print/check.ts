@@ -1,13 +1,13 @@
 import { Document, isSeq, visit } from 'yaml';
-import { readSpec } from '../../config/read.ts';
-import type { Catalogue } from '../../config/release/routes.ts';
+import { parseConfigToSpec } from '../../config/read.ts';
+import type { AdapterCatalog } from '../../config/release/routes.ts';
 import type { ConfigFinding } from '../../findings/position.ts';
-import { renderFinding } from '../../findings/position.ts';
-import type { Inputs, Keys } from '../row.ts';
+import { formatFindingWithPosition } from '../../findings/position.ts';
+import type { ConfigValues, StepInputValues } from '../row.ts';
 
-export const CONFIG_PATH = '.github/canary.yml';
+export const GENERATED_CONFIG_PATH = '.github/canary.yml';
 
-export const yamlOf = (values: Keys): string => {
+export const formatConfigAsYaml = (values: ConfigValues): string => {
   const document = new Document(values, { aliasDuplicateObjects: false });
   const steps = document.get('steps');
   if (isSeq(steps))
@@ -26,7 +26,7 @@ const getSampleExpressionValue = (expression: string): string => {
   return /_(?:URL|WEBHOOK)\b/.test(expression) ? 'https://example.com/a' : 'v1';
 };
 
-export interface Checked {
+export interface ConfigValidation {
   readonly issues: readonly ConfigFinding[];
   readonly warnings: readonly string[];
 }
@@ -34,16 +34,20 @@ export interface Checked {
 /**
  * Returns the errors and warnings that a release would report for this configuration, before it contacts the cluster.
  */
-export const check = (config: Keys, stepInputs: Inputs, catalogue: Catalogue): Checked => {
+export const validateGeneratedConfig = (
+  config: ConfigValues,
+  stepInputs: StepInputValues,
+  catalogue: AdapterCatalog,
+): ConfigValidation => {
   // An image or a manifest that the workflow builds is unknown until it runs, so a sample image is validated instead.
   const { manifest: _, image = '$', ...otherInputs } = stepInputs;
   const inputs = Object.entries({ ...otherInputs, image: image.includes('$') ? 'example.com/app:1' : image }).map(
     ([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, getSampleExpressionValue)],
   );
-  const file = { path: CONFIG_PATH, text: yamlOf(config) };
-  const configResult = readSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
+  const file = { path: GENERATED_CONFIG_PATH, text: formatConfigAsYaml(config) };
+  const configResult = parseConfigToSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
   return {
     issues: 'issues' in configResult ? configResult.issues : [],
-    warnings: configResult.warnings.map(renderFinding),
+    warnings: configResult.warnings.map(formatFindingWithPosition),
   };
 };

@@ -1,10 +1,10 @@
 import type { ConfigFile } from '../../config/file.ts';
-import { expression, type Inputs, type Keys } from '../row.ts';
-import { CONFIG_PATH, yamlOf } from './check.ts';
+import { type ConfigValues, type StepInputValues, toActionsExpression } from '../row.ts';
+import { formatConfigAsYaml, GENERATED_CONFIG_PATH } from './check.ts';
 
-export const CHECKOUT = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
+export const CHECKOUT_ACTION_REF = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
 
-export interface Naming {
+export interface GeneratedFileNaming {
   /** The release's name, which is safe to use in a file name. */
   readonly name: string;
   /** True if only one release is converted, so that it can use the default config file path. */
@@ -13,22 +13,29 @@ export interface Naming {
   readonly action: string;
 }
 
-const formatWorkflowPermissions = (inputs: Inputs): string => {
+const formatWorkflowPermissions = (inputs: StepInputValues): string => {
   const needsToken = Object.keys(inputs).some((key) => key.endsWith('-login'));
   return `permissions: { contents: read, pull-requests: write, statuses: write${needsToken ? ', id-token: write' : ''} }`;
 };
 
-const formatWorkflowJobSteps = (action: string, command: string, inputs: Inputs): string => `    runs-on: ubuntu-latest
+const formatWorkflowJobSteps = (
+  action: string,
+  command: string,
+  inputs: StepInputValues,
+): string => `    runs-on: ubuntu-latest
     steps:
-      - uses: ${CHECKOUT}
+      - uses: ${CHECKOUT_ACTION_REF}
         with:
           persist-credentials: false
       - uses: ${action}
         with:
           command: ${command}
-${yamlOf(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
+${formatConfigAsYaml(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
 
-const formatReleaseWorkflow = (inputs: Inputs, { name, action }: Naming): string => `name: release ${name}
+const formatReleaseWorkflow = (
+  inputs: StepInputValues,
+  { name, action }: GeneratedFileNaming,
+): string => `name: release ${name}
 on:
   push:
     branches: [main]
@@ -41,8 +48,8 @@ ${formatWorkflowJobSteps(action, 'plan # remove after reviewing the plan', input
 
 /** The rollback workflow has no concurrency group, so that it never waits in a queue. */
 const formatRollbackWorkflow = (
-  { image: _, ...inputs }: Inputs,
-  { name, action }: Naming,
+  { image: _, ...inputs }: StepInputValues,
+  { name, action }: GeneratedFileNaming,
 ): string => `name: roll back ${name}
 on: workflow_dispatch
 ${formatWorkflowPermissions(inputs)}
@@ -51,12 +58,21 @@ jobs:
 ${formatWorkflowJobSteps(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
 
 /** Builds the config file, the release workflow and, if needed, the rollback workflow. */
-export const filesOf = (config: Keys, inputs: Inputs, naming: Naming, hasRollback: boolean): readonly ConfigFile[] => {
+export const buildMigrationFiles = (
+  config: ConfigValues,
+  inputs: StepInputValues,
+  naming: GeneratedFileNaming,
+  hasRollback: boolean,
+): readonly ConfigFile[] => {
   const { name, isAlone } = naming;
-  const path = isAlone ? CONFIG_PATH : `.github/canary/${name}.yml`;
-  const stepInputs = { ...(isAlone ? {} : { config: path }), ...inputs, kubeconfig: expression('secrets.KUBECONFIG') };
+  const path = isAlone ? GENERATED_CONFIG_PATH : `.github/canary/${name}.yml`;
+  const stepInputs = {
+    ...(isAlone ? {} : { config: path }),
+    ...inputs,
+    kubeconfig: toActionsExpression('secrets.KUBECONFIG'),
+  };
   return [
-    { path, text: yamlOf(config) },
+    { path, text: formatConfigAsYaml(config) },
     { path: `.github/workflows/release-${name}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
     ...(hasRollback
       ? [{ path: `.github/workflows/rollback-${name}.yml`, text: formatRollbackWorkflow(stepInputs, naming) }]

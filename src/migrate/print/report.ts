@@ -1,15 +1,15 @@
 import { markdownTable } from 'markdown-table';
-import { credentialsIn } from '../../config/text/credentials.ts';
-import { SUMMARY_LIMIT } from '../../report/document.ts';
-import { markdownCode, markdownFence } from '../../report/escape.ts';
-import { prose, toMarkdown } from '../../report/inline.ts';
-import { pieceRedactor } from '../../util/redact.ts';
-import { scriptOf } from '../leave/order.ts';
-import { pathText, placeOf } from '../read/field.ts';
-import type { Fate, Row } from '../row.ts';
-import type { Migration, Translation } from '../translate.ts';
+import { findCredentialsInText } from '../../config/text/credentials.ts';
+import { SUMMARY_SIZE_LIMIT } from '../../report/document.ts';
+import { toMarkdownCodeBlock, toMarkdownInlineCode } from '../../report/escape.ts';
+import { inlineTextToMarkdown, messageToInlineText } from '../../report/inline.ts';
+import { createSecretFragmentRedactor } from '../../util/redact.ts';
+import { renderCutoverScript } from '../leave/order.ts';
+import { formatFieldLocation, formatSourceFieldPath } from '../read/field.ts';
+import type { ConversionRow, ConversionStatus } from '../row.ts';
+import type { ConvertedRelease, MigrationResult } from '../translate.ts';
 
-const SECTION_TITLES: readonly (readonly [Fate, string])[] = [
+const SECTION_TITLES: readonly (readonly [ConversionStatus, string])[] = [
   ['by-hand', 'Manual steps'],
   ['lost', 'Not supported'],
   ['changed', 'Changed behaviour'],
@@ -22,36 +22,36 @@ const WITHOUT_CONTROLLER_NOTES = [
   'If the runner dies, the canary keeps its traffic until the watchdog, a sweep or the next run recovers it.',
 ];
 
-const toMarkdownProse = (message: string): string => toMarkdown(prose(message));
+const toMarkdownProse = (message: string): string => inlineTextToMarkdown(messageToInlineText(message));
 const formatBulletList = (lines: readonly string[]): string =>
   lines.map((line) => `- ${toMarkdownProse(line)}`).join('\n');
 const formatMarkdownTable = (rows: readonly (readonly string[])[]): string =>
   markdownTable(rows, { alignDelimiters: false });
-const needsControllerCutover = ({ tool, files }: Migration): boolean =>
+const needsControllerCutover = ({ tool, files }: ConvertedRelease): boolean =>
   files.length > 0 && ['Flagger', 'Argo Rollouts'].includes(tool);
 
-const formatRowLocation = ({ field }: Row): string =>
-  `${markdownCode(placeOf(field))} ${markdownCode(pathText(field).replace(/^spec\./, ''))}`;
+const formatRowLocation = ({ field }: ConversionRow): string =>
+  `${toMarkdownInlineCode(formatFieldLocation(field))} ${toMarkdownInlineCode(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
 
 /** Groups the rows of one status in file order. Fields with the same note share one table row. */
 const groupRowsByNote = (
-  rows: readonly Row[],
-  fate: Fate,
+  rows: readonly ConversionRow[],
+  fate: ConversionStatus,
 ): readonly (readonly [said: string, places: readonly string[]])[] => {
   const locationsWithNotes = new Set(
     fate === 'carried' ? rows.filter((row) => row.fate !== fate).map(formatRowLocation) : [],
   );
   const sortedRows = rows
     .filter((row) => row.fate === fate && !locationsWithNotes.has(formatRowLocation(row)))
-    .sort((a, b) => placeOf(a.field).localeCompare(placeOf(b.field), 'en', { numeric: true }));
+    .sort((a, b) => formatFieldLocation(a.field).localeCompare(formatFieldLocation(b.field), 'en', { numeric: true }));
   return [...Map.groupBy(sortedRows, (row) => row.text)].map(([note, noteRows]) => [
     note,
     [...new Set(noteRows.map(formatRowLocation))],
   ]);
 };
 
-const renderConversionTables = ({ rows }: Migration, isForLog: boolean): readonly string[] => {
-  const renderRowsWithStatus = (fate: Fate): readonly string[] => {
+const renderConversionTables = ({ rows }: ConvertedRelease, isForLog: boolean): readonly string[] => {
+  const renderRowsWithStatus = (fate: ConversionStatus): readonly string[] => {
     const groups = groupRowsByNote(rows, fate);
     if (groups.length === 0) return [];
     if (isForLog)
@@ -73,7 +73,7 @@ const renderConversionTables = ({ rows }: Migration, isForLog: boolean): readonl
   ];
 };
 
-const renderCutoverSection = (migration: Migration): readonly string[] => {
+const renderCutoverSection = (migration: ConvertedRelease): readonly string[] => {
   const { leaving, tool } = migration;
   if (!needsControllerCutover(migration)) return [];
   const title = `#### Cutover from ${tool}`;
@@ -88,18 +88,18 @@ const renderCutoverSection = (migration: Migration): readonly string[] => {
     'Before:',
     formatBulletList(['Pause releases, and make sure there is capacity for a second set of pods.', ...before]),
     'Save this script and run it with `sh`. It stops at the first failing command, and traffic is served at every point. After a failure, fix the cause and continue manually from that line.',
-    markdownFence(scriptOf(leaving.value), 'sh'),
+    toMarkdownCodeBlock(renderCutoverScript(leaving.value), 'sh'),
     'Afterwards:',
     formatBulletList([...after, 'Run the workflow, review the plan, then remove `command: plan`.']),
   ];
 };
 
-const renderConvertedRelease = (migration: Migration, isForLog: boolean): string => {
+const renderConvertedRelease = (migration: ConvertedRelease, isForLog: boolean): string => {
   const { name, tool, field, files, warnings } = migration;
   return [
-    `### ${markdownCode(name)} from ${tool}, ${markdownCode(placeOf(field))}`,
+    `### ${toMarkdownInlineCode(name)} from ${tool}, ${toMarkdownInlineCode(formatFieldLocation(field))}`,
     ...(files.length === 0 ? ['⛔ This release cannot be converted as it is.'] : []),
-    ...files.flatMap((file) => [markdownCode(file.path), markdownFence(file.text, 'yaml')]),
+    ...files.flatMap((file) => [toMarkdownInlineCode(file.path), toMarkdownCodeBlock(file.text, 'yaml')]),
     ...warnings.map((warning) => `⚠️ ${toMarkdownProse(warning)}`),
     ...renderConversionTables(migration, isForLog),
     ...renderCutoverSection(migration),
@@ -108,7 +108,7 @@ const renderConvertedRelease = (migration: Migration, isForLog: boolean): string
 
 const formatCountWithNoun = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-export const headlineOf = ({ migrations }: Translation): string => {
+export const formatMigrationHeadline = ({ migrations }: MigrationResult): string => {
   const convertedReleases = migrations.filter(({ files }) => files.length > 0);
   const manualStepCount = convertedReleases.reduce((sum, { rows }) => sum + groupRowsByNote(rows, 'by-hand').length, 0);
   const countPrefix = convertedReleases.length === migrations.length ? '' : `${convertedReleases.length} of `;
@@ -116,17 +116,17 @@ export const headlineOf = ({ migrations }: Translation): string => {
 };
 
 /** Credential fields are never quoted in the report. This masks credentials that appear in other fields. */
-const redactCredentials = (block: string): string => pieceRedactor(credentialsIn(block))(block);
+const redactCredentials = (block: string): string => createSecretFragmentRedactor(findCredentialsInText(block))(block);
 
-const renderMigrationReportBlocks = (translation: Translation, isForLog: boolean): readonly string[] => {
+const renderMigrationReportBlocks = (translation: MigrationResult, isForLog: boolean): readonly string[] => {
   const { migrations, skipped } = translation;
   return [
-    `⚪ **${headlineOf(translation)}**`,
+    `⚪ **${formatMigrationHeadline(translation)}**`,
     ...migrations.map((migration) => renderConvertedRelease(migration, isForLog)),
     ...(skipped.length === 0
       ? []
       : [
-          `### Not converted\n\n${skipped.map(({ place, why }) => `- ${markdownCode(place)}: ${toMarkdownProse(why)}`).join('\n')}`,
+          `### Not converted\n\n${skipped.map(({ place, why }) => `- ${toMarkdownInlineCode(place)}: ${toMarkdownProse(why)}`).join('\n')}`,
         ]),
     ...(migrations.some(needsControllerCutover)
       ? [`### Without a controller\n\n${formatBulletList(WITHOUT_CONTROLLER_NOTES)}`]
@@ -135,11 +135,11 @@ const renderMigrationReportBlocks = (translation: Translation, isForLog: boolean
 };
 
 /** Renders as many whole releases as fit into the job summary's size limit. */
-export const summaryOf = (translation: Translation): string => {
+export const renderMigrationSummary = (translation: MigrationResult): string => {
   const blocks = renderMigrationReportBlocks(translation, false);
-  let remainingSize = SUMMARY_LIMIT.maximum;
+  let remainingSize = SUMMARY_SIZE_LIMIT.maximum;
   const fittingBlocks = blocks.filter((block) => {
-    remainingSize -= SUMMARY_LIMIT.size(block);
+    remainingSize -= SUMMARY_SIZE_LIMIT.size(block);
     return remainingSize >= 0;
   });
   const truncationNotice =
@@ -150,5 +150,5 @@ export const summaryOf = (translation: Translation): string => {
 };
 
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */
-export const logOf = (translation: Translation): string =>
+export const renderMigrationLog = (translation: MigrationResult): string =>
   renderMigrationReportBlocks(translation, true).slice(1).join('\n\n');

@@ -1,28 +1,32 @@
 // Merges the conversion rows into one configuration, and drops the settings that fail validation.
 import { INPUTS } from '../../config/inputs/inputs.ts';
-import type { Catalogue } from '../../config/release/routes.ts';
-import { listed } from '../../config/text/words.ts';
+import type { AdapterCatalog } from '../../config/release/routes.ts';
+import { formatBacktickList } from '../../config/text/words.ts';
 import type { ConfigFinding } from '../../findings/position.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { byHand, type Inputs, type Keys, type Row } from '../row.ts';
-import { CONFIG_PATH, check } from './check.ts';
+import { buildManualStepRow, type ConfigValues, type ConversionRow, type StepInputValues } from '../row.ts';
+import { GENERATED_CONFIG_PATH, validateGeneratedConfig } from './check.ts';
 
-export interface Settled {
-  readonly rows: readonly Row[];
+export interface ValidatedRows {
+  readonly rows: readonly ConversionRow[];
   /** The merged config file and step inputs. Null if the rows do not yield a valid configuration. */
-  readonly keys: { readonly config: Keys; readonly inputs: Inputs } | null;
+  readonly keys: { readonly config: ConfigValues; readonly inputs: StepInputValues } | null;
   readonly warnings: readonly string[];
 }
 
-const getRowSettings = (row: Row): Keys => ({ ...row.config, ...row.inputs });
+const getRowSettings = (row: ConversionRow): ConfigValues => ({ ...row.config, ...row.inputs });
 
-const toManualStepRow = (row: Row, text: string): Row => ({ ...row, ...byHand(row.field, text), inputs: {} });
+const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
+  ...row,
+  ...buildManualStepRow(row.field, text),
+  inputs: {},
+});
 
 /**
  * The controller may have a value for each metric or step where this action has only one. The first value then wins.
  */
-const withoutConflictingSettings = (rows: readonly Row[]): readonly Row[] => {
+const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly ConversionRow[] => {
   const firstValues = new Map<string, Json>();
   return rows.map((row) => {
     const scalarEntries = Object.entries(getRowSettings(row)).filter(([, value]) => !Array.isArray(value));
@@ -32,7 +36,7 @@ const withoutConflictingSettings = (rows: readonly Row[]): readonly Row[] => {
     if (conflictingKeys.length > 0)
       return toManualStepRow(
         row,
-        `Not converted. A release has only one ${listed(conflictingKeys.slice(0, 1))}, and an earlier field set a different value.`,
+        `Not converted. A release has only one ${formatBacktickList(conflictingKeys.slice(0, 1))}, and an earlier field set a different value.`,
       );
     for (const [key, value] of scalarEntries) firstValues.set(key, value);
     return row;
@@ -43,8 +47,8 @@ const withoutConflictingSettings = (rows: readonly Row[]): readonly Row[] => {
  * A controller may split traffic on several kinds of router at once, but this action uses only one. The first router is
  * kept.
  */
-const withSingleRouter = (rows: readonly Row[], { routeKinds }: Catalogue): readonly Row[] => {
-  const findRowRouter = ({ config = {} }: Row): string | undefined =>
+const withSingleRouter = (rows: readonly ConversionRow[], { routeKinds }: AdapterCatalog): readonly ConversionRow[] => {
+  const findRowRouter = ({ config = {} }: ConversionRow): string | undefined =>
     routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
   const firstRouter = rows.map(findRowRouter).find((router) => router !== undefined);
   const text = `Not converted. A rollout uses one router, here \`${firstRouter}\`. Requests through this route stay on stable. See the plan for what that requires.`;
@@ -52,22 +56,22 @@ const withSingleRouter = (rows: readonly Row[], { routeKinds }: Catalogue): read
 };
 
 const withUniqueItemNames = (items: readonly Json[]): readonly Json[] => {
-  const names = items.map((item) => textOf(fieldsOf(item)['name']));
+  const names = items.map((item) => asString(asRecord(item)['name']));
   return items.map((item, index) => {
     const duplicateCount = names.slice(0, index).filter((name) => name !== null && name === names[index]).length;
-    return duplicateCount === 0 ? item : { ...(item as Keys), name: `${names[index]} (${duplicateCount + 1})` };
+    return duplicateCount === 0 ? item : { ...(item as ConfigValues), name: `${names[index]} (${duplicateCount + 1})` };
   });
 };
 
 const mergeSettingValues = (values: readonly Json[]): Json => {
   if (!Array.isArray(values[0])) return values[0] ?? null;
   const allItems = (values as readonly (readonly Json[])[]).flat();
-  const items = [...new Map(allItems.map((item) => [canonical(item), item])).values()];
+  const items = [...new Map(allItems.map((item) => [toCanonicalJson(item), item])).values()];
   return items.length === 1 && typeof items[0] === 'string' ? items[0] : withUniqueItemNames(items);
 };
 
 /** Merges the settings, and sorts them in the order in which the inputs are documented. */
-const mergeSettings = (settingsList: readonly Keys[]): Keys => {
+const mergeSettings = (settingsList: readonly ConfigValues[]): ConfigValues => {
   const getDocumentationIndex = (key: string): number => INPUTS.findIndex(({ name }) => name === key);
   const keys = [...new Set(settingsList.flatMap(Object.keys))].sort(
     (a, b) => getDocumentationIndex(a) - getDocumentationIndex(b),
@@ -78,14 +82,14 @@ const mergeSettings = (settingsList: readonly Keys[]): Keys => {
 };
 
 /** A metric's `language` is only needed if `store` is set. */
-const withoutMetricLanguage = (config: Keys): Keys =>
+const withoutMetricLanguage = (config: ConfigValues): ConfigValues =>
   'metrics' in config
-    ? { ...config, metrics: (config['metrics'] as readonly Keys[]).map(({ language: _, ...metric }) => metric) }
+    ? { ...config, metrics: (config['metrics'] as readonly ConfigValues[]).map(({ language: _, ...metric }) => metric) }
     : config;
 
-export const keysOf = (rows: readonly Row[]): NonNullable<Settled['keys']> => {
+export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): NonNullable<ValidatedRows['keys']> => {
   const config = mergeSettings(rows.map((row) => row.config ?? {}));
-  const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as Inputs;
+  const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as StepInputValues;
   const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
   const { prometheus, ...rest } = fullConfig;
   // If Prometheus needs credentials, its URL moves to the workflow, because a config file must not decide where
@@ -93,12 +97,12 @@ export const keysOf = (rows: readonly Row[]): NonNullable<Settled['keys']> => {
   const sendsCredentials =
     typeof prometheus === 'string' && Object.keys(inputs).some((key) => key.startsWith('prometheus-'));
   return sendsCredentials
-    ? { config: rest, inputs: mergeSettings([inputs, { prometheus }]) as Inputs }
+    ? { config: rest, inputs: mergeSettings([inputs, { prometheus }]) as StepInputValues }
     : { config: fullConfig, inputs };
 };
 
 const getFindingSettingName = ({ at: { file, path } }: ConfigFinding): string =>
-  file === CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
+  file === GENERATED_CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 
 /**
  * These settings cannot be dropped if they are invalid. Without them, the workflow would release something else, or
@@ -110,20 +114,23 @@ const ESSENTIAL_SETTINGS = ['deployment', 'image', 'metrics', 'steps', 'strategy
  * Merges the rows and keeps the settings that pass validation. A row with an invalid setting becomes a manual step that
  * reports the error.
  */
-export const settle = (sourceRows: readonly Row[], catalogue: Catalogue): Settled => {
+export const mergeAndValidateRows = (
+  sourceRows: readonly ConversionRow[],
+  catalogue: AdapterCatalog,
+): ValidatedRows => {
   const rows = withSingleRouter(withoutConflictingSettings(sourceRows), catalogue);
-  const keys = keysOf(rows);
+  const keys = mergeRowsIntoConfig(rows);
   if (!rows.some((row) => 'deployment' in getRowSettings(row))) return { rows, keys: null, warnings: [] };
-  const { issues, warnings } = check(keys.config, keys.inputs, catalogue);
+  const { issues, warnings } = validateGeneratedConfig(keys.config, keys.inputs, catalogue);
   const [issue] = issues;
   if (issue === undefined) return { rows, keys, warnings };
   const key = getFindingSettingName(issue);
   const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
-  const setsInvalidKey = (row: Row): boolean => key in getRowSettings(row);
+  const setsInvalidKey = (row: ConversionRow): boolean => key in getRowSettings(row);
   if (!rows.some(setsInvalidKey))
     return { rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))], keys: null, warnings: [] };
   const remainingRows = rows.map((row) => (setsInvalidKey(row) ? toManualStepRow(row, `Not converted. ${text}`) : row));
   return ESSENTIAL_SETTINGS.includes(key)
     ? { rows: remainingRows, keys: null, warnings: [] }
-    : settle(remainingRows, catalogue);
+    : mergeAndValidateRows(remainingRows, catalogue);
 };

@@ -1,39 +1,39 @@
 import {
+  createListRef,
   DEPLOYMENT,
-  groupOf,
+  getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
-  listRef,
   POD,
   type ResourceKind,
   SCALED_OBJECT,
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
-import { analysisOf } from '../flagger/canary.ts';
-import type { Found } from '../translate.ts';
-import { at, itemsOf, type Source, specOf, textAt } from './field.ts';
+import { getCanaryAnalysisField } from '../flagger/canary.ts';
+import type { MigrationSources } from '../translate.ts';
+import { getSpecField, getSubfield, listFieldItems, readFieldText, type SourceObject } from './field.ts';
 import {
-  ALERT_PROVIDER,
-  ANALYSIS_TEMPLATE,
-  CANARY,
-  CLUSTER_TEMPLATE,
+  ALERT_PROVIDER_KIND,
+  ANALYSIS_TEMPLATE_KIND,
+  ARGO_ROLLOUT_KIND,
+  CLUSTER_ANALYSIS_TEMPLATE_KIND,
+  createSourceObject,
   DESTINATION_RULE,
-  isA,
-  METRIC_TEMPLATE,
+  FLAGGER_CANARY_KIND,
+  formatKindWithGroup,
+  isSourceOfKind,
+  METRIC_TEMPLATE_KIND,
   RELEASE_KINDS,
-  ROLLOUT,
-  type Skipped,
-  sourceOf,
-  typeOf,
+  type SkippedSource,
 } from './sources.ts';
 
 /** `migrate` can only list objects and discover APIs, so it cannot change the cluster. */
-export type Lister = Pick<Cluster, 'list' | 'discover'>;
+export type ListOnlyCluster = Pick<Cluster, 'list' | 'discover'>;
 
 interface KindListing {
   readonly resource: string;
   readonly namespace: string;
-  readonly sources: readonly Source[];
+  readonly sources: readonly SourceObject[];
   readonly problem: CallProblem | null;
 }
 
@@ -44,67 +44,67 @@ type ListKinds = (
 ) => Promise<readonly KindListing[]>;
 
 const CUTOVER_KINDS = [DEPLOYMENT, SERVICE, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, DESTINATION_RULE];
-const FLAGGER_REFERENCED_KINDS = [METRIC_TEMPLATE, ALERT_PROVIDER];
+const FLAGGER_REFERENCED_KINDS = [METRIC_TEMPLATE_KIND, ALERT_PROVIDER_KIND];
 
 /** Lists each kind in a version that the cluster serves, and skips kinds that are not installed. */
 const createKindLister =
-  (cluster: Lister, servedVersions: ReadonlyMap<string, readonly string[]>, signal: AbortSignal): ListKinds =>
+  (cluster: ListOnlyCluster, servedVersions: ReadonlyMap<string, readonly string[]>, signal: AbortSignal): ListKinds =>
   (kinds, namespace, labels = '') =>
     Promise.all(
       kinds.map(async (kind) => {
-        const versions = servedVersions.get(typeOf(kind)) ?? [];
+        const versions = servedVersions.get(formatKindWithGroup(kind)) ?? [];
         const apiVersion = versions.includes(kind.apiVersion) ? kind.apiVersion : versions[0];
         const emptyListing = {
-          resource: [kind.plural, groupOf(kind)].filter(Boolean).join('.'),
+          resource: [kind.plural, getApiGroup(kind)].filter(Boolean).join('.'),
           namespace,
           sources: [],
           problem: null,
         };
         if (apiVersion === undefined) return emptyListing;
-        const response = await cluster.list(listRef({ ...kind, apiVersion }, namespace, labels), signal);
+        const response = await cluster.list(createListRef({ ...kind, apiVersion }, namespace, labels), signal);
         return response.kind === 'ok'
-          ? { ...emptyListing, sources: response.value.map((object) => sourceOf(object)) }
+          ? { ...emptyListing, sources: response.value.map((object) => createSourceObject(object)) }
           : { ...emptyListing, problem: response };
       }),
     );
 
 /** Lists the namespaces of the MetricTemplates and AlertProviders that a Canary refers to. */
-const listReferencedNamespaces = (canary: Source): readonly string[] => {
-  const analysis = analysisOf(specOf(canary));
+const listReferencedNamespaces = (canary: SourceObject): readonly string[] => {
+  const analysis = getCanaryAnalysisField(getSpecField(canary));
   const references = [
-    ...itemsOf(at(analysis, 'metrics')).map((metric) => at(metric, 'templateRef')),
-    ...itemsOf(at(analysis, 'alerts')).map((alert) => at(alert, 'providerRef')),
+    ...listFieldItems(getSubfield(analysis, 'metrics')).map((metric) => getSubfield(metric, 'templateRef')),
+    ...listFieldItems(getSubfield(analysis, 'alerts')).map((alert) => getSubfield(alert, 'providerRef')),
   ];
   return references
-    .filter((reference) => textAt(reference, 'name') !== '')
-    .map((reference) => textAt(reference, 'namespace') || (canary.namespace ?? ''));
+    .filter((reference) => readFieldText(reference, 'name') !== '')
+    .map((reference) => readFieldText(reference, 'namespace') || (canary.namespace ?? ''));
 };
 
-const flattenListedSources = (listings: readonly KindListing[]): readonly Source[] =>
+const flattenListedSources = (listings: readonly KindListing[]): readonly SourceObject[] =>
   listings.flatMap(({ sources }) => sources);
 
-const describeFailedListings = (listings: readonly KindListing[]): readonly Skipped[] =>
+const describeFailedListings = (listings: readonly KindListing[]): readonly SkippedSource[] =>
   listings.flatMap(({ resource, problem }) =>
     problem === null ? [] : [{ place: resource, why: `Could not be listed: ${problem.message}` }],
   );
 
 /** Namespaces are read one at a time, because a cluster may have hundreds. */
 const readRelatedObjects = async (
-  releases: readonly Source[],
+  releases: readonly SourceObject[],
   routes: readonly ResourceKind[],
   list: ListKinds,
-): Promise<Found> => {
+): Promise<MigrationSources> => {
   const [canaries, rollouts] = [
-    releases.filter((release) => isA(release, CANARY)),
-    releases.filter((release) => isA(release, ROLLOUT)),
+    releases.filter((release) => isSourceOfKind(release, FLAGGER_CANARY_KIND)),
+    releases.filter((release) => isSourceOfKind(release, ARGO_ROLLOUT_KIND)),
   ];
-  const templates = [...(rollouts.length > 0 ? await list([CLUSTER_TEMPLATE], '') : [])];
+  const templates = [...(rollouts.length > 0 ? await list([CLUSTER_ANALYSIS_TEMPLATE_KIND], '') : [])];
   const cutoverListings: KindListing[] = [];
   for (const namespace of new Set(canaries.flatMap(listReferencedNamespaces)))
     templates.push(...(await list(FLAGGER_REFERENCED_KINDS, namespace)));
   for (const namespace of new Set(releases.map((release) => release.namespace ?? ''))) {
     const hasRollout = rollouts.some((rollout) => rollout.namespace === namespace);
-    if (hasRollout) templates.push(...(await list([ANALYSIS_TEMPLATE], namespace)));
+    if (hasRollout) templates.push(...(await list([ANALYSIS_TEMPLATE_KIND], namespace)));
     cutoverListings.push(...(await list([...CUTOVER_KINDS, ...routes, ...(hasRollout ? [POD] : [])], namespace)));
   }
   // The Flagger controller's flags are the defaults for every Canary. If RBAC hides its Deployment, the report lists
@@ -127,18 +127,18 @@ const readRelatedObjects = async (
  * Reads the Canaries and Rollouts of a namespace, the templates that they refer to, and the objects that the cutover
  * script needs. An empty namespace means all namespaces. Secrets and ConfigMaps are never read.
  */
-export const readCluster = async (
-  cluster: Lister,
+export const readMigrationSourcesFromCluster = async (
+  cluster: ListOnlyCluster,
   namespace: string,
   routeKinds: readonly ResourceKind[],
   signal: AbortSignal,
-): Promise<CallResult<Found>> => {
-  const routes = [...new Map(routeKinds.map((kind) => [typeOf(kind), kind])).values()];
+): Promise<CallResult<MigrationSources>> => {
+  const routes = [...new Map(routeKinds.map((kind) => [formatKindWithGroup(kind), kind])).values()];
   const kinds = [
     ...RELEASE_KINDS,
     ...FLAGGER_REFERENCED_KINDS,
-    ANALYSIS_TEMPLATE,
-    CLUSTER_TEMPLATE,
+    ANALYSIS_TEMPLATE_KIND,
+    CLUSTER_ANALYSIS_TEMPLATE_KIND,
     POD,
     ...CUTOVER_KINDS,
     ...routes,
@@ -147,7 +147,7 @@ export const readCluster = async (
   if (discovery.kind !== 'ok') return discovery;
   const list = createKindLister(
     cluster,
-    new Map(kinds.map((kind, index) => [typeOf(kind), discovery.value[index] ?? []])),
+    new Map(kinds.map((kind, index) => [formatKindWithGroup(kind), discovery.value[index] ?? []])),
     signal,
   );
   const releaseListings = await list(RELEASE_KINDS, namespace);

@@ -1,12 +1,19 @@
 import type { ConfigFile } from '../../config/file.ts';
-import { entryOf, parseYaml, plain, type Tree } from '../../config/text/tree.ts';
-import { listObjects } from '../../kube/manifests/lists.ts';
+import { findMapEntry, parseYaml, type Tree, toPlainData } from '../../config/text/tree.ts';
+import { listDocumentObjects } from '../../kube/manifests/lists.ts';
 import { readSingleDocument } from '../../kube/manifests/read.ts';
-import { type DocumentText, splitDocuments } from '../../kube/manifests/split.ts';
-import { groupOf, type ResourceKind } from '../../kube/objects/objects.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
+import { type DocumentText, splitManifestDocuments } from '../../kube/manifests/split.ts';
+import { getApiGroup, type ResourceKind } from '../../kube/objects/objects.ts';
+import { asRecord, asString } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { at, itemsOf, type Path, type Source, textAt, wholeOf } from './field.ts';
+import {
+  getRootField,
+  getSubfield,
+  listFieldItems,
+  readFieldText,
+  type SourceFieldPath,
+  type SourceObject,
+} from './field.ts';
 
 const defineFlaggerKind = (kind: string, plural: string): ResourceKind => ({
   apiVersion: 'flagger.app/v1beta1',
@@ -19,14 +26,17 @@ const defineArgoKind = (kind: string, plural: string): ResourceKind => ({
   plural,
 });
 
-export const CANARY: ResourceKind = defineFlaggerKind('Canary', 'canaries');
-export const METRIC_TEMPLATE: ResourceKind = defineFlaggerKind('MetricTemplate', 'metrictemplates');
-export const ALERT_PROVIDER: ResourceKind = defineFlaggerKind('AlertProvider', 'alertproviders');
-export const ROLLOUT: ResourceKind = defineArgoKind('Rollout', 'rollouts');
-export const ANALYSIS_TEMPLATE: ResourceKind = defineArgoKind('AnalysisTemplate', 'analysistemplates');
-export const CLUSTER_TEMPLATE: ResourceKind = defineArgoKind('ClusterAnalysisTemplate', 'clusteranalysistemplates');
-export const EXPERIMENT: ResourceKind = defineArgoKind('Experiment', 'experiments');
-export const KRUISE_ROLLOUT: ResourceKind = { ...ROLLOUT, apiVersion: 'rollouts.kruise.io/v1beta1' };
+export const FLAGGER_CANARY_KIND: ResourceKind = defineFlaggerKind('Canary', 'canaries');
+export const METRIC_TEMPLATE_KIND: ResourceKind = defineFlaggerKind('MetricTemplate', 'metrictemplates');
+export const ALERT_PROVIDER_KIND: ResourceKind = defineFlaggerKind('AlertProvider', 'alertproviders');
+export const ARGO_ROLLOUT_KIND: ResourceKind = defineArgoKind('Rollout', 'rollouts');
+export const ANALYSIS_TEMPLATE_KIND: ResourceKind = defineArgoKind('AnalysisTemplate', 'analysistemplates');
+export const CLUSTER_ANALYSIS_TEMPLATE_KIND: ResourceKind = defineArgoKind(
+  'ClusterAnalysisTemplate',
+  'clusteranalysistemplates',
+);
+export const ARGO_EXPERIMENT_KIND: ResourceKind = defineArgoKind('Experiment', 'experiments');
+export const KRUISE_ROLLOUT_KIND: ResourceKind = { ...ARGO_ROLLOUT_KIND, apiVersion: 'rollouts.kruise.io/v1beta1' };
 
 export const DESTINATION_RULE: ResourceKind = {
   apiVersion: 'networking.istio.io/v1',
@@ -35,29 +45,29 @@ export const DESTINATION_RULE: ResourceKind = {
 };
 
 /** Each object of these kinds defines how one workload is released. */
-export const RELEASE_KINDS: readonly ResourceKind[] = [CANARY, ROLLOUT, KRUISE_ROLLOUT];
+export const RELEASE_KINDS: readonly ResourceKind[] = [FLAGGER_CANARY_KIND, ARGO_ROLLOUT_KIND, KRUISE_ROLLOUT_KIND];
 /** Objects of these kinds are converted only if a Canary or a Rollout refers to them. */
-export const NAMED_KINDS: readonly ResourceKind[] = [
-  METRIC_TEMPLATE,
-  ALERT_PROVIDER,
-  ANALYSIS_TEMPLATE,
-  CLUSTER_TEMPLATE,
+export const REFERENCED_KINDS: readonly ResourceKind[] = [
+  METRIC_TEMPLATE_KIND,
+  ALERT_PROVIDER_KIND,
+  ANALYSIS_TEMPLATE_KIND,
+  CLUSTER_ANALYSIS_TEMPLATE_KIND,
 ];
 
-export const WORKFLOW = 'Workflow';
+export const WORKFLOW_SOURCE_TYPE = 'Workflow';
 
-export const typeOf = (type: Pick<ResourceKind, 'apiVersion' | 'kind'>): string =>
-  groupOf(type) === '' ? type.kind : `${type.kind}.${groupOf(type)}`;
+export const formatKindWithGroup = (type: Pick<ResourceKind, 'apiVersion' | 'kind'>): string =>
+  getApiGroup(type) === '' ? type.kind : `${type.kind}.${getApiGroup(type)}`;
 
 /** An object or a file that `migrate` found but did not convert, with the reason. */
-export interface Skipped {
+export interface SkippedSource {
   readonly place: string;
   readonly why: string;
 }
 
-export interface Read {
-  readonly sources: readonly Source[];
-  readonly skipped: readonly Skipped[];
+export interface SourceReadResult {
+  readonly sources: readonly SourceObject[];
+  readonly skipped: readonly SkippedSource[];
 }
 
 const CONVERTIBLE_SOURCE_PATTERN =
@@ -78,18 +88,18 @@ const RENDER_TEMPLATE_ADVICE =
 const isRelevantDocument = (text: string): boolean =>
   CONVERTIBLE_SOURCE_PATTERN.test(text) || SUPPORTING_KIND_PATTERN.test(text);
 
-export const sourceOf = (
+export const createSourceObject = (
   content: unknown,
   file: string | null = null,
-  lineOf: Source['lineOf'] = () => null,
-): Source => {
-  const { apiVersion, kind, metadata, jobs, runs } = fieldsOf(content);
-  const { name, generateName, namespace } = fieldsOf(metadata);
-  const type = typeOf({ apiVersion: textOf(apiVersion) ?? '', kind: textOf(kind) ?? '' });
+  lineOf: SourceObject['lineOf'] = () => null,
+): SourceObject => {
+  const { apiVersion, kind, metadata, jobs, runs } = asRecord(content);
+  const { name, generateName, namespace } = asRecord(metadata);
+  const type = formatKindWithGroup({ apiVersion: asString(apiVersion) ?? '', kind: asString(kind) ?? '' });
   return {
-    type: kind === undefined && (jobs ?? runs) !== undefined ? WORKFLOW : type,
-    name: textOf(name) ?? textOf(generateName) ?? '',
-    namespace: textOf(namespace) || null,
+    type: kind === undefined && (jobs ?? runs) !== undefined ? WORKFLOW_SOURCE_TYPE : type,
+    name: asString(name) ?? asString(generateName) ?? '',
+    namespace: asString(namespace) || null,
     file,
     content,
     lineOf,
@@ -97,16 +107,16 @@ export const sourceOf = (
 };
 
 /** Returns the line of a field's key instead of its value, which may begin on a later line. */
-const findKeyLineNumber = (tree: Tree, [head, ...rest]: Path, line: number): number => {
+const findKeyLineNumber = (tree: Tree, [head, ...rest]: SourceFieldPath, line: number): number => {
   if (head === undefined || tree.kind === 'scalar') return line;
-  const entry = tree.kind === 'map' ? entryOf(tree, String(head)) : null;
+  const entry = tree.kind === 'map' ? findMapEntry(tree, String(head)) : null;
   const child = tree.kind === 'list' ? tree.items[Number(head)] : entry?.value;
   return child === undefined ? line : findKeyLineNumber(child, rest, (entry ?? child).place.line ?? line);
 };
 
 interface ParsedDocument {
   readonly content: unknown;
-  readonly findLine: (path: Path) => number;
+  readonly findLine: (path: SourceFieldPath) => number;
 }
 
 interface ParseError {
@@ -120,7 +130,7 @@ const parseWorkflowDocument = (file: string, text: string): Result<ParsedDocumen
   const [issue] = issues;
   if (issue !== undefined) return problem({ line: issue.at.line ?? 1, why: issue.message });
   if (tree === null) return ok({ content: null, findLine: () => 1 });
-  return ok({ content: plain(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
+  return ok({ content: toPlainData(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
 };
 
 /** Manifests are parsed as kubectl parses them, because the controller acts on the values that kubectl sent. */
@@ -130,11 +140,11 @@ const parseManifestDocument = (source: DocumentText): Result<ParsedDocument, Par
   return ok({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
 };
 
-const readDocumentSources = (file: string, source: DocumentText): Read => {
+const readDocumentSources = (file: string, source: DocumentText): SourceReadResult => {
   const { text } = source;
   const lineOffset = source.line - 1;
   const uncommentedText = text.replace(/^[ \t]*#.*$/gm, '');
-  const skip = (line: number, why: string): Read => ({
+  const skip = (line: number, why: string): SourceReadResult => ({
     sources: [],
     skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText) ? [{ place: `${file}:${lineOffset + line}`, why }] : [],
   });
@@ -152,25 +162,25 @@ const readDocumentSources = (file: string, source: DocumentText): Read => {
     return skip(line, /\{[{%]/.test(text.split('\n')[line - 1] ?? '') ? RENDER_TEMPLATE_ADVICE : why);
   }
   const { content, findLine } = parseResult.value;
-  const sources = listObjects(content).map((object) =>
-    sourceOf(object.content, file, (path) => lineOffset + findLine([...object.path, ...path])),
+  const sources = listDocumentObjects(content).map((object) =>
+    createSourceObject(object.content, file, (path) => lineOffset + findLine([...object.path, ...path])),
   );
   return { sources, skipped: [] };
 };
 
-export const together = (results: readonly Read[]): Read => ({
+export const mergeSourceReadResults = (results: readonly SourceReadResult[]): SourceReadResult => ({
   sources: results.flatMap(({ sources }) => sources),
   skipped: results.flatMap(({ skipped }) => skipped),
 });
 
 /** Parses each YAML document separately, so that an error in an unrelated document does not hide the others. */
-export const readSources = ({ path, text }: ConfigFile): Read =>
-  together(splitDocuments(text).map((document) => readDocumentSources(path, document)));
+export const readSourcesFromFile = ({ path, text }: ConfigFile): SourceReadResult =>
+  mergeSourceReadResults(splitManifestDocuments(text).map((document) => readDocumentSources(path, document)));
 
-export const isA = (source: Source, ...kinds: readonly ResourceKind[]): boolean =>
-  kinds.some((kind) => source.type === typeOf(kind));
+export const isSourceOfKind = (source: SourceObject, ...kinds: readonly ResourceKind[]): boolean =>
+  kinds.some((kind) => source.type === formatKindWithGroup(kind));
 
-const countSharedPathSegments = ({ file: firstFile }: Source, { file: secondFile }: Source): number => {
+const countSharedPathSegments = ({ file: firstFile }: SourceObject, { file: secondFile }: SourceObject): number => {
   const [firstSegments, secondSegments] = [(firstFile ?? '').split('/'), (secondFile ?? '').split('/')];
   const firstDifference = firstSegments.findIndex((part, index) => part !== secondSegments[index]);
   return firstDifference < 0 ? firstSegments.length : firstDifference;
@@ -180,18 +190,18 @@ const countSharedPathSegments = ({ file: firstFile }: Source, { file: secondFile
  * Finds the object that `referrer` refers to by kind and name. Files often omit the namespace and repeat a name for
  * each environment, so an explicit namespace match wins, then the nearest folder.
  */
-export const named = (
-  sources: readonly Source[],
-  referrer: Source,
+export const findReferencedSource = (
+  sources: readonly SourceObject[],
+  referrer: SourceObject,
   kind: ResourceKind,
   name: string,
   namespace: string | null = referrer.namespace,
-): Source | null => {
-  const scoreNamespaceMatch = (candidate: Source): number =>
+): SourceObject | null => {
+  const scoreNamespaceMatch = (candidate: SourceObject): number =>
     Number(namespace !== null && candidate.namespace === namespace);
   return (
     sources
-      .filter((candidate) => candidate.name === name && isA(candidate, kind))
+      .filter((candidate) => candidate.name === name && isSourceOfKind(candidate, kind))
       .filter((candidate) => candidate.namespace === null || namespace === null || candidate.namespace === namespace)
       .sort(
         (a, b) =>
@@ -201,8 +211,9 @@ export const named = (
   );
 };
 
-export const isOwnedBy = (source: Source, owner: Source): boolean =>
-  itemsOf(at(wholeOf(source), 'metadata', 'ownerReferences')).some(
+export const isSourceOwnedBy = (source: SourceObject, owner: SourceObject): boolean =>
+  listFieldItems(getSubfield(getRootField(source), 'metadata', 'ownerReferences')).some(
     (reference) =>
-      textAt(reference, 'uid') !== '' && textAt(reference, 'uid') === textAt(wholeOf(owner), 'metadata', 'uid'),
+      readFieldText(reference, 'uid') !== '' &&
+      readFieldText(reference, 'uid') === readFieldText(getRootField(owner), 'metadata', 'uid'),
   );

@@ -5,24 +5,25 @@
 
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import type { Given, Outbox } from '../../ports/receiver.ts';
-import { plain } from '../../report/escape.ts';
-import type { Facts } from '../../rollout/model/notification.ts';
-import { percentDecoded } from '../../util/percent.ts';
-import { fieldsOf, jsonFields } from '../../util/shape.ts';
+import type { NotificationOutbox, NotificationTargetContext } from '../../ports/receiver.ts';
+import { toSafeSingleLine } from '../../report/escape.ts';
+import type { ReleaseFacts } from '../../rollout/model/notification.ts';
+import { decodePercentEncoding } from '../../util/percent.ts';
+import { asRecord, parseJsonObject } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
-import { below } from '../shared/address.ts';
+import { appendUrlPath } from '../shared/address.ts';
 import { DeliveryError } from '../shared/outbox.ts';
 import { toProtobuf } from './protobuf.ts';
 
-export const ADVICE = 'Check OTEL_EXPORTER_OTLP_HEADERS, and that OTEL_EXPORTER_OTLP_ENDPOINT accepts OTLP over HTTP';
+export const OTLP_ADVICE =
+  'Check OTEL_EXPORTER_OTLP_HEADERS, and that OTEL_EXPORTER_OTLP_ENDPOINT accepts OTLP over HTTP';
 
-export type Attributes = Readonly<Record<string, string | number | null | undefined>>;
+export type OtlpAttributes = Readonly<Record<string, string | number | null | undefined>>;
 
 /** Converts attributes to OTLP's key-value list. Attributes without a value are omitted. */
-export const attributesOf = (attributes: Attributes): readonly object[] =>
+export const toOtlpAttributes = (attributes: OtlpAttributes): readonly object[] =>
   Object.entries(attributes).flatMap(([key, value]): readonly object[] => {
-    if (typeof value === 'string') return [{ key, value: { stringValue: plain(value, 1_000) } }];
+    if (typeof value === 'string') return [{ key, value: { stringValue: toSafeSingleLine(value, 1_000) } }];
     return Number.isFinite(value) ? [{ key, value: { doubleValue: value } }] : [];
   });
 
@@ -30,14 +31,14 @@ export const attributesOf = (attributes: Attributes): readonly object[] =>
  * These attributes go on spans and data points instead of the resource. The resource is the runner, and a collector may
  * set the runner pod's Kubernetes attributes there.
  */
-export const whereOf = (facts: Facts): Attributes => ({
+export const buildDeploymentAttributes = (facts: ReleaseFacts): OtlpAttributes => ({
   'k8s.namespace.name': facts.namespace,
   'k8s.deployment.name': facts.deployment,
   'k8s.cluster.name': facts.cluster,
   'deployment.environment.name': facts.environment,
 });
 
-export const nanos = (at: Ms): string => String(BigInt(Math.round(at)) * 1_000_000n);
+export const toUnixNanos = (at: Ms): string => String(BigInt(Math.round(at)) * 1_000_000n);
 
 const parseKeyValuePairs = (text = ''): readonly (readonly [string, string])[] =>
   text
@@ -45,7 +46,7 @@ const parseKeyValuePairs = (text = ''): readonly (readonly [string, string])[] =
     .filter((pair) => pair.trim() !== '')
     .map((pair) => {
       const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(pair) ?? [];
-      return [name.trim(), percentDecoded(value.trim())];
+      return [name.trim(), decodePercentEncoding(value.trim())];
     });
 
 type OtlpSignal = 'traces' | 'metrics';
@@ -56,7 +57,7 @@ type OtlpSignal = 'traces' | 'metrics';
 type OptionReader = (key: string) => { readonly name: string; readonly value: string; readonly isOwn: boolean };
 
 const createOtlpOptionReader =
-  ({ environment }: Given, signal: OtlpSignal): OptionReader =>
+  ({ environment }: NotificationTargetContext, signal: OtlpSignal): OptionReader =>
   (key) => {
     const signalVariable = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${key}`;
     const isOwn = (environment[signalVariable]?.trim() ?? '') !== '';
@@ -95,17 +96,21 @@ const OPTION_VALIDATORS: readonly (readonly [key: string, isRight: (value: strin
   ],
 ];
 
-const isOtlpExportDisabled = ({ environment }: Given, signal: OtlpSignal): boolean =>
+const isOtlpExportDisabled = ({ environment }: NotificationTargetContext, signal: OtlpSignal): boolean =>
   /^true$/i.test(environment['OTEL_SDK_DISABLED']?.trim() ?? '') ||
   !/\botlp\b/i.test(environment[`OTEL_${signal.toUpperCase()}_EXPORTER`]?.trim() || 'otlp');
 
-const buildOtlpExportRequest = ({ environment }: Given, signal: OtlpSignal, items: readonly object[]): object => {
+const buildOtlpExportRequest = (
+  { environment }: NotificationTargetContext,
+  signal: OtlpSignal,
+  items: readonly object[],
+): object => {
   const resourceAttributes = Object.fromEntries(
     parseKeyValuePairs(environment['OTEL_RESOURCE_ATTRIBUTES']).filter(([name]) => name !== ''),
   );
   const service = environment['OTEL_SERVICE_NAME'] || resourceAttributes['service.name'] || 'canary-rollout';
   const [resource, scope] = [
-    { attributes: attributesOf({ ...resourceAttributes, 'service.name': service }) },
+    { attributes: toOtlpAttributes({ ...resourceAttributes, 'service.name': service }) },
     { name: 'canary-rollout' },
   ];
   return signal === 'traces'
@@ -118,18 +123,18 @@ const buildOtlpExportRequest = ({ environment }: Given, signal: OtlpSignal, item
  * or two bytes. Its own field 1 is the rejected count, which is omitted if it is 0.
  */
 const isExportPartlyRejected = (responseBody: string): boolean => {
-  const { rejectedSpans, rejectedDataPoints } = fieldsOf(jsonFields(responseBody)['partialSuccess']);
+  const { rejectedSpans, rejectedDataPoints } = asRecord(parseJsonObject(responseBody)['partialSuccess']);
   const count = responseBody.charCodeAt(responseBody.charCodeAt(1) < 128 ? 2 : 3);
   return Number(rejectedSpans ?? rejectedDataPoints) > 0 || (responseBody.startsWith('\n') && count === 8);
 };
 
-export type Export = (items: readonly object[], outbox: Outbox) => Promise<void>;
+export type OtlpExporter = (items: readonly object[], outbox: NotificationOutbox) => Promise<void>;
 
 /**
  * Returns null if no OTLP endpoint is set, because the default endpoint is never assumed. An invalid variable causes a
  * warning instead of a rejection, because it may be set for the whole runner and meant for other programs.
  */
-export const exporterOf = (context: Given, signal: OtlpSignal): Export | null => {
+export const createOtlpExporter = (context: NotificationTargetContext, signal: OtlpSignal): OtlpExporter | null => {
   const readOption = createOtlpOptionReader(context, signal);
   const endpoint = readOption('ENDPOINT');
   if (endpoint.value === '' || isOtlpExportDisabled(context, signal)) return null;
@@ -141,7 +146,7 @@ export const exporterOf = (context: Given, signal: OtlpSignal): Export | null =>
       `OTLP export is disabled, because ${readOption(key).name} ${expected}. Set OTEL_SDK_DISABLED=true to silence this warning.`,
     );
   if (invalidOptions.length > 0) return null;
-  const url = endpoint.isOwn ? endpoint.value : below(endpoint.value, `v1/${signal}`);
+  const url = endpoint.isOwn ? endpoint.value : appendUrlPath(endpoint.value, `v1/${signal}`);
   const isJson = /json/i.test(readOption('PROTOCOL').value);
   const isGzipped = /^gzip$/i.test(readOption('COMPRESSION').value);
   const options = {

@@ -1,11 +1,18 @@
-import type { Receiver } from '../../ports/receiver.ts';
-import { isEnd, type Notification, startOf } from '../../rollout/model/notification.ts';
+import type { NotificationTarget } from '../../ports/receiver.ts';
+import { getReleaseStartTime, isFinalOrHaltedEvent, type Notification } from '../../rollout/model/notification.ts';
 import type { StepMetric } from '../../rollout/model/rollout.ts';
-import type { Arm } from '../../util/units.ts';
-import { ADVICE, type Attributes, attributesOf, exporterOf, nanos, whereOf } from './exporter.ts';
+import type { VersionRole } from '../../util/units.ts';
+import {
+  buildDeploymentAttributes,
+  createOtlpExporter,
+  OTLP_ADVICE,
+  type OtlpAttributes,
+  toOtlpAttributes,
+  toUnixNanos,
+} from './exporter.ts';
 
 /** A data point without a value is not exported, because missing data does not mean 0. */
-type DataPoint = readonly [value: number | null | undefined, attributes?: Attributes];
+type DataPoint = readonly [value: number | null | undefined, attributes?: OtlpAttributes];
 type Gauge = readonly [name: string, unit: string, description: string, points: readonly DataPoint[]];
 
 const hasMeasuredValue = ({ canary, stable }: StepMetric): boolean => canary !== null || stable !== null;
@@ -17,7 +24,9 @@ const hasMeasuredValue = ({ canary, stable }: StepMetric): boolean => canary !==
 const buildRolloutGauges = (notification: Notification): readonly Gauge[] => {
   const { weight, steps, harm, status, reasonCode } = notification.facts;
   const analysedMetrics = steps.findLast(({ metrics }) => metrics.some(hasMeasuredValue))?.metrics ?? [];
-  const buildPointsPerVersion = (getValue: (metric: StepMetric, version: Arm) => DataPoint[0]): readonly DataPoint[] =>
+  const buildPointsPerVersion = (
+    getValue: (metric: StepMetric, version: VersionRole) => DataPoint[0],
+  ): readonly DataPoint[] =>
     analysedMetrics.flatMap((metric) =>
       (['canary', 'stable'] as const).map(
         (version): DataPoint => [getValue(metric, version), { 'canary.metric': metric.name, 'canary.arm': version }],
@@ -26,8 +35,8 @@ const buildRolloutGauges = (notification: Notification): readonly Gauge[] => {
   const evidencePoints = analysedMetrics.map(({ name, odds }): DataPoint => [odds, { 'canary.metric': name }]);
   const outcomeAttributes = { 'canary.status': status, 'canary.reason_code': reasonCode };
   const durationPoints = notification.moments
-    .filter(isEnd)
-    .map(({ at }): DataPoint => [(at - startOf(notification)) / 1000, outcomeAttributes]);
+    .filter(isFinalOrHaltedEvent)
+    .map(({ at }): DataPoint => [(at - getReleaseStartTime(notification)) / 1000, outcomeAttributes]);
   return [
     ['weight', '%', 'Share of users on the new version', [[weight]]],
     ['step', '{step}', 'Current step, starting at 1', [[steps.length]]],
@@ -49,21 +58,21 @@ const buildOtlpMetrics = (notification: Notification): readonly object[] =>
     const dataPoints = points
       .filter(([value]) => Number.isFinite(value))
       .map(([asDouble, pointAttributes]) => ({
-        timeUnixNano: nanos(notification.at),
+        timeUnixNano: toUnixNanos(notification.at),
         asDouble,
-        attributes: attributesOf({ ...whereOf(notification.facts), ...pointAttributes }),
+        attributes: toOtlpAttributes({ ...buildDeploymentAttributes(notification.facts), ...pointAttributes }),
       }));
     return dataPoints.length === 0
       ? []
       : [{ name: `canary.rollout.${name}`, description, unit, gauge: { dataPoints } }];
   });
 
-export const otlpMetrics: Receiver = {
+export const otlpMetricsTarget: NotificationTarget = {
   name: 'metrics',
   title: 'the OTLP metrics endpoint',
-  advice: `${ADVICE}. Set OTEL_METRICS_EXPORTER=none to disable metrics`,
+  advice: `${OTLP_ADVICE}. Set OTEL_METRICS_EXPORTER=none to disable metrics`,
   open: (context) => {
-    const send = exporterOf(context, 'metrics');
+    const send = createOtlpExporter(context, 'metrics');
     return send === null ? null : (notification, outbox) => send(buildOtlpMetrics(notification), outbox);
   },
 };

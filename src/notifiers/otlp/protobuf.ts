@@ -4,15 +4,18 @@
  */
 type Scalar = 'string' | 'hex' | 'varint' | 'fixed64' | 'double';
 
-export interface Shape {
-  readonly [name: string]: readonly [field: number, type: Scalar | Shape];
+export interface ProtobufSchema {
+  readonly [name: string]: readonly [field: number, type: Scalar | ProtobufSchema];
 }
 
-const KEY_VALUE: Shape = { key: [1, 'string'], value: [2, { stringValue: [1, 'string'], doubleValue: [4, 'double'] }] };
-const RESOURCE: Shape = { attributes: [1, KEY_VALUE] };
-const SCOPE: Shape = { name: [1, 'string'] };
+const KEY_VALUE: ProtobufSchema = {
+  key: [1, 'string'],
+  value: [2, { stringValue: [1, 'string'], doubleValue: [4, 'double'] }],
+};
+const RESOURCE: ProtobufSchema = { attributes: [1, KEY_VALUE] };
+const SCOPE: ProtobufSchema = { name: [1, 'string'] };
 
-const SPAN: Shape = {
+const SPAN: ProtobufSchema = {
   traceId: [1, 'hex'],
   spanId: [2, 'hex'],
   parentSpanId: [4, 'hex'],
@@ -25,7 +28,7 @@ const SPAN: Shape = {
   status: [15, { message: [2, 'string'], code: [3, 'varint'] }],
 };
 
-const METRIC: Shape = {
+const METRIC: ProtobufSchema = {
   name: [1, 'string'],
   description: [2, 'string'],
   unit: [3, 'string'],
@@ -35,7 +38,7 @@ const METRIC: Shape = {
   ],
 };
 
-const REQUEST: Shape = {
+const REQUEST: ProtobufSchema = {
   resourceSpans: [1, { resource: [1, RESOURCE], scopeSpans: [2, { scope: [1, SCOPE], spans: [2, SPAN] }] }],
   resourceMetrics: [1, { resource: [1, RESOURCE], scopeMetrics: [2, { scope: [1, SCOPE], metrics: [2, METRIC] }] }],
 };
@@ -47,7 +50,11 @@ const encodeVarint = (value: number): readonly number[] =>
  * Each Protobuf field starts with a tag, which is the field number times 8 plus the wire type. The wire type is 0 for a
  * varint, 1 for 8 bytes and 2 for a length-delimited value.
  */
-const encodeProtobufField = (fieldNumber: number, type: Scalar | Shape, value: unknown): readonly Uint8Array[] => {
+const encodeProtobufField = (
+  fieldNumber: number,
+  type: Scalar | ProtobufSchema,
+  value: unknown,
+): readonly Uint8Array[] => {
   if (type === 'varint') return [Buffer.from([...encodeVarint(fieldNumber * 8), ...encodeVarint(Number(value))])];
   if (type === 'fixed64' || type === 'double') {
     const bytes = Buffer.alloc(8);
@@ -62,7 +69,7 @@ const encodeProtobufField = (fieldNumber: number, type: Scalar | Shape, value: u
   return [Buffer.from([...encodeVarint(fieldNumber * 8 + 2), ...encodeVarint(bytes.length)]), bytes];
 };
 
-export const toProtobuf = (message: object, schema: Shape = REQUEST): Uint8Array =>
+export const toProtobuf = (message: object, schema: ProtobufSchema = REQUEST): Uint8Array =>
   Buffer.concat(
     Object.entries(message).flatMap(([name, value]: [string, unknown]) => {
       const fieldDefinition = schema[name];

@@ -1,18 +1,26 @@
 import { createHash } from 'node:crypto';
-import type { Given, Notify, Receiver } from '../../ports/receiver.ts';
+import type { NotificationTarget, NotificationTargetContext, Notify } from '../../ports/receiver.ts';
 import {
-  type Facts,
-  isEnd,
+  formatDeploymentPath,
+  getReleaseStartTime,
+  isFinalOrHaltedEvent,
   type Notification,
-  pathOf,
   type ReleaseEvent,
-  startOf,
+  type ReleaseFacts,
   type TimelineSpan,
 } from '../../rollout/model/notification.ts';
 import type { StepMetric } from '../../rollout/model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
 import { DeliveryError } from '../shared/outbox.ts';
-import { ADVICE, type Attributes, attributesOf, type Export, exporterOf, nanos, whereOf } from './exporter.ts';
+import {
+  buildDeploymentAttributes,
+  createOtlpExporter,
+  OTLP_ADVICE,
+  type OtlpAttributes,
+  type OtlpExporter,
+  toOtlpAttributes,
+  toUnixNanos,
+} from './exporter.ts';
 
 const computeSha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 
@@ -24,7 +32,7 @@ const TRACEPARENT_PATTERN = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})(
  * receiver/githubreceiver/trace_event_handling.go). The job's span id depends on the job's display name, which a step
  * cannot read.
  */
-const resolveTraceparent = ({ environment }: Given): string => {
+const resolveTraceparent = ({ environment }: NotificationTargetContext): string => {
   const traceparent = environment['TRACEPARENT']?.trim() ?? '';
   const run = `${environment['GITHUB_RUN_ID'] ?? ''}${environment['GITHUB_RUN_ATTEMPT'] ?? '1'}`;
   return TRACEPARENT_PATTERN.test(traceparent)
@@ -40,7 +48,7 @@ interface Span {
   readonly name: string;
   readonly from: Ms;
   readonly to: Ms;
-  readonly attributes: Attributes;
+  readonly attributes: OtlpAttributes;
   readonly verdicts: readonly StepMetric[];
   readonly error: string | null;
 }
@@ -49,7 +57,7 @@ const ROOT_SPAN_KEY = 'rollout';
 const [SPAN_KIND_INTERNAL, STATUS_CODE_ERROR] = [1, 2];
 
 const buildTimelineSpan = (
-  { steps }: Facts,
+  { steps }: ReleaseFacts,
   { name, from, to, within, withinFrom, step: index }: TimelineSpan,
 ): Span => {
   const step = steps[index ?? -1];
@@ -90,17 +98,17 @@ const buildRootAndVerdictSpans = (
       ...commonFields,
       key: ROOT_SPAN_KEY,
       parent: null,
-      name: `rollout ${pathOf(facts)}`,
-      from: startOf(notification),
+      name: `rollout ${formatDeploymentPath(facts)}`,
+      from: getReleaseStartTime(notification),
     },
     { ...commonFields, key, parent: ROOT_SPAN_KEY, name: `verdict: ${kind}`, from: at },
   ];
 };
 
 const buildVerdictSpanEvent = (metric: StepMetric, at: Ms): object => ({
-  timeUnixNano: nanos(at),
+  timeUnixNano: toUnixNanos(at),
   name: 'verdict',
-  attributes: attributesOf({
+  attributes: toOtlpAttributes({
     'canary.metric': metric.name,
     'canary.verdict': metric.verdict,
     'canary.explanation': metric.explanation,
@@ -108,7 +116,7 @@ const buildVerdictSpanEvent = (metric: StepMetric, at: Ms): object => ({
   }),
 });
 
-const toOtlpSpan = (span: Span, facts: Facts, traceparent: string): object => {
+const toOtlpSpan = (span: Span, facts: ReleaseFacts, traceparent: string): object => {
   const [, traceId, workflowSpanId] = TRACEPARENT_PATTERN.exec(traceparent) ?? [];
   const computeSpanId = (key: string): string => computeSha256Hex(`${facts.id} ${key}`).slice(0, 16);
   return {
@@ -117,16 +125,20 @@ const toOtlpSpan = (span: Span, facts: Facts, traceparent: string): object => {
     parentSpanId: span.parent === null ? workflowSpanId : computeSpanId(span.parent),
     name: span.name,
     kind: SPAN_KIND_INTERNAL,
-    startTimeUnixNano: nanos(span.from),
-    endTimeUnixNano: nanos(span.to),
-    attributes: attributesOf({ ...whereOf(facts), 'deployment.id': facts.id, ...span.attributes }),
+    startTimeUnixNano: toUnixNanos(span.from),
+    endTimeUnixNano: toUnixNanos(span.to),
+    attributes: toOtlpAttributes({
+      ...buildDeploymentAttributes(facts),
+      'deployment.id': facts.id,
+      ...span.attributes,
+    }),
     events: span.verdicts.map((metric) => buildVerdictSpanEvent(metric, span.to)),
     status: span.error === null ? {} : { code: STATUS_CODE_ERROR, message: span.error.toWellFormed() },
   };
 };
 
 const createTraceNotifier =
-  (send: Export, defaultTraceparent: string): Notify =>
+  (send: OtlpExporter, defaultTraceparent: string): Notify =>
   async (notification, outbox, timeline) => {
     const { facts, moments } = notification;
     const { memos, notes } = outbox;
@@ -134,7 +146,7 @@ const createTraceNotifier =
     const parent = TRACEPARENT_PATTERN.exec(memos.get('parent') ?? '')?.[0] ?? defaultTraceparent;
     memos.set('parent', parent);
     const finalSpans = moments
-      .filter(isEnd)
+      .filter(isFinalOrHaltedEvent)
       .flatMap((end) => buildRootAndVerdictSpans(notification, end))
       .filter(({ key }) => !memos.has(key));
     const spans = [
@@ -156,12 +168,12 @@ const createTraceNotifier =
     });
   };
 
-export const otlpTraces: Receiver = {
+export const otlpTracesTarget: NotificationTarget = {
   name: 'traces',
   title: 'the OTLP traces endpoint',
-  advice: `${ADVICE}. Set OTEL_TRACES_EXPORTER=none to disable traces`,
+  advice: `${OTLP_ADVICE}. Set OTEL_TRACES_EXPORTER=none to disable traces`,
   open: (context) => {
-    const send = exporterOf(context, 'traces');
+    const send = createOtlpExporter(context, 'traces');
     return send === null ? null : createTraceNotifier(send, resolveTraceparent(context));
   },
 };

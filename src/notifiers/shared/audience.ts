@@ -1,16 +1,16 @@
 import type { Clock } from '../../ports/clock.ts';
 import type { Http } from '../../ports/http.ts';
-import type { Notify, Receiver } from '../../ports/receiver.ts';
-import { advanced, type Timeline } from '../../report/notification/timeline.ts';
+import type { NotificationTarget, Notify } from '../../ports/receiver.ts';
+import { advanceReleaseTimeline, type ReleaseTimeline } from '../../report/notification/timeline.ts';
 import type { Activity, Notification } from '../../rollout/model/notification.ts';
 import type { Ms } from '../../util/units.ts';
-import { createOutbox, DeliveryError } from './outbox.ts';
+import { createNotificationOutbox, DeliveryError } from './outbox.ts';
 
 /** The notifiers' saved state. Each key has the form `TARGET/KEY`, where TARGET is the notification target's name. */
 export type NotifierState = Readonly<Record<string, string>>;
 
 /** Delivers one release's notifications to all notification targets. */
-export interface Audience {
+export interface NotificationDispatcher {
   doing(activities: readonly Activity[]): void;
   notify(notification: Notification): void;
   memos(): NotifierState;
@@ -23,18 +23,18 @@ export interface Audience {
   close(): void;
 }
 
-export interface Reach {
-  readonly receivers: readonly { readonly receiver: Receiver; readonly notify: Notify }[];
+export interface DeliveryContext {
+  readonly receivers: readonly { readonly receiver: NotificationTarget; readonly notify: Notify }[];
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
-  readonly complain: (receiver: Receiver, reason: string) => void;
+  readonly complain: (receiver: NotificationTarget, reason: string) => void;
 }
 
 /** The maximum time that the final notifications of all targets may add to a job. */
 const FINAL_DELIVERY_TIMEOUT_MS: Ms = 5_000;
 
 const createDeliveryChannels = (
-  { receivers, http, clock, ...context }: Reach,
+  { receivers, http, clock, ...context }: DeliveryContext,
   savedState: NotifierState,
   signal: AbortSignal,
 ) =>
@@ -43,7 +43,7 @@ const createDeliveryChannels = (
     const savedEntries = Object.entries(savedState).filter(([key]) => key.startsWith(prefix));
     const memos = new Map(savedEntries.map(([key, value]) => [key.slice(prefix.length), value]));
     const warnUndelivered = (reason: string): void => context.complain(receiver, reason);
-    const outbox = createOutbox(receiver, memos, { http, signal, complain: warnUndelivered });
+    const outbox = createNotificationOutbox(receiver, memos, { http, signal, complain: warnUndelivered });
     return {
       prefix,
       notify,
@@ -53,7 +53,11 @@ const createDeliveryChannels = (
     };
   });
 
-export const createAudience = (context: Reach, savedState: NotifierState, initialTimeline: Timeline): Audience => {
+export const createNotificationDispatcher = (
+  context: DeliveryContext,
+  savedState: NotifierState,
+  initialTimeline: ReleaseTimeline,
+): NotificationDispatcher => {
   const { clock } = context;
   const stopController = new AbortController();
   const channels = createDeliveryChannels(context, savedState, stopController.signal);
@@ -61,7 +65,7 @@ export const createAudience = (context: Reach, savedState: NotifierState, initia
   let deadline: Ms | null = null;
   return {
     doing: (activities) => {
-      timeline = advanced(timeline, activities, clock.now());
+      timeline = advanceReleaseTimeline(timeline, activities, clock.now());
     },
     notify: (notification) => {
       const isLast = notification.facts.status !== 'running';

@@ -1,27 +1,33 @@
 import { createHmac } from 'node:crypto';
-import type { Notify, Outbox } from '../../ports/receiver.ts';
-import { words } from '../../report/notification/blocks.ts';
-import { type Block, isFinal, type Line, type Notification, type Words } from '../../rollout/model/notification.ts';
+import type { NotificationOutbox, Notify } from '../../ports/receiver.ts';
+import { createTextSpan } from '../../report/notification/blocks.ts';
+import {
+  isFinalReleaseEvent,
+  type Notification,
+  type NotificationBlock,
+  type NotificationLine,
+  type TextSpan,
+} from '../../rollout/model/notification.ts';
 
-export interface Message {
-  readonly headline: Line;
-  readonly blocks: readonly Block[];
+export interface ChatMessage {
+  readonly headline: NotificationLine;
+  readonly blocks: readonly NotificationBlock[];
   /** True if the message needs attention, so that people should be notified of it. */
   readonly calls: boolean;
 }
 
 /** A chat service such as Slack or Teams. A `messageId` identifies a message in that service's own format. */
-export interface Chat {
+export interface ChatClient {
   /** A secret that only this workflow has, used to sign the saved message id. */
   readonly secret: string;
   /**
    * Posts a message and returns its id. Returns null if the chat service returns no id, in which case the message
    * cannot be edited.
    */
-  post(message: Message, outbox: Outbox): Promise<string | null>;
+  post(message: ChatMessage, outbox: NotificationOutbox): Promise<string | null>;
   /** Edits a message. Returns false if it was deleted or is too old to edit. */
-  edit?(messageId: string, message: Message, outbox: Outbox): Promise<boolean>;
-  reply?(messageId: string, message: Message, outbox: Outbox): Promise<unknown>;
+  edit?(messageId: string, message: ChatMessage, outbox: NotificationOutbox): Promise<boolean>;
+  reply?(messageId: string, message: ChatMessage, outbox: NotificationOutbox): Promise<unknown>;
 }
 
 const MESSAGE_MEMO_KEY = 'message';
@@ -31,22 +37,25 @@ const SIGNATURE_LENGTH = 32;
  * The saved message id is signed, so that a user who can edit the rollout's state cannot make the action overwrite
  * another message or post to another channel.
  */
-const signMessageId = ({ secret }: Chat, { facts }: Notification, messageId: string): string => {
+const signMessageId = ({ secret }: ChatClient, { facts }: Notification, messageId: string): string => {
   const payload = JSON.stringify([facts.namespace, facts.deployment, facts.id, messageId]);
   return createHmac('sha256', secret).update(payload).digest('hex').slice(0, SIGNATURE_LENGTH) + messageId;
 };
 
-const buildThreadReply = ({ headline, facts }: Notification): Message => ({
-  headline: facts.runUrl === null ? headline : [...headline, words(' · '), words('Report', { url: facts.runUrl })],
+const buildThreadReply = ({ headline, facts }: Notification): ChatMessage => ({
+  headline:
+    facts.runUrl === null
+      ? headline
+      : [...headline, createTextSpan(' · '), createTextSpan('Report', { url: facts.runUrl })],
   blocks: [],
   calls: true,
 });
 
 const editMessageIfChanged = async (
-  chat: Chat,
+  chat: ChatClient,
   messageId: string,
   { headline, blocks }: Notification,
-  outbox: Outbox,
+  outbox: NotificationOutbox,
 ): Promise<void> => {
   const text = JSON.stringify([headline, blocks]);
   if (outbox.notes.get(MESSAGE_MEMO_KEY) === text) return;
@@ -59,11 +68,11 @@ const editMessageIfChanged = async (
  * Keeps one chat message up to date, and replies to it for events that need attention. If the message cannot be edited,
  * a new one is posted for the start, the end and each event that needs attention, but not for steps.
  */
-export const inOneMessage =
-  (chat: Chat): Notify =>
+export const createChatNotifier =
+  (chat: ChatClient): Notify =>
   async (notification, outbox) => {
     const latestEvent = notification.moments.findLast(
-      (event) => event.kind === 'started' || event.calls || isFinal(event),
+      (event) => event.kind === 'started' || event.calls || isFinalReleaseEvent(event),
     );
     if (latestEvent === undefined) return;
     const memo = outbox.memos.get(MESSAGE_MEMO_KEY) ?? '';
@@ -87,13 +96,16 @@ export const inOneMessage =
     });
   };
 
-const TRUNCATION_NOTICE: Block = { kind: 'lines', lines: [[words('See the job summary for the rest.')]] };
+const TRUNCATION_NOTICE: NotificationBlock = {
+  kind: 'lines',
+  lines: [[createTextSpan('See the job summary for the rest.')]],
+};
 
 /** Builds a payload of at most `maxBytes`, by removing lines from the end of the message until it fits. */
-export const fitted = <Payload>(
-  message: Message,
+export const buildPayloadWithinSize = <Payload>(
+  message: ChatMessage,
   maxBytes: number,
-  buildPayload: (message: Message) => Payload,
+  buildPayload: (message: ChatMessage) => Payload,
 ): Payload => {
   const blocks = [...message.blocks];
   let payload = buildPayload(message);
@@ -106,13 +118,13 @@ export const fitted = <Payload>(
   return payload;
 };
 
-const getTextStyleKey = ({ isBold, isCode, url }: Words): string => `${isBold} ${isCode} ${url}`;
+const getTextStyleKey = ({ isBold, isCode, url }: TextSpan): string => `${isBold} ${isCode} ${url}`;
 
 /**
  * Merges adjacent text spans that have the same style, because the JSON around a span is usually larger than its text.
  */
-export const merged = (line: Line): Line => {
-  const spans: Words[] = [];
+export const mergeAdjacentTextSpans = (line: NotificationLine): NotificationLine => {
+  const spans: TextSpan[] = [];
   for (const span of line) {
     const last = spans.at(-1);
     if (last !== undefined && getTextStyleKey(last) === getTextStyleKey(span))

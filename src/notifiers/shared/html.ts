@@ -1,3 +1,3 @@
 /** Escapes `&`, `<` and `>` for HTML content and for Slack text. Slack supports only these three entities. */
-export const htmlText = (text: string): string =>
+export const escapeHtmlText = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');

@@ -1,5 +1,5 @@
-import type { Http, HttpAnswer } from '../../ports/http.ts';
-import type { Outbox, PostOptions, Receiver } from '../../ports/receiver.ts';
+import type { Http, HttpResult } from '../../ports/http.ts';
+import type { NotificationOutbox, NotificationTarget, PostOptions } from '../../ports/receiver.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
@@ -29,7 +29,7 @@ const MAX_RESPONSE_BYTES = 1024 * 1024;
 const MAX_ATTEMPTS_WITHOUT_RESPONSE = 2;
 
 const buildUnreachableError = (
-  { message, cause }: HttpAnswer & { kind: 'unreachable' },
+  { message, cause }: HttpResult & { kind: 'unreachable' },
   timeoutMs: Ms,
 ): DeliveryError => {
   if (cause === 'timeout') return new DeliveryError(`no response within ${timeoutMs / 1000}s`, 'unanswered');
@@ -44,7 +44,7 @@ const buildUnreachableError = (
 };
 
 const getResponseBodyOrThrow = (
-  response: HttpAnswer & { kind: 'answer' },
+  response: HttpResult & { kind: 'answer' },
   advice: string,
   retryableStatuses: PostOptions['passing'],
 ): string => {
@@ -66,11 +66,11 @@ interface OutboxOptions {
   readonly complain: (reason: string) => void;
 }
 
-export const createOutbox = (
-  { advice }: Receiver,
-  memos: Outbox['memos'],
+export const createNotificationOutbox = (
+  { advice }: NotificationTarget,
+  memos: NotificationOutbox['memos'],
   { http, signal, complain }: OutboxOptions,
-): Outbox => {
+): NotificationOutbox => {
   const attemptCounts = new Map<string, number>();
   const abandonedKeys = new Set<string>();
   return {

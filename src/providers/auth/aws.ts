@@ -1,22 +1,22 @@
 import type { AwsAuth } from '../../rollout/model/auth-spec.ts';
-import { awsDomains } from '../../util/aws-partitions.ts';
+import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import {
   type AuthDependencies,
-  type Credentials,
-  elementIn,
-  fetchText,
-  fileToken,
-  formTo,
+  buildFormPostRequest,
+  buildOidcTrustAdvice,
+  type CloudCredentials,
+  fetchJobOidcToken,
+  fetchLoginResponseBody,
+  findXmlElementText,
+  getHomeDirectory,
+  getJobOidcTokenUrl,
   HOUR_MS,
-  homeOf,
-  jobToken,
-  jobTokenUrl,
-  type Obtained,
-  trustAdvice,
-  variable,
+  type LoginResult,
+  readEnvVariable,
+  readOidcTokenFile,
 } from './credentials.ts';
-import { type AwsKeys, signed } from './sigv4.ts';
+import { type AwsKeys, signAwsRequest } from './sigv4.ts';
 
 type RegionalAuth = AwsAuth & { readonly region: string };
 
@@ -29,18 +29,18 @@ const getAwsOidcAudience = ({ audience, region }: RegionalAuth): string =>
 
 const getStsEndpoint = (auth: RegionalAuth, deps: AuthDependencies): string =>
   auth.endpoint ??
-  variable(deps, 'AWS_ENDPOINT_URL_STS') ??
-  variable(deps, 'AWS_ENDPOINT_URL') ??
-  `https://sts.${auth.region}.${awsDomains(auth.region)[0]}`;
+  readEnvVariable(deps, 'AWS_ENDPOINT_URL_STS') ??
+  readEnvVariable(deps, 'AWS_ENDPOINT_URL') ??
+  `https://sts.${auth.region}.${getAwsEndpointDomains(auth.region)[0]}`;
 
 const createSigV4Credentials = (
   auth: RegionalAuth,
   deps: AuthDependencies,
   keys: AwsKeys,
   lastsMs: Ms,
-): Credentials => {
+): CloudCredentials => {
   deps.mask([keys.id, keys.secret, keys.session ?? '']);
-  return { authorize: (request, now) => signed(request, keys, auth, now), lastsMs };
+  return { authorize: (request, now) => signAwsRequest(request, keys, auth, now), lastsMs };
 };
 
 /** Assumes an IAM role with the job's OIDC token, unless another token is provided. */
@@ -49,22 +49,22 @@ const assumeRoleWithWebIdentity = async (
   deps: AuthDependencies,
   role: string,
   providedToken?: Result<string, string>,
-): Promise<Obtained> => {
-  const token = providedToken ?? (await jobToken(deps, getAwsOidcAudience(auth)));
+): Promise<LoginResult> => {
+  const token = providedToken ?? (await fetchJobOidcToken(deps, getAwsOidcAudience(auth)));
   if (!token.ok) return token;
-  const request = formTo(getStsEndpoint(auth, deps), {
+  const request = buildFormPostRequest(getStsEndpoint(auth, deps), {
     Action: 'AssumeRoleWithWebIdentity',
     Version: STS_API_VERSION,
     RoleArn: role,
-    RoleSessionName: `canary-rollout-${variable(deps, 'GITHUB_RUN_ID') ?? 'job'}`,
+    RoleSessionName: `canary-rollout-${readEnvVariable(deps, 'GITHUB_RUN_ID') ?? 'job'}`,
     // Every IAM role allows a session of at least one hour.
     DurationSeconds: String(HOUR_MS / 1000),
     WebIdentityToken: token.value,
   });
-  const response = await fetchText(deps, request, trustAdvice('the role', token.value));
+  const response = await fetchLoginResponseBody(deps, request, buildOidcTrustAdvice('the role', token.value));
   if (!response.ok) return response;
   const [id, secret, session] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
-    elementIn(response.value, name),
+    findXmlElementText(response.value, name),
   );
   return id && secret && session
     ? ok(createSigV4Credentials(auth, deps, { id, secret, session }, HOUR_MS))
@@ -80,9 +80,16 @@ const fetchAssumedRoleArn = async (
   deps: AuthDependencies,
   keys: AwsKeys,
 ): Promise<string | null> => {
-  const request = formTo(getStsEndpoint(auth, deps), { Action: 'GetCallerIdentity', Version: STS_API_VERSION });
-  const response = await fetchText(deps, signed(request, keys, { ...auth, service: 'sts' }, deps.clock.now()), '');
-  const arn = response.ok ? elementIn(response.value, 'Arn') : null;
+  const request = buildFormPostRequest(getStsEndpoint(auth, deps), {
+    Action: 'GetCallerIdentity',
+    Version: STS_API_VERSION,
+  });
+  const response = await fetchLoginResponseBody(
+    deps,
+    signAwsRequest(request, keys, { ...auth, service: 'sts' }, deps.clock.now()),
+    '',
+  );
+  const arn = response.ok ? findXmlElementText(response.value, 'Arn') : null;
   const [, partition, account, name] = /^arn:([a-z-]+):sts::(\d+):assumed-role\/([^/]+)\//.exec(arn ?? '') ?? [];
   return name === undefined ? null : `arn:${partition}:iam::${account}:role/${name}`;
 };
@@ -94,16 +101,16 @@ const estimateCredentialExpiry = (
   auth: RegionalAuth,
   deps: AuthDependencies,
   startedAt: Ms,
-): NonNullable<Credentials['end']> => {
-  const statedExpiry = auth.expiresAt ?? Date.parse(variable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
+): NonNullable<CloudCredentials['end']> => {
+  const statedExpiry = auth.expiresAt ?? Date.parse(readEnvVariable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
   const advice = `${buildSetRoleAdvice(auth)}, so that the credentials are refreshed`;
   return Number.isNaN(statedExpiry)
     ? { at: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or set their expiry with \`expires=TIME\`` }
     : { at: statedExpiry, isKnown: true, advice };
 };
 
-const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependencies): Promise<Obtained> => {
-  const [role, file] = [variable(deps, 'AWS_ROLE_ARN'), variable(deps, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
+const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependencies): Promise<LoginResult> => {
+  const [role, file] = [readEnvVariable(deps, 'AWS_ROLE_ARN'), readEnvVariable(deps, 'AWS_WEB_IDENTITY_TOKEN_FILE')];
   if (role === null)
     return problem(
       `the job has no AWS credentials, and instance metadata is never used. Run aws-actions/configure-aws-credentials first, or ${buildSetRoleAdvice(auth)}`,
@@ -112,7 +119,7 @@ const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependenc
     auth,
     deps,
     role,
-    file === null ? undefined : fileToken(deps, file, 'AWS_WEB_IDENTITY_TOKEN_FILE'),
+    file === null ? undefined : readOidcTokenFile(deps, file, 'AWS_WEB_IDENTITY_TOKEN_FILE'),
   );
 };
 
@@ -120,8 +127,9 @@ const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependenc
  * Logs in with the configured IAM role. Without one, it re-assumes the role behind the job's AWS keys if the job is
  * allowed to, and otherwise uses those keys as they are.
  */
-export const awsAuth = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<Obtained>) => {
-  const region = spec.region ?? variable(deps, 'AWS_REGION') ?? variable(deps, 'AWS_DEFAULT_REGION') ?? '';
+export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<LoginResult>) => {
+  const region =
+    spec.region ?? readEnvVariable(deps, 'AWS_REGION') ?? readEnvVariable(deps, 'AWS_DEFAULT_REGION') ?? '';
   const auth = { ...spec, region };
   const startedAt = deps.clock.now();
   // A discovered role is remembered, because the credentials that revealed it will expire.
@@ -136,7 +144,7 @@ export const awsAuth = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<O
     const jobCredentials = createSigV4Credentials(auth, deps, keys, Number.POSITIVE_INFINITY);
     if (keys.session === null) return ok(jobCredentials);
     const sessionRole =
-      spec.expiresAt === null && jobTokenUrl(deps) !== null ? await fetchAssumedRoleArn(auth, deps, keys) : null;
+      spec.expiresAt === null && getJobOidcTokenUrl(deps) !== null ? await fetchAssumedRoleArn(auth, deps, keys) : null;
     const assumedCredentials = sessionRole === null ? null : await assumeRoleWithWebIdentity(auth, deps, sessionRole);
     if (assumedCredentials?.ok !== true)
       return ok({ ...jobCredentials, end: estimateCredentialExpiry(auth, deps, startedAt) });
@@ -152,9 +160,11 @@ const readAwsKeys = (readSetting: (name: string) => string | null): AwsKeys | nu
 
 /** Reads only the profile that `AWS_PROFILE` names, because a runner's default profile does not belong to the job. */
 const readKeysFromAwsProfile = (deps: AuthDependencies): AwsKeys | null => {
-  const profile = variable(deps, 'AWS_PROFILE');
+  const profile = readEnvVariable(deps, 'AWS_PROFILE');
   if (profile === null) return null;
-  const text = deps.readFile(variable(deps, 'AWS_SHARED_CREDENTIALS_FILE') ?? `${homeOf(deps)}/.aws/credentials`);
+  const text = deps.readFile(
+    readEnvVariable(deps, 'AWS_SHARED_CREDENTIALS_FILE') ?? `${getHomeDirectory(deps)}/.aws/credentials`,
+  );
   const section = text?.split(/^[ \t]*\[/m).find((candidate) => candidate.startsWith(`${profile}]`)) ?? '';
   return readAwsKeys((name) => new RegExp(`^[ \\t]*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(section)?.[1] ?? null);
 };
@@ -164,4 +174,4 @@ const readKeysFromAwsProfile = (deps: AuthDependencies): AwsKeys | null => {
  * src/index.ts for a profile).
  */
 const findJobAwsKeys = (deps: AuthDependencies): AwsKeys | null =>
-  readAwsKeys((name) => variable(deps, name)) ?? readKeysFromAwsProfile(deps);
+  readAwsKeys((name) => readEnvVariable(deps, name)) ?? readKeysFromAwsProfile(deps);

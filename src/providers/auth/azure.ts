@@ -1,19 +1,19 @@
 import type { AzureAuth } from '../../rollout/model/auth-spec.ts';
-import { claimsOf } from '../../util/jwt.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { readJwtClaims } from '../../util/jwt.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import {
   type AuthDependencies,
-  bearer,
-  fetchToken,
-  fileToken,
-  formTo,
-  homeOf,
-  jobToken,
-  jsonIn,
-  type Obtained,
-  trustAdvice,
-  variable,
+  buildFormPostRequest,
+  buildOidcTrustAdvice,
+  createBearerCredentials,
+  fetchAccessToken,
+  fetchJobOidcToken,
+  getHomeDirectory,
+  type LoginResult,
+  parseOptionalJson,
+  readEnvVariable,
+  readOidcTokenFile,
 } from './credentials.ts';
 
 // The token request and the environment variables follow azure-identity 1.27.1 for Python: _internal/aad_client_base.py
@@ -36,13 +36,15 @@ interface ClientCredential {
  * auth/identity.py). The CLI itself is not called, because it reuses a single OIDC token that expires within minutes.
  */
 const readAzureCliFile = (deps: AuthDependencies, name: string): unknown =>
-  jsonIn(deps.readFile(`${variable(deps, 'AZURE_CONFIG_DIR') ?? `${homeOf(deps)}/.azure`}/${name}.json`));
+  parseOptionalJson(
+    deps.readFile(`${readEnvVariable(deps, 'AZURE_CONFIG_DIR') ?? `${getHomeDirectory(deps)}/.azure`}/${name}.json`),
+  );
 
-const findAzureCliAccount = (deps: AuthDependencies): Fields =>
-  listOf(fieldsOf(readAzureCliFile(deps, 'azureProfile'))['subscriptions'])
-    .map(fieldsOf)
+const findAzureCliAccount = (deps: AuthDependencies): UnknownRecord =>
+  asArray(asRecord(readAzureCliFile(deps, 'azureProfile'))['subscriptions'])
+    .map(asRecord)
     .find(({ isDefault, user }) => {
-      const { type, assignedIdentityInfo } = fieldsOf(user);
+      const { type, assignedIdentityInfo } = asRecord(user);
       return isDefault === true && type === 'servicePrincipal' && assignedIdentityInfo === undefined;
     }) ?? {};
 
@@ -51,8 +53,9 @@ const findAzureCliAccount = (deps: AuthDependencies): Fields =>
  */
 const resolveAzureIdentity = (auth: AzureAuth, deps: AuthDependencies): AzureIdentity | null => {
   const account = findAzureCliAccount(deps);
-  const clientId = auth.clientId ?? textOf(fieldsOf(account['user'])['name']) ?? variable(deps, 'AZURE_CLIENT_ID');
-  const tenantId = auth.tenantId ?? textOf(account['tenantId']) ?? variable(deps, 'AZURE_TENANT_ID');
+  const clientId =
+    auth.clientId ?? asString(asRecord(account['user'])['name']) ?? readEnvVariable(deps, 'AZURE_CLIENT_ID');
+  const tenantId = auth.tenantId ?? asString(account['tenantId']) ?? readEnvVariable(deps, 'AZURE_TENANT_ID');
   return clientId === null || tenantId === null ? null : { clientId, tenantId };
 };
 
@@ -62,34 +65,35 @@ const getAzureClientCredential = async (
   { clientId }: AzureIdentity,
   defaultAudience: string,
 ): Promise<Result<ClientCredential, string>> => {
-  const isClientFromEnvironment = (variable(deps, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
-  const readClientVariable = (name: string): string | null => (isClientFromEnvironment ? variable(deps, name) : null);
-  const entries = listOf(readAzureCliFile(deps, 'service_principal_entries')).map(fieldsOf);
+  const isClientFromEnvironment = (readEnvVariable(deps, 'AZURE_CLIENT_ID') ?? clientId) === clientId;
+  const readClientVariable = (name: string): string | null =>
+    isClientFromEnvironment ? readEnvVariable(deps, name) : null;
+  const entries = asArray(readAzureCliFile(deps, 'service_principal_entries')).map(asRecord);
   const entry = entries.find((candidate) => candidate['client_id'] === clientId) ?? {};
-  const secret = readClientVariable('AZURE_CLIENT_SECRET') ?? textOf(entry['client_secret']);
+  const secret = readClientVariable('AZURE_CLIENT_SECRET') ?? asString(entry['client_secret']);
   if (secret !== null) {
     deps.mask([secret]);
     return ok({ fields: { client_secret: secret }, advice: 'check that the client secret has not expired' });
   }
   const file = readClientVariable('AZURE_FEDERATED_TOKEN_FILE');
-  const loginAudience = textOf(claimsOf(textOf(entry['client_assertion']) ?? '')['aud']);
+  const loginAudience = asString(readJwtClaims(asString(entry['client_assertion']) ?? '')['aud']);
   const token =
     file === null
-      ? await jobToken(deps, auth.audience ?? loginAudience ?? defaultAudience)
-      : fileToken(deps, file, 'AZURE_FEDERATED_TOKEN_FILE');
+      ? await fetchJobOidcToken(deps, auth.audience ?? loginAudience ?? defaultAudience)
+      : readOidcTokenFile(deps, file, 'AZURE_FEDERATED_TOKEN_FILE');
   if (!token.ok) return token;
   return ok({
     fields: {
       client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
       client_assertion: token.value,
     },
-    advice: trustAdvice('a federated credential of the client', token.value),
+    advice: buildOidcTrustAdvice('a federated credential of the client', token.value),
     isDefaultAudience: file === null && (auth.audience ?? loginAudience) === null,
   });
 };
 
 const getAzureAuthorityUrl = ({ endpoint, resource }: AzureAuth, deps: AuthDependencies): string => {
-  const configuredHost = endpoint ?? variable(deps, 'AZURE_AUTHORITY_HOST');
+  const configuredHost = endpoint ?? readEnvVariable(deps, 'AZURE_AUTHORITY_HOST');
   if (configuredHost !== null)
     return `${configuredHost.includes('://') ? '' : 'https://'}${configuredHost.replace(/\/+$/, '')}`;
   if (resource.endsWith('.cn')) return 'https://login.chinacloudapi.cn';
@@ -105,7 +109,7 @@ const getDefaultAzureAudience = (auth: AzureAuth, deps: AuthDependencies): strin
   return hosts.some((host) => host.endsWith('.us')) ? `${PUBLIC_CLOUD_AUDIENCE}USGov` : PUBLIC_CLOUD_AUDIENCE;
 };
 
-export const azureAuth = async (auth: AzureAuth, deps: AuthDependencies): Promise<Obtained> => {
+export const logInToAzure = async (auth: AzureAuth, deps: AuthDependencies): Promise<LoginResult> => {
   const identity = resolveAzureIdentity(auth, deps);
   if (identity === null)
     return problem(
@@ -130,8 +134,8 @@ const fetchAzureAccessToken = async (
   deps: AuthDependencies,
   identity: AzureIdentity,
   credential: ClientCredential,
-): Promise<Obtained> => {
-  const request = formTo(
+): Promise<LoginResult> => {
+  const request = buildFormPostRequest(
     `${getAzureAuthorityUrl(auth, deps)}/${encodeURIComponent(identity.tenantId)}/oauth2/v2.0/token`,
     {
       grant_type: 'client_credentials',
@@ -140,6 +144,6 @@ const fetchAzureAccessToken = async (
       ...credential.fields,
     },
   );
-  const result = await fetchToken(deps, request, credential.advice);
-  return result.ok ? ok(bearer(result.value)) : result;
+  const result = await fetchAccessToken(deps, request, credential.advice);
+  return result.ok ? ok(createBearerCredentials(result.value)) : result;
 };

@@ -1,10 +1,10 @@
-import type { CredentialEnd } from '../../ports/auth.ts';
+import type { CredentialExpiry } from '../../ports/auth.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Http, HttpOptions } from '../../ports/http.ts';
-import { claimsOf } from '../../util/jwt.ts';
-import { fieldsOf, parseJson, textOf } from '../../util/shape.ts';
+import { readJwtClaims } from '../../util/jwt.ts';
+import { asRecord, asString, parseJson } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { wordsOf } from '../prometheus/error-text.ts';
+import { extractResponseErrorText } from '../prometheus/error-text.ts';
 
 /** Everything that a cloud login may use from the job's environment. */
 export interface AuthDependencies {
@@ -17,56 +17,57 @@ export interface AuthDependencies {
   readonly mask: (secrets: readonly string[]) => void;
 }
 
-export interface Request {
+export interface AuthRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: HttpOptions['headers'];
   readonly body: string;
 }
 
-export interface Credentials {
-  readonly authorize: (request: Request, now: Ms) => Request;
+export interface CloudCredentials {
+  readonly authorize: (request: AuthRequest, now: Ms) => AuthRequest;
   /**
    * The credentials' lifetime, counted from when they were requested. Infinity if a new login would return the same
    * credentials.
    */
   readonly lastsMs: Ms;
   /** The expiry of credentials that cannot be refreshed. Unset if they can be refreshed, or never expire. */
-  readonly end?: Omit<CredentialEnd, 'where' | 'from'>;
+  readonly end?: Omit<CredentialExpiry, 'where' | 'from'>;
 }
 
 /** The result of a cloud login: the credentials, or an error message that includes the fix. */
-export type Obtained = Result<Credentials, string>;
+export type LoginResult = Result<CloudCredentials, string>;
 
 /** The default credential lifetime on AWS, Azure and Google Cloud. */
 export const HOUR_MS: Ms = 3_600_000;
 
 /** An empty environment variable counts as unset, because login actions clear a variable by making it empty. */
-export const variable = ({ environment }: AuthDependencies, name: string): string | null =>
+export const readEnvVariable = ({ environment }: AuthDependencies, name: string): string | null =>
   environment[name]?.trim() || null;
 
-export const homeOf = (deps: AuthDependencies): string => variable(deps, 'HOME') ?? variable(deps, 'USERPROFILE') ?? '';
+export const getHomeDirectory = (deps: AuthDependencies): string =>
+  readEnvVariable(deps, 'HOME') ?? readEnvVariable(deps, 'USERPROFILE') ?? '';
 
-export interface Token {
+export interface AccessToken {
   readonly token: string;
   readonly lastsMs: Ms;
 }
 
-export const bearer = ({ token, lastsMs }: Token): Credentials => ({
+export const createBearerCredentials = ({ token, lastsMs }: AccessToken): CloudCredentials => ({
   authorize: (request) => ({ ...request, headers: [...request.headers, ['Authorization', `Bearer ${token}`]] }),
   lastsMs,
 });
 
-export const jsonIn = (text: string | null): unknown => parseJson(text?.trim() ?? '');
+export const parseOptionalJson = (text: string | null): unknown => parseJson(text?.trim() ?? '');
 
 const TIMEOUT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 1024 * 1024;
 
 /** Returns the text of the first XML element with this name, or null if there is none. */
-export const elementIn = (xml: string, name: string): string | null =>
+export const findXmlElementText = (xml: string, name: string): string | null =>
   new RegExp(`<${name}>([^<]+)</${name}>`).exec(xml)?.[1]?.trim() ?? null;
 
-export const formTo = (url: string, fields: Readonly<Record<string, string>>): Request => ({
+export const buildFormPostRequest = (url: string, fields: Readonly<Record<string, string>>): AuthRequest => ({
   method: 'POST',
   url,
   headers: [['Content-Type', 'application/x-www-form-urlencoded']],
@@ -77,9 +78,9 @@ export const formTo = (url: string, fields: Readonly<Record<string, string>>): R
  * Sends a login request and returns the body of an HTTP 200 response. `advice` is appended to errors 400 to 404. Failed
  * requests are retried, because requesting a token twice is harmless.
  */
-export const fetchText = async (
+export const fetchLoginResponseBody = async (
   { http }: AuthDependencies,
-  { method, url, headers, body }: Request,
+  { method, url, headers, body }: AuthRequest,
   advice: string,
 ): Promise<Result<string, string>> => {
   // Several requests may be waiting for one login, so none of their abort signals may cancel it.
@@ -90,8 +91,9 @@ export const fetchText = async (
   const { status } = response;
   if (status === 200) return ok(response.body);
   const errorMessage =
-    textOf(fieldsOf(jsonIn(response.body))['error_description']) ?? elementIn(response.body, 'Message');
-  const errorText = wordsOf(errorMessage ?? response.body);
+    asString(asRecord(parseOptionalJson(response.body))['error_description']) ??
+    findXmlElementText(response.body, 'Message');
+  const errorText = extractResponseErrorText(errorMessage ?? response.body);
   const adviceSuffix = status >= 400 && status <= 404 ? `; ${advice}` : '';
   return problem(
     `${new URL(url).host} returned HTTP ${status}${errorText === null ? '' : `: ${errorText}`}${adviceSuffix}`,
@@ -99,16 +101,16 @@ export const fetchText = async (
 };
 
 /** Fetches a JSON response, and returns the token in `field` after masking it. */
-export const fetchToken = async (
+export const fetchAccessToken = async (
   deps: AuthDependencies,
-  request: Request,
+  request: AuthRequest,
   advice: string,
   field = 'access_token',
-): Promise<Result<Token, string>> => {
-  const response = await fetchText(deps, request, advice);
+): Promise<Result<AccessToken, string>> => {
+  const response = await fetchLoginResponseBody(deps, request, advice);
   if (!response.ok) return response;
-  const fields = fieldsOf(jsonIn(response.value));
-  const token = textOf(fields[field]) ?? '';
+  const fields = asRecord(parseOptionalJson(response.value));
+  const token = asString(fields[field]) ?? '';
   if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} returned no token`);
   deps.mask([token]);
   const seconds = Number(fields['expires_in']);
@@ -116,32 +118,36 @@ export const fetchToken = async (
 };
 
 /** Returns the URL for GitHub's OIDC token, or null if the job lacks the `id-token: write` permission. */
-export const jobTokenUrl = (deps: AuthDependencies): URL | null =>
-  URL.parse(variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
+export const getJobOidcTokenUrl = (deps: AuthDependencies): URL | null =>
+  URL.parse(readEnvVariable(deps, 'ACTIONS_ID_TOKEN_REQUEST_URL') ?? '');
 
 const ID_TOKEN_PERMISSION_ADVICE = 'give the job `permissions: id-token: write`';
 
 /** Requests a new GitHub OIDC token on every call, because a token is valid for only a few minutes. */
-export const jobToken = async (deps: AuthDependencies, audience: string): Promise<Result<string, string>> => {
-  const url = jobTokenUrl(deps);
-  const requestToken = variable(deps, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
+export const fetchJobOidcToken = async (deps: AuthDependencies, audience: string): Promise<Result<string, string>> => {
+  const url = getJobOidcTokenUrl(deps);
+  const requestToken = readEnvVariable(deps, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
   if (url === null || requestToken === null) return problem(`the job has no OIDC token; ${ID_TOKEN_PERMISSION_ADVICE}`);
   deps.mask([requestToken]);
   url.searchParams.set('audience', audience);
-  const request: Request = {
+  const request: AuthRequest = {
     method: 'GET',
     url: url.href,
     headers: [['Authorization', `Bearer ${requestToken}`]],
     body: '',
   };
-  const response = await fetchToken(deps, request, ID_TOKEN_PERMISSION_ADVICE, 'value');
+  const response = await fetchAccessToken(deps, request, ID_TOKEN_PERMISSION_ADVICE, 'value');
   return response.ok ? ok(response.value.token) : response;
 };
 
 /**
  * Reads a runner pod's projected ServiceAccount token. The file is read on every call, because the kubelet rotates it.
  */
-export const fileToken = (deps: AuthDependencies, path: string, settingName: string): Result<string, string> => {
+export const readOidcTokenFile = (
+  deps: AuthDependencies,
+  path: string,
+  settingName: string,
+): Result<string, string> => {
   const token = deps.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
     return problem(`the file in ${settingName} is unreadable or does not contain an OIDC token`);
@@ -153,7 +159,7 @@ export const fileToken = (deps: AuthDependencies, path: string, settingName: str
  * Most rejected OIDC logins have a different subject from the one that the cloud trusts. A job's `environment` changes
  * the subject.
  */
-export const trustAdvice = (trustingParty: string, token: string): string => {
-  const { sub, aud } = claimsOf(token);
-  return `check that ${trustingParty} trusts the subject \`${wordsOf(String(sub))}\` with the audience \`${wordsOf(String(aud))}\``;
+export const buildOidcTrustAdvice = (trustingParty: string, token: string): string => {
+  const { sub, aud } = readJwtClaims(token);
+  return `check that ${trustingParty} trusts the subject \`${extractResponseErrorText(String(sub))}\` with the audience \`${extractResponseErrorText(String(aud))}\``;
 };

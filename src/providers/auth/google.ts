@@ -1,28 +1,28 @@
 import { createSign } from 'node:crypto';
 import type { GoogleAuth } from '../../rollout/model/auth-spec.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import {
+  type AccessToken,
   type AuthDependencies,
-  bearer,
-  fetchToken,
-  fileToken,
-  formTo,
+  type AuthRequest,
+  buildFormPostRequest,
+  buildOidcTrustAdvice,
+  createBearerCredentials,
+  fetchAccessToken,
+  fetchJobOidcToken,
+  getJobOidcTokenUrl,
   HOUR_MS,
-  jobToken,
-  jobTokenUrl,
-  jsonIn,
-  type Obtained,
-  type Request,
-  type Token,
-  trustAdvice,
-  variable,
+  type LoginResult,
+  parseOptionalJson,
+  readEnvVariable,
+  readOidcTokenFile,
 } from './credentials.ts';
 
 // The token requests follow google-auth 2.63.7 for Python: google/oauth2/sts.py, google/oauth2/service_account.py and
 // google/auth/impersonated_credentials.py.
 
-type TokenResult = Result<Token, string>;
+type TokenResult = Result<AccessToken, string>;
 
 const CREDENTIALS_FILE_VARIABLE = 'GOOGLE_APPLICATION_CREDENTIALS';
 const MONITORING_READ_SCOPE = 'https://www.googleapis.com/auth/monitoring.read';
@@ -41,7 +41,7 @@ const exchangeOidcForGoogleToken = async (
   token: Result<string, string>,
 ): Promise<TokenResult> => {
   if (!token.ok) return token;
-  const request = formTo(`${getGoogleApiOrigin(auth, 'sts')}/v1/token`, {
+  const request = buildFormPostRequest(`${getGoogleApiOrigin(auth, 'sts')}/v1/token`, {
     grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
     audience,
     scope: 'https://www.googleapis.com/auth/cloud-platform',
@@ -49,16 +49,20 @@ const exchangeOidcForGoogleToken = async (
     subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
     subject_token: token.value,
   });
-  const result = await fetchToken(deps, request, trustAdvice('the workload identity provider', token.value));
+  const result = await fetchAccessToken(
+    deps,
+    request,
+    buildOidcTrustAdvice('the workload identity provider', token.value),
+  );
   return result.ok && auth.serviceAccount !== null ? impersonateServiceAccount(auth, deps, result.value) : result;
 };
 
 const impersonateServiceAccount = (
   auth: GoogleAuth,
   deps: AuthDependencies,
-  { token }: Token,
+  { token }: AccessToken,
 ): Promise<TokenResult> => {
-  const request: Request = {
+  const request: AuthRequest = {
     method: 'POST',
     url: `${getGoogleApiOrigin(auth, 'iamcredentials')}/v1/projects/-/serviceAccounts/${auth.serviceAccount}:generateAccessToken`,
     headers: [
@@ -68,7 +72,7 @@ const impersonateServiceAccount = (
     body: JSON.stringify({ scope: [MONITORING_READ_SCOPE], lifetime: `${HOUR_MS / 1000}s` }),
   };
   const advice = 'grant the repository `roles/iam.workloadIdentityUser` on the service account';
-  return fetchToken(deps, request, advice, 'accessToken');
+  return fetchAccessToken(deps, request, advice, 'accessToken');
 };
 
 /**
@@ -78,23 +82,28 @@ const impersonateServiceAccount = (
 const fetchTokenForExternalAccount = async (
   auth: GoogleAuth,
   deps: AuthDependencies,
-  file: Fields,
+  file: UnknownRecord,
 ): Promise<TokenResult> => {
-  const source = fieldsOf(file['credential_source']);
-  const audience = textOf(file['audience']) ?? '';
+  const source = asRecord(file['credential_source']);
+  const audience = asString(file['audience']) ?? '';
   const serviceAccountMatch = /\/serviceAccounts\/([\w.@%-]+):generateAccessToken$/.exec(
-    textOf(file['service_account_impersonation_url']) ?? '',
+    asString(file['service_account_impersonation_url']) ?? '',
   );
   const authWithAccount = { ...auth, serviceAccount: serviceAccountMatch?.[1] ?? null };
-  const path = textOf(source['file']);
+  const path = asString(source['file']);
   if (path !== null)
-    return exchangeOidcForGoogleToken(authWithAccount, deps, audience, fileToken(deps, path, '`credential_source`'));
-  const url = URL.parse(textOf(source['url']) ?? '');
-  if (url === null || url.origin !== jobTokenUrl(deps)?.origin)
+    return exchangeOidcForGoogleToken(
+      authWithAccount,
+      deps,
+      audience,
+      readOidcTokenFile(deps, path, '`credential_source`'),
+    );
+  const url = URL.parse(asString(source['url']) ?? '');
+  if (url === null || url.origin !== getJobOidcTokenUrl(deps)?.origin)
     return problem(
       `the file in ${CREDENTIALS_FILE_VARIABLE} gets its token from an executable or an external service, which is not supported. Add \`provider=NAME\``,
     );
-  const token = await jobToken(deps, auth.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
+  const token = await fetchJobOidcToken(deps, auth.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
   return exchangeOidcForGoogleToken(authWithAccount, deps, audience, token);
 };
 
@@ -109,7 +118,7 @@ const signWithRsaSha256 = (text: string, key: string): string | null => {
 const fetchTokenWithServiceAccountKey = async (
   auth: GoogleAuth,
   deps: AuthDependencies,
-  file: Fields,
+  file: UnknownRecord,
 ): Promise<TokenResult> => {
   const iat = Math.floor(deps.clock.now() / 1000);
   const unsignedJwt = [
@@ -124,7 +133,7 @@ const fetchTokenWithServiceAccountKey = async (
   ]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
-  const signature = signWithRsaSha256(unsignedJwt, textOf(file['private_key']) ?? '');
+  const signature = signWithRsaSha256(unsignedJwt, asString(file['private_key']) ?? '');
   if (signature === null)
     return problem(
       `\`private_key\` in the file in ${CREDENTIALS_FILE_VARIABLE} is not a valid key. Store the file unmodified`,
@@ -132,9 +141,9 @@ const fetchTokenWithServiceAccountKey = async (
   const assertion = `${unsignedJwt}.${signature}`;
   deps.mask([assertion]);
   const fields = { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion };
-  return fetchToken(
+  return fetchAccessToken(
     deps,
-    formTo(`${getGoogleApiOrigin(auth, 'oauth2')}/token`, fields),
+    buildFormPostRequest(`${getGoogleApiOrigin(auth, 'oauth2')}/token`, fields),
     'check that the key is still active',
   );
 };
@@ -142,9 +151,14 @@ const fetchTokenWithServiceAccountKey = async (
 const fetchGoogleAccessToken = async (auth: GoogleAuth, deps: AuthDependencies): Promise<TokenResult> => {
   if (auth.provider !== null) {
     const audience = `//iam.googleapis.com/${auth.provider}`;
-    return exchangeOidcForGoogleToken(auth, deps, audience, await jobToken(deps, auth.audience ?? `https:${audience}`));
+    return exchangeOidcForGoogleToken(
+      auth,
+      deps,
+      audience,
+      await fetchJobOidcToken(deps, auth.audience ?? `https:${audience}`),
+    );
   }
-  const path = variable(deps, CREDENTIALS_FILE_VARIABLE);
+  const path = readEnvVariable(deps, CREDENTIALS_FILE_VARIABLE);
   if (path === null)
     return problem(
       'the job has no Google credentials, and the metadata server is never used. Add `provider=NAME`, or run google-github-actions/auth first',
@@ -154,7 +168,7 @@ const fetchGoogleAccessToken = async (auth: GoogleAuth, deps: AuthDependencies):
     return problem(
       `the file in ${CREDENTIALS_FILE_VARIABLE} cannot be read. A checkout deletes it, so authenticate after the checkout`,
     );
-  const file = fieldsOf(jsonIn(text));
+  const file = asRecord(parseOptionalJson(text));
   if (file['type'] === 'external_account') return fetchTokenForExternalAccount(auth, deps, file);
   if (file['type'] === 'service_account') return fetchTokenWithServiceAccountKey(auth, deps, file);
   return problem(
@@ -163,7 +177,7 @@ const fetchGoogleAccessToken = async (auth: GoogleAuth, deps: AuthDependencies):
 };
 
 /** Logs in through the configured workload identity provider, or else with the job's Google credentials file. */
-export const googleAuth = async (auth: GoogleAuth, deps: AuthDependencies): Promise<Obtained> => {
+export const logInToGoogle = async (auth: GoogleAuth, deps: AuthDependencies): Promise<LoginResult> => {
   const result = await fetchGoogleAccessToken(auth, deps);
-  return result.ok ? ok(bearer(result.value)) : result;
+  return result.ok ? ok(createBearerCredentials(result.value)) : result;
 };

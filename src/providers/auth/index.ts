@@ -1,21 +1,21 @@
-import type { Authenticate, CredentialEnd } from '../../ports/auth.ts';
-import type { Http, HttpAnswer, HttpOptions } from '../../ports/http.ts';
+import type { Authenticate, CredentialExpiry } from '../../ports/auth.ts';
+import type { Http, HttpOptions, HttpResult } from '../../ports/http.ts';
 import type { AuthSpec } from '../../rollout/model/auth-spec.ts';
-import { tokenExpiresAt } from '../../util/jwt.ts';
-import { redactor } from '../../util/redact.ts';
+import { readJwtExpiry } from '../../util/jwt.ts';
+import { createSecretRedactor } from '../../util/redact.ts';
 import { problem } from '../../util/units.ts';
-import { awsAuth } from './aws.ts';
-import { azureAuth } from './azure.ts';
-import { type AuthDependencies, type Credentials, HOUR_MS, type Obtained } from './credentials.ts';
-import { googleAuth } from './google.ts';
-import { type Renewing, renewing } from './renewing.ts';
+import { createAwsLogin } from './aws.ts';
+import { logInToAzure } from './azure.ts';
+import { type AuthDependencies, type CloudCredentials, HOUR_MS, type LoginResult } from './credentials.ts';
+import { logInToGoogle } from './google.ts';
+import { type CredentialCache, createCredentialCache } from './renewing.ts';
 
 export interface Authenticators {
   readonly logIn: Authenticate;
   /** The HTTP client for requests without a cloud login. It records the expiry of tokens in their headers. */
   readonly http: Http;
   /** Returns the expiry of every credential used so far. */
-  readonly credentialEnds: () => readonly CredentialEnd[];
+  readonly credentialEnds: () => readonly CredentialExpiry[];
 }
 
 /**
@@ -26,14 +26,14 @@ const MAX_FRAGMENT_REDACTED_SECRETS = 16;
 /** A shorter secret, such as an emulator's dummy key, could also be an ordinary word in the response data. */
 const MIN_REDACTED_SECRET_LENGTH = 16;
 
-const createCloudLogin = (spec: AuthSpec, deps: AuthDependencies): (() => Promise<Obtained>) => {
-  if (spec.cloud === 'aws') return awsAuth(spec, deps);
-  return spec.cloud === 'google' ? () => googleAuth(spec, deps) : () => azureAuth(spec, deps);
+const createCloudLogin = (spec: AuthSpec, deps: AuthDependencies): (() => Promise<LoginResult>) => {
+  if (spec.cloud === 'aws') return createAwsLogin(spec, deps);
+  return spec.cloud === 'google' ? () => logInToGoogle(spec, deps) : () => logInToAzure(spec, deps);
 };
 
 export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators => {
   const secrets = new Set<string>();
-  const expiries = new Map<string, CredentialEnd>();
+  const expiries = new Map<string, CredentialExpiry>();
   const mask = (values: readonly string[]): void => {
     const newSecrets = values.filter((secret) => secret !== '' && !secrets.has(secret));
     for (const secret of newSecrets) secrets.add(secret);
@@ -49,18 +49,19 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     );
   const redact: Redactors = {
     whole: redactWholeSecrets,
-    pieces: (text) => redactor([...secrets].slice(-MAX_FRAGMENT_REDACTED_SECRETS))(redactWholeSecrets(text)),
+    pieces: (text) =>
+      createSecretRedactor([...secrets].slice(-MAX_FRAGMENT_REDACTED_SECRETS))(redactWholeSecrets(text)),
   };
   const deps = { ...baseDeps, mask };
   const logIn: Authenticate = (spec) => {
     const login = createCloudLogin(spec, deps);
-    const loginAndRecordExpiry = async (): Promise<Obtained> => {
+    const loginAndRecordExpiry = async (): Promise<LoginResult> => {
       const result = await login();
       if (result.ok && result.value.end !== undefined)
         expiries.set(spec.input, { ...result.value.end, where: spec.input, from: 'login' });
       return result;
     };
-    return createAuthenticatedHttp(spec, deps, renewing(loginAndRecordExpiry, deps.clock), redact);
+    return createAuthenticatedHttp(spec, deps, createCredentialCache(loginAndRecordExpiry, deps.clock), redact);
   };
   return {
     logIn,
@@ -78,12 +79,12 @@ const EXPIRING_TOKEN_ADVICE =
  */
 const withTokenExpiryTracking = (
   { http, clock }: AuthDependencies,
-  onExpiry: (expiry: CredentialEnd) => void,
+  onExpiry: (expiry: CredentialExpiry) => void,
 ): Http => {
   const startedAt = clock.now();
   const recordExpiry = (url: string, options: HttpOptions): HttpOptions => {
     const token = options.headers.find(([name]) => name.toLowerCase() === 'authorization')?.[1] ?? '';
-    const jwtExpiry = tokenExpiresAt(token);
+    const jwtExpiry = readJwtExpiry(token);
     const expiresAt = jwtExpiry ?? (/^bearer ya29\./i.test(token) ? startedAt + HOUR_MS : 0);
     // An already expired token is not reported, because the provider either rejects it or ignores it.
     if (expiresAt > startedAt)
@@ -112,9 +113,9 @@ interface HttpCall {
 }
 
 /** If the caller times out, the login continues in the background so that the next caller can use it. */
-const waitForLogin = (login: () => Promise<Obtained>, { signal, timeoutMs }: HttpOptions): Promise<Obtained> =>
+const waitForLogin = (login: () => Promise<LoginResult>, { signal, timeoutMs }: HttpOptions): Promise<LoginResult> =>
   new Promise((resolve) => {
-    const finish = (result: Obtained): void => {
+    const finish = (result: LoginResult): void => {
       clearTimeout(timer);
       signal.removeEventListener('abort', onAbort);
       resolve(result);
@@ -130,7 +131,7 @@ const waitForLogin = (login: () => Promise<Obtained>, { signal, timeoutMs }: Htt
   });
 
 /** AWS JSON APIs may report an expired token with HTTP 400 instead of 401 or 403. */
-const isAuthRejection = (response: HttpAnswer): boolean =>
+const isAuthRejection = (response: HttpResult): boolean =>
   response.kind === 'answer' &&
   (response.status === 401 ||
     response.status === 403 ||
@@ -139,17 +140,17 @@ const isAuthRejection = (response: HttpAnswer): boolean =>
 const createAuthenticatedHttp = (
   spec: AuthSpec,
   { http, clock }: AuthDependencies,
-  credentials: Renewing,
+  credentials: CredentialCache,
   redact: Redactors,
 ): Http => {
-  const send = ({ options, ...call }: HttpCall, { authorize }: Credentials): Promise<HttpAnswer> => {
+  const send = ({ options, ...call }: HttpCall, { authorize }: CloudCredentials): Promise<HttpResult> => {
     const { url, headers } = authorize({ ...call, headers: options.headers }, clock.now());
     const authorizedOptions = { ...options, headers };
     return call.method === 'GET'
       ? http.get(url, authorizedOptions)
       : http.send(call.method, url, call.body, authorizedOptions);
   };
-  const sendWithLogin = async (call: HttpCall): Promise<HttpAnswer> => {
+  const sendWithLogin = async (call: HttpCall): Promise<HttpResult> => {
     if (URL.parse(call.url)?.origin !== spec.origin)
       return { kind: 'unreachable', message: `the credentials of \`${spec.input}\` are sent only to ${spec.origin}` };
     const login = await waitForLogin(credentials.current, call.options);
@@ -161,7 +162,7 @@ const createAuthenticatedHttp = (
   };
   // An error or warning in a response may quote the request's credentials. It ends up in GitHub comments, which the
   // runner does not mask.
-  const redactResponse = (response: HttpAnswer): HttpAnswer => {
+  const redactResponse = (response: HttpResult): HttpResult => {
     if (response.kind === 'unreachable') return { ...response, message: redact.pieces(response.message) };
     return { ...response, body: redact[response.status < 300 ? 'whole' : 'pieces'](response.body) };
   };

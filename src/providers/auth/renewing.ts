@@ -1,6 +1,6 @@
 import type { Clock } from '../../ports/clock.ts';
 import { type Ms, ok } from '../../util/units.ts';
-import type { Credentials, Obtained } from './credentials.ts';
+import type { CloudCredentials, LoginResult } from './credentials.ts';
 
 /** How long to wait after a failed login before trying again. */
 const LOGIN_RETRY_DELAY_MS: Ms = 5_000;
@@ -11,19 +11,22 @@ const REFRESH_AT_LIFETIME_FRACTION = 0.5;
 /** Credentials are not used up to their expiry, because they must still be valid when the request arrives. */
 const MAX_USED_LIFETIME_FRACTION = 0.95;
 
-export interface Renewing {
+export interface CredentialCache {
   /** Returns the cached credentials. Waits for a login only if there are no valid ones. */
-  readonly current: () => Promise<Obtained>;
+  readonly current: () => Promise<LoginResult>;
   /** Replaces credentials that a provider rejected. Returns the cached ones if a new login would not help. */
-  readonly instead: (rejected: Credentials) => Promise<Obtained>;
+  readonly instead: (rejected: CloudCredentials) => Promise<LoginResult>;
 }
 
 /** Caches credentials and refreshes them before they expire. Concurrent callers share one login. */
-export const renewing = (login: () => Promise<Obtained>, clock: Pick<Clock, 'now'>): Renewing => {
-  let cached: { readonly credentials: Credentials; readonly since: Ms } | null = null;
-  let lastLogin: Promise<Obtained> | null = null;
+export const createCredentialCache = (
+  login: () => Promise<LoginResult>,
+  clock: Pick<Clock, 'now'>,
+): CredentialCache => {
+  let cached: { readonly credentials: CloudCredentials; readonly since: Ms } | null = null;
+  let lastLogin: Promise<LoginResult> | null = null;
   let nextLoginAt: Ms = 0;
-  const renew = (): Promise<Obtained> => {
+  const renew = (): Promise<LoginResult> => {
     const since = clock.now();
     if (lastLogin !== null && since < nextLoginAt) return lastLogin;
     nextLoginAt = Number.POSITIVE_INFINITY;

@@ -1,6 +1,6 @@
 import { createHash, createHmac } from 'node:crypto';
 import type { Ms } from '../../util/units.ts';
-import type { Request } from './credentials.ts';
+import type { AuthRequest } from './credentials.ts';
 
 export interface AwsKeys {
   readonly id: string;
@@ -8,7 +8,7 @@ export interface AwsKeys {
   readonly session: string | null;
 }
 
-export interface Scope {
+export interface SigningScope {
   readonly region: string;
   readonly service: string;
 }
@@ -34,7 +34,12 @@ const sortNameValuePairs = (pairs: readonly NameValuePair[]): readonly NameValue
  * Signs a request with AWS Signature Version 4, as `SigV4Auth` in botocore/auth.py does for every service except S3.
  * The query string is sent exactly as signed, because a server could read `+` as either a space or a plus.
  */
-export const signed = (request: Request, keys: AwsKeys, { region, service }: Scope, now: Ms): Request => {
+export const signAwsRequest = (
+  request: AuthRequest,
+  keys: AwsKeys,
+  { region, service }: SigningScope,
+  now: Ms,
+): AuthRequest => {
   const url = new URL(request.url);
   const pairs = sortNameValuePairs(
     [...url.searchParams].map(([name, value]): NameValuePair => [encodeRfc3986(name), encodeRfc3986(value)]),

@@ -2,12 +2,12 @@ import type { Cluster } from '../../ports/cluster.ts';
 import type { AnyMethodHttp } from '../../ports/http.ts';
 import type { LoadSender, LoadTarget } from '../../ports/load-sender.ts';
 import {
-  isSafeMethod,
+  isSafeHttpMethod,
   type LoadResponse,
   type LoadSpec,
   type PlannedLoad,
   type PlannedRequest,
-  type Unsent,
+  type UnsentLoadRequest,
 } from '../../rollout/model/load.ts';
 import { parseJson } from '../../util/shape.ts';
 
@@ -27,7 +27,8 @@ const hasSameLoadRequests = ({ requests }: PlannedLoad, jobSpec: LoadSpec): bool
  * must be confirmed by this job's inputs.
  */
 const describeMissingLoadInputs = (load: PlannedLoad, jobSpec: LoadSpec | null): string | null => {
-  const needsNoInputs = !load.hasUrl && !load.hasHeaders && load.requests.every(({ method }) => isSafeMethod(method));
+  const needsNoInputs =
+    !load.hasUrl && !load.hasHeaders && load.requests.every(({ method }) => isSafeHttpMethod(method));
   if (needsNoInputs) return null;
   const missing = [
     (jobSpec === null || !hasSameLoadRequests(load, jobSpec)) && 'the same `load`',
@@ -66,7 +67,7 @@ const sendLoadRequestToUrl = async (
   url: string,
   { method, path, headers, body, withinMs }: OutgoingRequest,
   signal: AbortSignal,
-): Promise<LoadResponse | Unsent> => {
+): Promise<LoadResponse | UnsentLoadRequest> => {
   const response = await http.request(method, `${url}${path}`, body, {
     headers,
     ca: null,
@@ -88,7 +89,7 @@ const sendLoadRequestToPod = async (
   pod: LoadTarget & { readonly kind: 'pod' },
   request: OutgoingRequest,
   signal: AbortSignal,
-): Promise<LoadResponse | Unsent> => {
+): Promise<LoadResponse | UnsentLoadRequest> => {
   const timeoutSignal = AbortSignal.timeout(request.withinMs);
   const response = await cluster.podRequest(
     { ...pod, scheme: request.scheme },
@@ -111,7 +112,7 @@ export const createLoadSender = (
   send: async (load, index, target, signal) => {
     const [plannedRequest, missing] = [load.requests[index], describeMissingLoadInputs(load, jobSpec)];
     if (plannedRequest === undefined || missing !== null) return { kind: 'unsent', why: `this job needs ${missing}` };
-    const body = isSafeMethod(plannedRequest.method) ? null : (jobSpec?.requests[index]?.body ?? null);
+    const body = isSafeHttpMethod(plannedRequest.method) ? null : (jobSpec?.requests[index]?.body ?? null);
     const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
     return target.kind === 'pod'
       ? sendLoadRequestToPod(cluster, target, { ...plannedRequest, headers, body }, signal)

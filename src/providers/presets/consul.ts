@@ -1,5 +1,5 @@
 import type { Preset } from '../../ports/preset.ts';
-import { envoyCluster } from './envoy-cluster.ts';
+import { buildEnvoyClusterQueries } from './envoy-cluster.ts';
 
 /**
  * Consul configures its Envoy proxies to extract these labels from their cluster names: github.com/hashicorp/consul
@@ -9,13 +9,13 @@ import { envoyCluster } from './envoy-cluster.ts';
 const buildConsulClusterMatchers = (namespace: string): string =>
   `consul_destination_service="{{service}}", consul_destination_namespace="${namespace}"`;
 
-export const consul: Preset = {
+export const consulPreset: Preset = {
   name: 'consul',
   title: "Consul: the callers' proxies",
   kind: 'router',
   variants: [
-    envoyCluster(buildConsulClusterMatchers('{{namespace}}')),
-    envoyCluster(buildConsulClusterMatchers('default')),
+    buildEnvoyClusterQueries(buildConsulClusterMatchers('{{namespace}}')),
+    buildEnvoyClusterQueries(buildConsulClusterMatchers('default')),
   ],
   blended: null,
   advice:

@@ -1,5 +1,5 @@
 import type { Preset } from '../../ports/preset.ts';
-import { envoyCluster } from './envoy-cluster.ts';
+import { buildEnvoyClusterQueries } from './envoy-cluster.ts';
 
 /**
  * Contour names an Envoy cluster's statistics `NAMESPACE_SERVICE_PORT` (internal/envoy/cluster.go). This is
@@ -7,11 +7,11 @@ import { envoyCluster } from './envoy-cluster.ts';
  */
 const CLUSTER_MATCHER = 'envoy_cluster_name=~"{{namespace}}_{{service}}_[0-9]+"';
 
-export const contour: Preset = {
+export const contourPreset: Preset = {
   name: 'contour',
   title: 'Contour',
   kind: 'router',
-  variants: [envoyCluster(CLUSTER_MATCHER)],
+  variants: [buildEnvoyClusterQueries(CLUSTER_MATCHER)],
   blended: null,
   advice: "Prometheus must scrape Contour's Envoy pods (`/stats/prometheus`).",
 };

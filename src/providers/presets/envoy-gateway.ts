@@ -1,5 +1,5 @@
 import type { Preset } from '../../ports/preset.ts';
-import { envoyCluster } from './envoy-cluster.ts';
+import { buildEnvoyClusterQueries } from './envoy-cluster.ts';
 
 /**
  * With `mergeBackends`, Envoy Gateway names a cluster `service/NAMESPACE/NAME/PORT`, followed by the protocol if one is
@@ -9,11 +9,11 @@ const SERVICE_CLUSTER_MATCHER = 'envoy_cluster_name=~"service/{{namespace}}/{{se
 const ROUTE_RULE_CLUSTER_MATCHER =
   'envoy_cluster_name=~"(http|grpc)route/{{namespace}}/({{route}})/rule/[0-9]+(/backend/-?[0-9]+)?"';
 
-export const envoyGateway: Preset = {
+export const envoyGatewayPreset: Preset = {
   name: 'envoy-gateway',
   title: 'Envoy Gateway with `mergeBackends`',
   kind: 'router',
-  variants: [envoyCluster(SERVICE_CLUSTER_MATCHER)],
+  variants: [buildEnvoyClusterQueries(SERVICE_CLUSTER_MATCHER)],
   blended: {
     requests: `envoy_cluster_upstream_rq{${ROUTE_RULE_CLUSTER_MATCHER}}`,
     why: 'Envoy Gateway reports all backends of a rule as one cluster, or by their list index',

@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
+import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 
@@ -10,7 +10,7 @@ const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 const buildHttpPresetVariant = (counter: string, histogram: string, statusLabel = 'status'): PresetVariant => ({
   calls: 'http',
   requests: `${counter}{${POD_MATCHERS}, ${statusLabel}!=""}`,
-  failures: `${counter}{${POD_MATCHERS}, ${statusLabel}=~"${HTTP_ERRORS}"}`,
+  failures: `${counter}{${POD_MATCHERS}, ${statusLabel}=~"${HTTP_ERROR_PATTERN}"}`,
   histogram: `${histogram}_bucket{${POD_MATCHERS}}`,
   unit: 's',
 });
@@ -18,7 +18,7 @@ const buildHttpPresetVariant = (counter: string, histogram: string, statusLabel 
 const STATUS_LABEL_NAMES = ['code', 'status', 'status_code'];
 const DURATION_METRIC = 'http_request_duration_seconds';
 
-export const http: Preset = {
+export const httpPreset: Preset = {
   name: 'http',
   title: 'application metrics with standard names: `http_requests_total`, `http_request_duration_seconds`',
   kind: 'application',
@@ -37,7 +37,7 @@ export const http: Preset = {
     {
       calls: 'grpc',
       requests: `grpc_server_handled_total{${POD_MATCHERS}}`,
-      failures: `grpc_server_handled_total{${POD_MATCHERS}, grpc_code=~"${GRPC_ERRORS.words}|${GRPC_ERRORS.capitals}"}`,
+      failures: `grpc_server_handled_total{${POD_MATCHERS}, grpc_code=~"${GRPC_ERROR_PATTERNS.words}|${GRPC_ERROR_PATTERNS.capitals}"}`,
       histogram: `grpc_server_handling_seconds_bucket{${POD_MATCHERS}}`,
       unit: 's',
     },
@@ -47,7 +47,7 @@ export const http: Preset = {
     'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };
 
-export const frameworks: Preset = {
+export const frameworksPreset: Preset = {
   name: 'frameworks',
   title: 'application metrics from libraries for Rails, Django, Flask, Starlette, Echo, Gin, Axum, Ktor and Plug',
   kind: 'application',

@@ -1,29 +1,29 @@
 import type { Preset } from '../../ports/preset.ts';
-import { consul } from './consul.ts';
-import { contour } from './contour.ts';
-import { envoyGateway } from './envoy-gateway.ts';
-import { frameworks, http } from './http.ts';
-import { istio } from './istio.ts';
-import { linkerd } from './linkerd.ts';
-import { nginx } from './nginx.ts';
-import { otel } from './otel.ts';
-import { traefik } from './traefik.ts';
+import { consulPreset } from './consul.ts';
+import { contourPreset } from './contour.ts';
+import { envoyGatewayPreset } from './envoy-gateway.ts';
+import { frameworksPreset, httpPreset } from './http.ts';
+import { istioPreset } from './istio.ts';
+import { linkerdPreset } from './linkerd.ts';
+import { nginxPreset } from './nginx.ts';
+import { otelPreset } from './otel.ts';
+import { traefikPreset } from './traefik.ts';
 
 /**
  * All presets, in the order that `auto` tries them. Routers come first because they see failures that never reach a
  * pod. New presets go last, so that existing workflows keep the one they detected.
  */
 export const PRESETS: readonly Preset[] = [
-  traefik,
-  istio,
-  linkerd,
-  envoyGateway,
-  contour,
-  otel,
-  http,
-  nginx,
-  consul,
-  frameworks,
+  traefikPreset,
+  istioPreset,
+  linkerdPreset,
+  envoyGatewayPreset,
+  contourPreset,
+  otelPreset,
+  httpPreset,
+  nginxPreset,
+  consulPreset,
+  frameworksPreset,
 ];
 
 /** The valid values of the `preset` setting, other than `auto`. */

@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
+import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 /**
  * Selecting by Service includes requests that reached no pod, which have no workload label (istio.io, standard
@@ -15,7 +15,9 @@ const buildIstioVariant = (
 ): PresetVariant => {
   const requestMatchers = `reporter="${reporter}", ${destination}, request_protocol${calls === 'http' ? '!' : ''}="grpc"`;
   const failureMatcher =
-    calls === 'http' ? `response_code=~"${HTTP_ERRORS}"` : `grpc_response_status=~"${GRPC_ERRORS.numbers}"`;
+    calls === 'http'
+      ? `response_code=~"${HTTP_ERROR_PATTERN}"`
+      : `grpc_response_status=~"${GRPC_ERROR_PATTERNS.numbers}"`;
   return {
     calls,
     requests: `istio_requests_total{${requestMatchers}}`,
@@ -38,7 +40,7 @@ const listIstioVariants = (calls: 'http' | 'grpc'): readonly PresetVariant[] => 
   buildIstioVariant(calls, 'destination', WORKLOAD_MATCHERS),
 ];
 
-export const istio: Preset = {
+export const istioPreset: Preset = {
   name: 'istio',
   title: 'Istio: gateways, sidecars and waypoints',
   kind: 'router',

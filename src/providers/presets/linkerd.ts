@@ -1,5 +1,5 @@
 import type { Preset } from '../../ports/preset.ts';
-import { GRPC_ERRORS } from '../../promql/statuses.ts';
+import { GRPC_ERROR_PATTERNS } from '../../promql/statuses.ts';
 
 /** Only requests through the rollout's route are selected, because requests that bypass it are not split. */
 const ROUTE_BACKEND_MATCHERS =
@@ -10,7 +10,7 @@ const INBOUND_MATCHERS = 'direction="inbound", namespace="{{namespace}}", deploy
  * The label names come from linkerd2-proxy (`linkerd/app/outbound/src/metrics.rs`). A request without a response has an
  * `error` label and no status.
  */
-export const linkerd: Preset = {
+export const linkerdPreset: Preset = {
   name: 'linkerd',
   title: 'Linkerd: client-side or server-side proxies',
   kind: 'router',
@@ -25,7 +25,7 @@ export const linkerd: Preset = {
     {
       calls: 'grpc',
       requests: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}}`,
-      failures: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}, grpc_status=~"${GRPC_ERRORS.capitals}"}`,
+      failures: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}, grpc_status=~"${GRPC_ERROR_PATTERNS.capitals}"}`,
       histogram: `outbound_grpc_route_backend_response_duration_seconds_bucket{${ROUTE_BACKEND_MATCHERS}}`,
       unit: 's',
     },

@@ -1,5 +1,5 @@
-import type { Preset, PresetVariant, Selected } from '../../ports/preset.ts';
-import { HTTP_ERRORS } from '../../promql/statuses.ts';
+import type { Preset, PresetSelectors, PresetVariant } from '../../ports/preset.ts';
+import { HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 /**
  * Excludes redirects to HTTPS and CORS preflights. ingress-nginx sends these before it chooses a version, and counts
@@ -15,11 +15,11 @@ const ROUTED_REQUEST_MATCHERS = 'method!="", method!="OPTIONS", status!~"3.."';
  */
 const UPSTREAM_NAME_PATTERN = '{{namespace}}-{{service}}-([0-9]+|[0-9-]*[a-z][a-z0-9-]*)';
 
-const buildNginxSelectors = (versionMatchers: string): Selected => {
+const buildNginxSelectors = (versionMatchers: string): PresetSelectors => {
   const labels = `${versionMatchers}, ${ROUTED_REQUEST_MATCHERS}`;
   return {
     requests: `nginx_ingress_controller_requests{${labels}}`,
-    failures: `nginx_ingress_controller_requests{${labels}, status=~"${HTTP_ERRORS}"}`,
+    failures: `nginx_ingress_controller_requests{${labels}, status=~"${HTTP_ERROR_PATTERN}"}`,
     histogram: `nginx_ingress_controller_request_duration_seconds_bucket{${labels}}`,
   };
 };
@@ -39,7 +39,7 @@ const buildNginxVariant = (namespaceLabel: string, serviceLabel: string): Preset
   unit: 's',
 });
 
-export const nginx: Preset = {
+export const nginxPreset: Preset = {
   name: 'nginx',
   title: 'ingress-nginx',
   kind: 'router',

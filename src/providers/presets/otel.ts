@@ -1,5 +1,5 @@
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { GRPC_ERRORS, HTTP_ERRORS } from '../../promql/statuses.ts';
+import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 /**
  * The pod labels depend on whether Prometheus scrapes the pods, or an OpenTelemetry Collector converts resource
@@ -28,7 +28,7 @@ const buildOtelVariants = (
  * The metric names follow OpenTelemetry's semantic conventions, in their Prometheus spelling. Stabilised conventions
  * are tried first.
  */
-export const otel: Preset = {
+export const otelPreset: Preset = {
   name: 'otel',
   title: 'application metrics with OpenTelemetry semantic conventions: `http.server.request.duration`',
   kind: 'application',
@@ -37,14 +37,19 @@ export const otel: Preset = {
       'http',
       'http_server_request_duration_seconds',
       's',
-      `http_response_status_code=~"${HTTP_ERRORS}"`,
+      `http_response_status_code=~"${HTTP_ERROR_PATTERN}"`,
     ),
-    ...buildOtelVariants('http', 'http_server_duration_milliseconds', 'ms', `http_status_code=~"${HTTP_ERRORS}"`),
+    ...buildOtelVariants(
+      'http',
+      'http_server_duration_milliseconds',
+      'ms',
+      `http_status_code=~"${HTTP_ERROR_PATTERN}"`,
+    ),
     ...buildOtelVariants(
       'grpc',
       'rpc_server_duration_milliseconds',
       'ms',
-      `rpc_grpc_status_code=~"${GRPC_ERRORS.numbers}"`,
+      `rpc_grpc_status_code=~"${GRPC_ERROR_PATTERNS.numbers}"`,
     ),
   ],
   blended: null,

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Preset, PresetVariant } from '../../ports/preset.ts';
-import { HTTP_ERRORS } from '../../promql/statuses.ts';
+import { HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
 /**
  * The Traefik preset excludes gRPC. Traefik reads a call's `code` before the trailers, where servers seldom put it
@@ -15,7 +15,7 @@ const buildTraefikVariant = (servicePattern: string): PresetVariant => {
   return {
     calls: 'http',
     requests: `traefik_service_requests_total{${labels}}`,
-    failures: `traefik_service_requests_total{${labels}, code=~"${HTTP_ERRORS}"}`,
+    failures: `traefik_service_requests_total{${labels}, code=~"${HTTP_ERROR_PATTERN}"}`,
     histogram: `traefik_service_request_duration_seconds_bucket{${labels}}`,
     // Traefik reports 499 when the client closes the connection first (StatusClientClosedRequest in
     // pkg/proxy/httputil/proxy.go).
@@ -26,10 +26,10 @@ const buildTraefikVariant = (servicePattern: string): PresetVariant => {
 
 const normalizeTraefikName = (name: string): string => name.replace(/[^A-Za-z0-9]+/g, '-');
 
-const isBackendForStableService = ({ service, namespace }: Target, backend: Fields): boolean =>
+const isBackendForStableService = ({ service, namespace }: Target, backend: UnknownRecord): boolean =>
   backend['name'] === service &&
-  (textOf(backend['kind']) || 'Service') === 'Service' &&
-  (textOf(backend['namespace']) || namespace) === namespace;
+  (asString(backend['kind']) || 'Service') === 'Service' &&
+  (asString(backend['namespace']) || namespace) === namespace;
 
 /**
  * If a Service is the only backend of an IngressRoute's route, Traefik names it `NAMESPACE-INGRESSROUTE-HASH`, with ten
@@ -39,15 +39,15 @@ const isBackendForStableService = ({ service, namespace }: Target, backend: Fiel
 const listSingleBackendServiceNames = ({ kind, metadata, spec }: KubeObject, target: Target): readonly string[] =>
   kind !== 'IngressRoute'
     ? []
-    : listOf(fieldsOf(spec)['routes'])
-        .map(fieldsOf)
+    : asArray(asRecord(spec)['routes'])
+        .map(asRecord)
         .filter(
           ({ services }) =>
-            listOf(services).length === 1 && isBackendForStableService(target, fieldsOf(listOf(services)[0])),
+            asArray(services).length === 1 && isBackendForStableService(target, asRecord(asArray(services)[0])),
         )
         .map(({ match }) => {
           const hash = createHash('sha256')
-            .update(textOf(match) ?? '')
+            .update(asString(match) ?? '')
             .digest('hex');
           return normalizeTraefikName(`${target.namespace}-${metadata.name}-${hash.slice(0, 20)}`);
         });
@@ -74,7 +74,7 @@ const buildIngressRouteVariants: NonNullable<Preset['variantsOf']> = (routes, ta
  * A TraefikService's backend is `NAMESPACE-SERVICE-PORT@kubernetescrd` (pkg/provider/kubernetes/crd, fullServiceName).
  * The only port names matched are `http` and `https`, because others could be the end of another Service's name.
  */
-export const traefik: Preset = {
+export const traefikPreset: Preset = {
   name: 'traefik',
   title: 'Traefik',
   kind: 'router',

@@ -1,4 +1,4 @@
-import { listOf, parseJson, textOf } from '../../util/shape.ts';
+import { asArray, asString, parseJson } from '../../util/shape.ts';
 
 const MAX_ERROR_LENGTH = 200;
 const WHITESPACE_OR_CONTROL = /[\s\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
@@ -12,7 +12,7 @@ const truncateErrorText = (text: string): string =>
  * the `error` field, and gateways use `message` or plain text. For an HTML page, the title is used. Returns null if
  * there is no text.
  */
-export const wordsOf = (body: string): string | null => {
+export const extractResponseErrorText = (body: string): string | null => {
   const reason =
     findErrorTextInJson(parseJson(body), 0) ??
     /<title>([^<]*)/i.exec(body)?.[1] ??
@@ -43,10 +43,10 @@ const findErrorTextInJson = (value: unknown, depth: number): string | null => {
  * responses have the same fields.
  * - A VictoriaMetrics cluster (docs/victoriametrics/Cluster-VictoriaMetrics.md, v1.154.1) sets `isPartial` to true.
  */
-export const missingIn = (response: Readonly<Record<string, unknown>>): string | null => {
-  const warnings = listOf(response['warnings']);
+export const findPartialResponseWarning = (response: Readonly<Record<string, unknown>>): string | null => {
+  const warnings = asArray(response['warnings']);
   const reason = warnings
-    .map((warning) => truncateErrorText(collapseToOneLine(textOf(warning) ?? 'no reason given')))
+    .map((warning) => truncateErrorText(collapseToOneLine(asString(warning) ?? 'no reason given')))
     .find(isMissingDataWarning);
   if (reason !== undefined) return reason;
   return response['isPartial'] === true ? 'some storage nodes did not respond' : null;

@@ -1,26 +1,31 @@
 // Builds the findings for a Prometheus query that fails or returns nothing, and diagnoses the likely cause.
 
-import { type Finding, finding } from '../../findings/finding.ts';
-import type { Matcher } from '../../promql/matcher.ts';
-import { type LabelledSeries, readSelector, type SelectorText } from '../../promql/selectors.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import type { LabelMatcher } from '../../promql/matcher.ts';
+import { compileSelector, type LabelledSeries, type SelectorText } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { labelsText, listed, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
-import { nearest } from '../../util/nearest.ts';
+import {
+  formatLabelValues,
+  formatQueryLocation,
+  formatSeriesLabels,
+  MAX_EXAMPLE_SERIES,
+} from '../../rules/metrics/shown.ts';
+import { findClosestName } from '../../util/nearest.ts';
 import type { QueryProblem, RunQuery } from './response.ts';
 
 /** The range over which pre-flight reads raw points. It is long enough for a few scrapes at the usual intervals. */
-export const RAW_RANGE = '5m';
+export const PREFLIGHT_QUERY_RANGE = '5m';
 
-export interface Checked {
+export interface QueryCheckResult {
   readonly findings: readonly Finding[];
   readonly notices?: readonly Finding[];
   /** Stable's raw series, from which the scrape interval is estimated. */
   readonly raw: readonly LabelledSeries[];
 }
 
-export const errorOf = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding =>
+export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding =>
   code === 'metrics-unreachable'
-    ? finding(
+    ? createFinding(
         'metrics-provider-unreachable',
         'prometheus',
         `Could not query Prometheus: ${message}.`,
@@ -28,24 +33,28 @@ export const errorOf = (query: BoundQuery, { code, message, isUnauthorised }: Qu
           ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
           : null,
       )
-    : finding('query-rejected', whereOf(query), `Invalid query: ${message}.`);
+    : createFinding('query-rejected', formatQueryLocation(query), `Invalid query: ${message}.`);
 
-export const failed = (query: BoundQuery, problem: QueryProblem): Checked => ({
-  findings: [errorOf(query, problem)],
+export const buildFailedQueryCheck = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
+  findings: [buildQueryErrorFinding(query, problem)],
   raw: [],
 });
 
-export interface Missing {
+export interface EmptySelectorExplanation {
   readonly text: string;
   readonly advice: string;
   /** True if the selector would stay empty even when new series appear, so that retrying cannot help. */
   readonly isLasting?: boolean;
 }
 
-export const notFound = (query: BoundQuery, message: string, explanations: readonly Missing[]): Finding =>
-  finding(
+export const buildQueryNoDataFinding = (
+  query: BoundQuery,
+  message: string,
+  explanations: readonly EmptySelectorExplanation[],
+): Finding =>
+  createFinding(
     'query-no-data',
-    whereOf(query),
+    formatQueryLocation(query),
     [message, ...explanations.map(({ text }) => text)].join(' '),
     [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
     explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' },
@@ -55,17 +64,17 @@ export const notFound = (query: BoundQuery, message: string, explanations: reado
  * Explains why a selector matches no series (an unknown metric, label or value), and lists the series or values that do
  * exist.
  */
-export const explain = async (
+export const explainEmptySelector = async (
   runQuery: RunQuery,
   query: BoundQuery,
   { text, metric, labels }: SelectorText,
   signal: AbortSignal,
-): Promise<Missing> => {
+): Promise<EmptySelectorExplanation> => {
   const defaultAdvice = 'Check the metric name, and that the pods are scraped.';
   const genericExplanation = { text: `${text} matches no series.`, advice: defaultAdvice };
   if (metric === null) return genericExplanation;
   const name = JSON.stringify(metric);
-  const response = await runQuery(`topk(${MOST_EXAMPLES}, {__name__=${name}})`, null, signal);
+  const response = await runQuery(`topk(${MAX_EXAMPLE_SERIES}, {__name__=${name}})`, null, signal);
   if (!response.ok) return genericExplanation;
   const examples = response.value.series.map((series) => series.labels);
   if (examples.length === 0) {
@@ -90,7 +99,7 @@ export const explain = async (
     };
   const unknownLabelsText = unknownLabels.length === 0 ? '' : ` Unknown labels: ${unknownLabels.join(', ')}.`;
   return {
-    text: `${text} matches no series, but the metric exists.${unknownLabelsText} Example series: ${examples.map((example) => labelsText(Object.entries(example).filter(([label]) => label !== '__name__'))).join('; ')}.`,
+    text: `${text} matches no series, but the metric exists.${unknownLabelsText} Example series: ${examples.map((example) => formatSeriesLabels(Object.entries(example).filter(([label]) => label !== '__name__'))).join('; ')}.`,
     advice: unknownLabels.length > 0 ? 'Use labels that exist on the metric.' : buildLabelValueAdvice(query, text),
     isLasting: unknownLabels.length > 0,
   };
@@ -125,7 +134,7 @@ const findSimilarMetricName = async (
     signal,
   );
   if (!response.ok) return null;
-  return nearest(
+  return findClosestName(
     metric,
     response.value.series.flatMap(({ labels }) => labels['__name__'] ?? []),
   );
@@ -139,7 +148,7 @@ const explainBucketBoundSpelling = async (
   runQuery: RunQuery,
   text: string,
   signal: AbortSignal,
-): Promise<Missing | null> => {
+): Promise<EmptySelectorExplanation | null> => {
   const [writtenMatcher = '', label = '', integerPart = '', decimalPart] =
     /\b(le|quantile)\s*=\s*"(\d+)(\.0)?"/.exec(text) ?? [];
   if (writtenMatcher === '') return null;
@@ -191,10 +200,10 @@ const findWrongLabelMatcher = async (
   selector: string,
   signal: AbortSignal,
 ): Promise<WrongMatcher | null> => {
-  const parsed = readSelector(selector);
+  const parsed = compileSelector(selector);
   if (!parsed.ok || parsed.value.metric === null || parsed.value.matchers.length > MAX_DIAGNOSED_MATCHERS) return null;
   const { metric, matchers } = parsed.value;
-  const queryValuesWithoutMatcher = async (matcher: Matcher): Promise<readonly string[]> => {
+  const queryValuesWithoutMatcher = async (matcher: LabelMatcher): Promise<readonly string[]> => {
     if (!/^\w+$/.test(matcher.label)) return [];
     const otherMatchers = matchers.filter((candidate) => candidate !== matcher).map(({ text }) => text);
     const remainingMatchers = [`__name__=${JSON.stringify(metric)}`, ...otherMatchers].join(', ');
@@ -212,13 +221,13 @@ const findWrongLabelMatcher = async (
   if (suspect === undefined || otherSuspects.length > 0) return null;
   const { matcher, values } = suspect;
   return {
-    text: `${matcher.text} excludes every series. Existing values of ${matcher.label}: ${listed(moveClosestValueFirst(matcher, values))}.`,
+    text: `${matcher.text} excludes every series. Existing values of ${matcher.label}: ${formatLabelValues(moveClosestValueFirst(matcher, values))}.`,
     instead: listMatcherCorrections(matcher, values).find((text) => matchesAnyLabelValue(text, values)) ?? null,
   };
 };
 
-const moveClosestValueFirst = ({ value }: Matcher, values: readonly string[]): readonly string[] => {
-  const closest = nearest(value, values);
+const moveClosestValueFirst = ({ value }: LabelMatcher, values: readonly string[]): readonly string[] => {
+  const closest = findClosestName(value, values);
   return closest === null ? values : [...new Set([closest, ...values])];
 };
 
@@ -226,7 +235,10 @@ const moveClosestValueFirst = ({ value }: Matcher, values: readonly string[]): r
  * Lists corrections for common matcher mistakes: a regex after `=`, a shell-style `*`, a comma-separated list, or the
  * wrong case.
  */
-const listMatcherCorrections = ({ label, operator, value }: Matcher, values: readonly string[]): readonly string[] => {
+const listMatcherCorrections = (
+  { label, operator, value }: LabelMatcher,
+  values: readonly string[],
+): readonly string[] => {
   if (operator.startsWith('!')) return [];
   const expressions = [value, value.replaceAll(/(?<!\.)\*/g, '.*'), value.replaceAll(/\s*[,|]\s*/g, '|')];
   const caseVariants = values.filter((labelValue) => labelValue.toLowerCase() === value.trim().toLowerCase());
@@ -237,6 +249,6 @@ const listMatcherCorrections = ({ label, operator, value }: Matcher, values: rea
 };
 
 const matchesAnyLabelValue = (matcher: string, values: readonly string[]): boolean => {
-  const parsed = readSelector(`{${matcher}}`);
+  const parsed = compileSelector(`{${matcher}}`);
   return parsed.ok && parsed.value.matchers.some(({ matches }) => values.some(matches));
 };

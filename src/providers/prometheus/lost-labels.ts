@@ -1,7 +1,7 @@
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
-import { type BoundQuery, labelsOf, type Sample, type Series } from '../../rollout/model/sample.ts';
-import { invalidSample } from '../samples.ts';
-import { createSelectors, type Selectors } from '../scrape/counters.ts';
+import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../rollout/model/sample.ts';
+import { createInvalidMetricSample } from '../samples.ts';
+import { createCachingSelectorCompiler, type SelectorCompiler } from '../scrape/counters.ts';
 
 type CountedQuery = BoundQuery & { readonly kind: 'counted' };
 
@@ -9,8 +9,8 @@ type CountedQuery = BoundQuery & { readonly kind: 'counted' };
  * If a new version renames the label that identifies failures, the `failures` selector matches nothing. The canary's
  * sample is therefore marked invalid when all of stable's series have that label and none of the canary's do.
  */
-export const checkingLabels = (provider: MetricsProvider): MetricsProvider => {
-  const selectors = createSelectors();
+export const withMissingLabelDetection = (provider: MetricsProvider): MetricsProvider => {
+  const selectors = createCachingSelectorCompiler();
   return {
     ...provider,
     sample: async (queries, from, to, signal) => {
@@ -21,7 +21,7 @@ export const checkingLabels = (provider: MetricsProvider): MetricsProvider => {
         if (query?.kind !== 'counted' || sample.arm !== 'canary') return sample;
         const missingLabel = findLabelMissingFromCanary(selectors, query, sample, stable);
         if (missingLabel === null) return sample;
-        return invalidSample(
+        return createInvalidMetricSample(
           sample,
           `the canary's series are missing the label \`${missingLabel}\`, which \`failures\` filters on`,
         );
@@ -31,7 +31,7 @@ export const checkingLabels = (provider: MetricsProvider): MetricsProvider => {
 };
 
 const findLabelMissingFromCanary = (
-  selectors: Selectors,
+  selectors: SelectorCompiler,
   { requests, failures }: CountedQuery,
   canary: Sample,
   stable: Sample | undefined,
@@ -50,7 +50,7 @@ const findLabelMissingFromCanary = (
     ({ text, matches }) =>
       !matches('') && !requestSelector.value.matchers.some((requestMatcher) => requestMatcher.text === text),
   );
-  const hasLabel = ({ label }: { readonly label: string }, { id }: Series): boolean => labelsOf(id).has(label);
+  const hasLabel = ({ label }: { readonly label: string }, { id }: Series): boolean => parseSeriesLabels(id).has(label);
   const unmatched = failureMatchers.find(
     (matcher) =>
       stable.requests.length > 0 &&

@@ -2,10 +2,10 @@ import type { Authenticate } from '../../ports/auth.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
-import { percentDecoded } from '../../util/percent.ts';
-import { redactor } from '../../util/redact.ts';
+import { decodePercentEncoding } from '../../util/percent.ts';
+import { createSecretRedactor } from '../../util/redact.ts';
 import type { Ms } from '../../util/units.ts';
-import { type QueryAnswer, type RunQuery, readAnswer } from './response.ts';
+import { type PrometheusQueryResult, parsePrometheusResponse, type RunQuery } from './response.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -19,7 +19,7 @@ export interface QueryOptions {
 }
 
 interface RawQueryResult {
-  readonly answer: QueryAnswer;
+  readonly answer: PrometheusQueryResult;
   /** The response body. Null if no response arrived. */
   readonly body: string | null;
 }
@@ -34,10 +34,10 @@ type SendQuery = (url: URL, signal: AbortSignal) => Promise<RawQueryResult>;
  * `-search.latencyOffset`). The parameter is sent only to VictoriaMetrics, because other providers may reject unknown
  * parameters.
  */
-export const createQueryRunner = (options: QueryOptions): RunQuery => {
+export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => {
   const { address, login } = options.spec;
   const http = (login && options.logIn?.(login)) ?? options.http;
-  const redact = redactorOf(options.spec);
+  const redact = createProviderSecretRedactor(options.spec);
   const send =
     address.kind === 'url'
       ? createDirectQuerySender({ ...options, http }, address)
@@ -85,7 +85,10 @@ const createDirectQuerySender =
     const response = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal });
     if (response.kind === 'unreachable')
       return buildUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
-    return { answer: readAnswer(response.status, response.body, response.retryAfterMs), body: response.body };
+    return {
+      answer: parsePrometheusResponse(response.status, response.body, response.retryAfterMs),
+      body: response.body,
+    };
   };
 
 const createProxiedQuerySender =
@@ -99,7 +102,7 @@ const createProxiedQuerySender =
       return buildUnreachableResult(`API server proxy: ${response.message}${serviceHint}`, retryAfterMs);
     }
     const { status, body, retryAfterMs = null } = response.value;
-    return { answer: readAnswer(status, body, retryAfterMs), body };
+    return { answer: parsePrometheusResponse(status, body, retryAfterMs), body };
   };
 
 /**
@@ -121,19 +124,19 @@ const suggestServiceAddress = ({ url }: UrlAddress, message: string): string => 
 };
 
 /** For a Service address the host is a placeholder, because only the path and query are used. */
-export const baseOf = (address: Address): URL =>
+export const getProviderBaseUrl = (address: Address): URL =>
   address.kind === 'url' ? new URL(address.url) : new URL(address.path ?? '/', 'http://service');
 
 /** Keeps the base URL's path and query string, because providers use path prefixes and query options. */
 const buildInstantQueryUrl = (address: Address, parameters: Readonly<Record<string, string>>): URL => {
-  const url = baseOf(address);
+  const url = getProviderBaseUrl(address);
   url.pathname = `${url.pathname.replace(/\/+$/, '')}/api/v1/query`;
   for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
   return url;
 };
 
-export const redactorOf = ({ address, headers }: PrometheusSpec): ((text: string) => string) =>
-  redactor([
+export const createProviderSecretRedactor = ({ address, headers }: PrometheusSpec): ((text: string) => string) =>
+  createSecretRedactor([
     ...headers.flatMap(([, value]) => [value, decodeBasicAuthPassword(value)]),
     ...listUrlQuerySecrets(address),
   ]);
@@ -145,7 +148,9 @@ export const redactorOf = ({ address, headers }: PrometheusSpec): ((text: string
 const MIN_TOKEN_LENGTH = 8;
 
 const listUrlQuerySecrets = (address: Address): readonly string[] => {
-  const values = [...baseOf(address).searchParams.values()].filter((value) => value.length >= MIN_TOKEN_LENGTH);
+  const values = [...getProviderBaseUrl(address).searchParams.values()].filter(
+    (value) => value.length >= MIN_TOKEN_LENGTH,
+  );
   return values.flatMap((value) => [value, encodeURIComponent(value)]);
 };
 
@@ -155,5 +160,5 @@ const listUrlQuerySecrets = (address: Address): readonly string[] => {
 const decodeBasicAuthPassword = (value: string): string => {
   const encodedCredentials = /^basic\s+(\S+)$/i.exec(value)?.[1];
   const text = encodedCredentials === undefined ? '' : Buffer.from(encodedCredentials, 'base64').toString('utf8');
-  return percentDecoded(text.slice(text.indexOf(':') + 1));
+  return decodePercentEncoding(text.slice(text.indexOf(':') + 1));
 };

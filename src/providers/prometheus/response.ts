@@ -1,8 +1,8 @@
 import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { ReasonCode } from '../../rollout/model/reason.ts';
-import { isFields, parseJson } from '../../util/shape.ts';
+import { isRecord, parseJson } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { missingIn, wordsOf } from './error-text.ts';
+import { extractResponseErrorText, findPartialResponseWarning } from './error-text.ts';
 
 export interface QueryProblem {
   readonly code: ReasonCode & ('metrics-unreachable' | 'metric-invalid');
@@ -13,30 +13,36 @@ export interface QueryProblem {
 }
 
 /** The result of a Prometheus query. A scalar is one series without labels. Values may be NaN or infinite. */
-export type QueryAnswer = Result<
+export type PrometheusQueryResult = Result<
   { readonly type: 'matrix' | 'vector' | 'scalar'; readonly series: readonly LabelledSeries[] },
   QueryProblem
 >;
 
 /** Runs one instant query. If `at` is null, the provider's current time is used. The promise never rejects. */
-export type RunQuery = (query: string, at: Ms | null, signal: AbortSignal) => Promise<QueryAnswer>;
+export type RunQuery = (query: string, at: Ms | null, signal: AbortSignal) => Promise<PrometheusQueryResult>;
 
-export const RANGE_MESSAGE = 'the query returns a range vector instead of a single value';
+export const RANGE_VECTOR_MESSAGE = 'the query returns a range vector instead of a single value';
 
 /** Longer error messages are truncated, so that a whole error page does not end up in a report. */
 const MAX_MESSAGE_LENGTH = 500;
 
 /** Parses the response of Prometheus, or of a compatible API, to /api/v1/query. */
-export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null): QueryAnswer => {
+export const parsePrometheusResponse = (
+  status: number,
+  body: string,
+  retryAfterMs: Ms | null,
+): PrometheusQueryResult => {
   if (status >= 200 && status < 300) return parseSuccessResponse(body);
   const message = findPrometheusErrorMessage(body);
-  const errorText = wordsOf(body);
+  const errorText = extractResponseErrorText(body);
   const reason = errorText === null ? '' : `: ${errorText}`;
   switch (status) {
     case 400:
     case 422:
-      if (message !== null) return invalid(message);
-      return unreachable(`HTTP ${status} without a Prometheus error message${reason}${suggestHttpsIfNeeded(body)}`);
+      if (message !== null) return createInvalidQueryProblem(message);
+      return createUnreachableProblem(
+        `HTTP ${status} without a Prometheus error message${reason}${suggestHttpsIfNeeded(body)}`,
+      );
     case 401:
     case 403:
       return problem({
@@ -46,15 +52,15 @@ export const readAnswer = (status: number, body: string, retryAfterMs: Ms | null
         isUnauthorised: true,
       });
     case 404:
-      return unreachable(
+      return createUnreachableProblem(
         'HTTP 404, no Prometheus API at this URL. Check the path prefix: none by default for Prometheus, `/prometheus` for Mimir, `/select/0/prometheus` for a VictoriaMetrics cluster',
       );
     case 429:
-      return unreachable('HTTP 429, too many requests', retryAfterMs);
+      return createUnreachableProblem('HTTP 429, too many requests', retryAfterMs);
     default:
       return status >= 300 && status < 400
-        ? unreachable(`HTTP ${status}: redirects are not followed with credentials`)
-        : unreachable(`HTTP ${status}${reason}`, retryAfterMs);
+        ? createUnreachableProblem(`HTTP ${status}: redirects are not followed with credentials`)
+        : createUnreachableProblem(`HTTP ${status}${reason}`, retryAfterMs);
   }
 };
 
@@ -64,13 +70,15 @@ const suggestHttpsIfNeeded = (body: string): string =>
 
 const findPrometheusErrorMessage = (body: string): string | null => {
   const content = parseJson(body);
-  if (!isFields(content) || content['status'] !== 'error') return null;
+  if (!isRecord(content) || content['status'] !== 'error') return null;
   return typeof content['error'] === 'string' ? content['error'].slice(0, MAX_MESSAGE_LENGTH) : null;
 };
 
-export const unreachable = (message: string, retryAfterMs: Ms | null = null): Result<never, QueryProblem> =>
-  problem({ code: 'metrics-unreachable', message, retryAfterMs });
-export const invalid = (message: string): Result<never, QueryProblem> =>
+export const createUnreachableProblem = (
+  message: string,
+  retryAfterMs: Ms | null = null,
+): Result<never, QueryProblem> => problem({ code: 'metrics-unreachable', message, retryAfterMs });
+export const createInvalidQueryProblem = (message: string): Result<never, QueryProblem> =>
   problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
 const NATIVE_HISTOGRAM_MESSAGE =
@@ -82,43 +90,43 @@ const NOT_A_RESULT_MESSAGE = 'the response is JSON, but not a Prometheus query r
  * Parses the body of a successful query. The formats are documented at
  * https://prometheus.io/docs/prometheus/latest/querying/api/#expression-query-result-formats
  */
-const parseSuccessResponse = (body: string): QueryAnswer => {
+const parseSuccessResponse = (body: string): PrometheusQueryResult => {
   const content = parseJson(body);
-  if (content === undefined) return unreachable('the response is not JSON');
-  if (!isFields(content) || content['status'] !== 'success') return unreachable(NOT_A_RESULT_MESSAGE);
+  if (content === undefined) return createUnreachableProblem('the response is not JSON');
+  if (!isRecord(content) || content['status'] !== 'success') return createUnreachableProblem(NOT_A_RESULT_MESSAGE);
   const { data } = content;
-  if (!isFields(data)) return unreachable(NOT_A_RESULT_MESSAGE);
-  const partialReason = missingIn(content);
-  if (partialReason !== null) return unreachable(`partial response: ${partialReason}`);
+  if (!isRecord(data)) return createUnreachableProblem(NOT_A_RESULT_MESSAGE);
+  const partialReason = findPartialResponseWarning(content);
+  if (partialReason !== null) return createUnreachableProblem(`partial response: ${partialReason}`);
   const { resultType: type, result } = data;
   switch (type) {
     case 'string':
-      return invalid('the query returns a string instead of a number');
+      return createInvalidQueryProblem('the query returns a string instead of a number');
     case 'scalar': {
       const point = parseSamplePoint(result);
       return point === null
-        ? unreachable(NOT_A_RESULT_MESSAGE)
+        ? createUnreachableProblem(NOT_A_RESULT_MESSAGE)
         : ok({ type, series: [{ labels: {}, points: [point] }] });
     }
     case 'vector':
     case 'matrix':
-      return Array.isArray(result) ? parseResultSeries(type, result) : unreachable(NOT_A_RESULT_MESSAGE);
+      return Array.isArray(result) ? parseResultSeries(type, result) : createUnreachableProblem(NOT_A_RESULT_MESSAGE);
     default:
-      return unreachable(NOT_A_RESULT_MESSAGE);
+      return createUnreachableProblem(NOT_A_RESULT_MESSAGE);
   }
 };
 
-const parseResultSeries = (type: 'vector' | 'matrix', result: readonly unknown[]): QueryAnswer => {
-  if (result.some((entry) => isFields(entry) && ('histogram' in entry || 'histograms' in entry)))
-    return invalid(NATIVE_HISTOGRAM_MESSAGE);
+const parseResultSeries = (type: 'vector' | 'matrix', result: readonly unknown[]): PrometheusQueryResult => {
+  if (result.some((entry) => isRecord(entry) && ('histogram' in entry || 'histograms' in entry)))
+    return createInvalidQueryProblem(NATIVE_HISTOGRAM_MESSAGE);
   const series = result.map((entry) => parseLabelledSeries(type, entry));
   return series.every((parsedSeries) => parsedSeries !== null)
     ? ok({ type, series })
-    : unreachable(NOT_A_RESULT_MESSAGE);
+    : createUnreachableProblem(NOT_A_RESULT_MESSAGE);
 };
 
 const parseLabelledSeries = (type: 'vector' | 'matrix', entry: unknown): LabelledSeries | null => {
-  if (!isFields(entry) || !isFields(entry['metric'])) return null;
+  if (!isRecord(entry) || !isRecord(entry['metric'])) return null;
   const rawPoints = type === 'vector' ? [entry['value']] : entry['values'];
   if (!Array.isArray(rawPoints)) return null;
   const points = rawPoints.map(parseSamplePoint);
@@ -131,12 +139,12 @@ const parseSamplePoint = (raw: unknown): readonly [Ms, number] | null => {
   if (!Array.isArray(raw)) return null;
   const [seconds, value] = raw;
   return typeof seconds === 'number' && typeof value === 'string'
-    ? [Math.round(seconds * 1000), toNumber(value)]
+    ? [Math.round(seconds * 1000), parsePrometheusNumber(value)]
     : null;
 };
 
 /** Prometheus writes infinities as `+Inf` and `-Inf`. Returns NaN for text that is not a number. */
-export const toNumber = (text: string): number => {
+export const parsePrometheusNumber = (text: string): number => {
   switch (text) {
     case '':
       return Number.NaN;

@@ -1,23 +1,23 @@
 import {
+  buildRangeQuery,
+  compileSelector,
   type LabelledSeries,
-  rangeOf,
-  readSelector,
+  listQuerySelectors,
   type SelectorText,
-  selectorsIn,
-  sumOfHistogram,
+  toHistogramSumSelector,
 } from '../../promql/selectors.ts';
-import { FIXED } from '../../promql/statuses.ts';
-import { withoutFailures } from '../../promql/zero-fill.ts';
+import { FIXED_VALUE_LABELS } from '../../promql/statuses.ts';
+import { zeroFillErrorSeries } from '../../promql/zero-fill.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
-import { errorSample, invalidSample, noData } from '../samples.ts';
-import { type QueryAnswer, RANGE_MESSAGE, type RunQuery, toNumber } from './response.ts';
+import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
+import { type PrometheusQueryResult, parsePrometheusNumber, RANGE_VECTOR_MESSAGE, type RunQuery } from './response.ts';
 
 /**
  * How far before `from` counters are read, so that each series has a previous point. It equals Prometheus's default
  * lookback delta.
  */
-export const LOOKBACK_MS = 5 * 60_000;
+export const COUNTER_LOOKBACK_MS = 5 * 60_000;
 
 /**
  * Histograms get a shorter lookback, because they have about a dozen series for each counter series. `from` is already
@@ -34,13 +34,13 @@ type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
 type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 
 /** Fetches the raw points of every series that a selector matches. */
-type FetchRawPoints = (selector: string) => Promise<QueryAnswer>;
+type FetchRawPoints = (selector: string) => Promise<PrometheusQueryResult>;
 
 /**
  * Takes one sample of a query: raw points since `from` for counters and histograms, or the value at `to` for an
  * expression.
  */
-export const sampleQuery = (
+export const samplePrometheusQuery = (
   runQuery: RunQuery,
   query: BoundQuery,
   from: Ms,
@@ -49,12 +49,12 @@ export const sampleQuery = (
 ): Promise<Sample> => {
   if (query.kind === 'measured')
     return query.counters === true || query.points === true
-      ? sampleArrivals(runQuery, query, { from, to, signal })
+      ? sampleExpressionCounters(runQuery, query, { from, to, signal })
       : sampleFullAndShortenedRange(runQuery, query, to, signal);
-  const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : LOOKBACK_MS;
+  const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : COUNTER_LOOKBACK_MS;
   const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
-  const fetchRaw: FetchRawPoints = (selector) => runQuery(rangeOf(selector, range), to, signal);
-  const sample = sampleCountersOrHistogram(query, fetchRaw, to - LOOKBACK_MS);
+  const fetchRaw: FetchRawPoints = (selector) => runQuery(buildRangeQuery(selector, range), to, signal);
+  const sample = sampleCountersOrHistogram(query, fetchRaw, to - COUNTER_LOOKBACK_MS);
   return query.kind === 'latency' ? addHistogramSums(query, fetchRaw, sample) : sample;
 };
 
@@ -67,10 +67,10 @@ const addHistogramSums = async (
   fetchRaw: FetchRawPoints,
   buckets: Promise<Sample>,
 ): Promise<Sample> => {
-  const selector = sumOfHistogram(query.histogram);
+  const selector = toHistogramSumSelector(query.histogram);
   const [sample, sums] = await Promise.all([buckets, selector === null ? null : fetchRaw(selector)]);
   if (sample.kind !== 'buckets' || sums === null) return sample;
-  if (!sums.ok) return errorSample(query, sums.problem);
+  if (!sums.ok) return createErrorSample(query, sums.problem);
   return sums.value.series.length === 0
     ? sample
     : { ...sample, sums: toCounterSeries(sums.value.series, query.replicaLabels) };
@@ -80,7 +80,7 @@ const addHistogramSums = async (
  * Fetches raw points from `from` to `to`, limited by retention and `MAX_HISTORY_POINTS`. An expression query has no
  * history.
  */
-export const historyOf = async (
+export const fetchQueryHistory = async (
   runQuery: RunQuery,
   query: BoundQuery,
   from: Ms,
@@ -107,12 +107,12 @@ const fetchHistoryInChunks = async (
   from: Ms,
   to: Ms,
   signal: AbortSignal,
-): Promise<QueryAnswer> => {
+): Promise<PrometheusQueryResult> => {
   const allSeries: LabelledSeries[] = [];
   let pointCount = 0;
   for (let end = Math.round(to); end > from && pointCount < MAX_HISTORY_POINTS; end -= HISTORY_CHUNK_MS) {
     const length = Math.min(HISTORY_CHUNK_MS, Math.round(end - from));
-    const response = await runQuery(rangeOf(selector, `${length}ms`), end, signal);
+    const response = await runQuery(buildRangeQuery(selector, `${length}ms`), end, signal);
     if (!response.ok) return response;
     for (const series of response.value.series) {
       allSeries.push(series);
@@ -135,8 +135,8 @@ const sampleRequestsAndFailures = async (
 ): Promise<Sample> => {
   const { metric, arm, replicaLabels } = query;
   const [requests, failures] = await Promise.all([fetchRaw(query.requests), fetchRaw(query.failures)]);
-  if (!requests.ok) return errorSample(query, requests.problem);
-  if (!failures.ok) return errorSample(query, failures.problem);
+  if (!requests.ok) return createErrorSample(query, requests.problem);
+  if (!failures.ok) return createErrorSample(query, failures.problem);
   const requestSeries = toCounterSeries(requests.value.series, replicaLabels, query.named);
   return (
     detectEmptyOrStaleSeries(query, requestSeries, oldest) ?? {
@@ -159,12 +159,12 @@ const sampleLatencyHistogram = async (
 ): Promise<Sample> => {
   const { metric, arm, histogram, replicaLabels } = query;
   const response = await fetchRaw(histogram);
-  if (!response.ok) return errorSample(query, response.problem);
+  if (!response.ok) return createErrorSample(query, response.problem);
   const { series } = response.value;
-  if (series.length > 0 && series.every(({ labels }) => boundOf(labels) === null)) {
-    return invalidSample(query, NO_BOUNDS_MESSAGE);
+  if (series.length > 0 && series.every(({ labels }) => parseBucketUpperBound(labels) === null)) {
+    return createInvalidMetricSample(query, NO_BOUNDS_MESSAGE);
   }
-  const buckets = toBuckets(series, replicaLabels);
+  const buckets = toHistogramBucketSeries(series, replicaLabels);
   return detectEmptyOrStaleSeries(query, buckets, oldest) ?? { metric, arm, kind: 'buckets', buckets };
 };
 
@@ -174,9 +174,9 @@ const detectEmptyOrStaleSeries = (
   series: readonly { readonly points: LabelledSeries['points'] }[],
   oldest: Ms,
 ): Sample | null => {
-  if (series.length === 0) return noData(query, 'empty');
+  if (series.length === 0) return createNoDataSample(query, 'empty');
   const isFresh = series.some(({ points }) => (points.at(-1)?.[0] ?? 0) >= oldest);
-  return isFresh ? null : noData(query, 'stale');
+  return isFresh ? null : createNoDataSample(query, 'stale');
 };
 
 /**
@@ -191,12 +191,12 @@ const sampleFullAndShortenedRange = async (
 ): Promise<Sample> => {
   const { cut } = query;
   if (query.needsTarget === true && (await areTargetsUnscraped(runQuery, query.targets ?? [], to, signal)))
-    return noData(query, 'empty');
+    return createNoDataSample(query, 'empty');
   const sample = await sampleExpressionWithZeroFill(runQuery, query, to, signal);
   if (cut === undefined || sample.kind !== 'value') return sample;
   const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
   const earlierPoints = await runQuery(counts.join(' or '), cut.at, signal);
-  if (!earlierPoints.ok) return { ...sample, cut: errorSample(query, earlierPoints.problem) };
+  if (!earlierPoints.ok) return { ...sample, cut: createErrorSample(query, earlierPoints.problem) };
   if (earlierPoints.value.series.length === 0) return sample;
   return { ...sample, cut: await sampleExpressionWithZeroFill(runQuery, { ...query, query: cut.query }, to, signal) };
 };
@@ -209,8 +209,8 @@ const sampleExpressionWithZeroFill = async (
 ): Promise<Sample> => {
   const sample = await evaluateExpressionOnce(runQuery, query, to, signal);
   if (sample.kind !== 'no-data' || sample.why !== 'empty') return sample;
-  const zeroFilled = withoutFailures(query.query);
-  if (zeroFilled === null) return (await withoutSuccesses(runQuery, query, to, signal)) ?? sample;
+  const zeroFilled = zeroFillErrorSeries(query.query);
+  if (zeroFilled === null) return (await sampleZeroSuccessRatio(runQuery, query, to, signal)) ?? sample;
   const [filledSample, ...failures] = await Promise.all([
     evaluateExpressionOnce(runQuery, { ...query, query: zeroFilled.query }, to, signal),
     ...zeroFilled.selectors.map((selector) => runQuery(selector, to, signal)),
@@ -231,8 +231,8 @@ const sampleExpressionWithZeroFill = async (
 const parseSuccessRatioQuery = (
   query: string,
 ): { readonly part: string; readonly all: string; readonly shown: string } | null => {
-  const selectors = selectorsIn(query);
-  const [part, total] = selectors.map(({ text }) => readSelector(text));
+  const selectors = listQuerySelectors(query);
+  const [part, total] = selectors.map(({ text }) => compileSelector(text));
   const text = selectors[0]?.text ?? '';
   if (selectors.length !== 2 || !part?.ok || !total?.ok || part.value.metric !== total.value.metric) return null;
   const successMatchers = part.value.matchers.filter(
@@ -241,7 +241,8 @@ const parseSuccessRatioQuery = (
         (matcher) => matcher.label === label && matcher.operator === operator && matcher.value === value,
       ),
   );
-  if (successMatchers.length === 0 || successMatchers.some(({ label }) => FIXED.includes(label))) return null;
+  if (successMatchers.length === 0 || successMatchers.some(({ label }) => FIXED_VALUE_LABELS.includes(label)))
+    return null;
   return {
     part: text,
     all: successMatchers.reduce(
@@ -257,7 +258,7 @@ const parseSuccessRatioQuery = (
  * series, and would otherwise keep its traffic until `no-data-timeout`. The query counts as a ratio if matching every
  * status code gives 1 or 100. Returns null if this does not apply.
  */
-export const withoutSuccesses = async (
+export const sampleZeroSuccessRatio = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
   to: Ms | null,
@@ -293,14 +294,14 @@ const evaluateExpressionOnce = async (
 ): Promise<Sample> => {
   const { metric, arm } = query;
   const response = await runQuery(query.query, to, signal);
-  if (!response.ok) return errorSample(query, response.problem);
-  if (response.value.type === 'matrix') return invalidSample(query, RANGE_MESSAGE);
-  const [firstResult, ...others] = withoutReplicas(response.value.series, query.replicaLabels);
-  if (others.length > 0) return noData(query, 'several');
+  if (!response.ok) return createErrorSample(query, response.problem);
+  if (response.value.type === 'matrix') return createInvalidMetricSample(query, RANGE_VECTOR_MESSAGE);
+  const [firstResult, ...others] = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
+  if (others.length > 0) return createNoDataSample(query, 'several');
   const point = firstResult?.points[0];
-  if (point === undefined) return noData(query, 'empty');
+  if (point === undefined) return createNoDataSample(query, 'empty');
   const [at, value] = point;
-  return Number.isFinite(value) ? { metric, arm, kind: 'value', value, at } : noData(query, 'nan');
+  return Number.isFinite(value) ? { metric, arm, kind: 'value', value, at } : createNoDataSample(query, 'nan');
 };
 
 /**
@@ -314,28 +315,30 @@ const EVENT_COUNTER_NAME =
  * Fetches the raw points of the event counters that an expression reads, without evaluating it. With `points`, every
  * metric in the expression is fetched.
  */
-export const sampleArrivals = async (
+export const sampleExpressionCounters = async (
   runQuery: RunQuery,
   { metric, arm, query, replicaLabels, points, targets = [] }: BoundQuery & { readonly kind: 'measured' },
   { from, to, signal }: { readonly from: Ms; readonly to: Ms; readonly signal: AbortSignal },
 ): Promise<Sample> => {
   const shouldRead = ({ metric }: SelectorText): boolean =>
     metric !== null && (points === true || EVENT_COUNTER_NAME.test(metric));
-  const counters = selectorsIn(query).filter(shouldRead);
+  const counters = listQuerySelectors(query).filter(shouldRead);
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
-  const responses = await Promise.all(counters.map(({ text }) => runQuery(rangeOf(text, range), to, signal)));
+  const responses = await Promise.all(counters.map(({ text }) => runQuery(buildRangeQuery(text, range), to, signal)));
   // A failed query could hide requests, so the whole sample counts as no data.
-  if (responses.length === 0 || responses.some((response) => !response.ok)) return noData({ metric, arm }, 'empty');
+  if (responses.length === 0 || responses.some((response) => !response.ok))
+    return createNoDataSample({ metric, arm }, 'empty');
   const requests = responses.flatMap((response) =>
     response.ok ? toCounterSeries(response.value.series, replicaLabels) : [],
   );
   // A query for errors has no series for a version that never failed, so the version's other selectors are tried
   // instead.
-  const fallbackTargets = requests.length > 0 ? [] : targets.filter((target) => selectorsIn(target).some(shouldRead));
+  const fallbackTargets =
+    requests.length > 0 ? [] : targets.filter((target) => listQuerySelectors(target).some(shouldRead));
   const fallbackSeries =
-    (await firstSeries(
+    (await fetchFirstNonEmptyResult(
       runQuery,
-      fallbackTargets.map((selector) => rangeOf(selector, range)),
+      fallbackTargets.map((selector) => buildRangeQuery(selector, range)),
       to,
       signal,
     )) ?? [];
@@ -349,7 +352,7 @@ export const sampleArrivals = async (
 };
 
 /** Runs the queries in order, and returns the first non-empty result. Returns null if a query fails. */
-export const firstSeries = async (
+export const fetchFirstNonEmptyResult = async (
   runQuery: RunQuery,
   queries: readonly string[],
   at: Ms | null,
@@ -371,7 +374,7 @@ const areTargetsUnscraped = async (
   signal: AbortSignal,
 ): Promise<boolean> => {
   const queries = targets.map((selector) => `count(count_over_time(${selector}[5m]) > 1)`);
-  return queries.length > 0 && (await firstSeries(runQuery, queries, at, signal))?.length === 0;
+  return queries.length > 0 && (await fetchFirstNonEmptyResult(runQuery, queries, at, signal))?.length === 0;
 };
 
 type Labels = LabelledSeries['labels'];
@@ -381,8 +384,8 @@ type Points = LabelledSeries['points'];
  * Parses a histogram bucket's `le` label, which is Infinity for the bucket of all requests. Returns null if the series
  * is not a classic histogram bucket.
  */
-export const boundOf = (labels: Labels): number | null => {
-  const bound = toNumber(labels['le'] ?? '');
+export const parseBucketUpperBound = (labels: Labels): number | null => {
+  const bound = parsePrometheusNumber(labels['le'] ?? '');
   return Number.isNaN(bound) || bound === Number.NEGATIVE_INFINITY ? null : bound;
 };
 
@@ -402,16 +405,16 @@ const toCounterSeries = (
 };
 
 /** Merges the replicas and chunks of each histogram bucket. Series without a valid `le` label are dropped. */
-export const toBuckets = (
+export const toHistogramBucketSeries = (
   rawSeries: readonly LabelledSeries[],
   replicaLabels: readonly string[],
 ): readonly BucketSeries[] => {
   const validSeries = dropInvalidCounterPoints(rawSeries);
   const getSeriesId = createSeriesIdFunction(validSeries, [...replicaLabels, 'le']);
   return groupSeriesByKey(validSeries, ({ labels }) =>
-    JSON.stringify([getSeriesId(labels), String(boundOf(labels))]),
+    JSON.stringify([getSeriesId(labels), String(parseBucketUpperBound(labels))]),
   ).flatMap(([first, ...rest]) => {
-    const bound = boundOf(first.labels);
+    const bound = parseBucketUpperBound(first.labels);
     const { labels } = first;
     return bound === null
       ? []
@@ -423,7 +426,7 @@ export const toBuckets = (
  * Keeps one series from each set that differs only in `replicaLabels`, preferring the first replica that has a finite
  * value.
  */
-export const withoutReplicas = (
+export const deduplicateReplicaSeries = (
   allSeries: readonly LabelledSeries[],
   replicaLabels: readonly string[],
 ): readonly LabelledSeries[] => {

@@ -1,37 +1,55 @@
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import type { SourceCheck } from '../../ports/metrics-provider.ts';
-import { shortestRange } from '../../promql/ranges.ts';
+import type { ProviderCheckResult } from '../../ports/metrics-provider.ts';
+import { findShortestRange } from '../../promql/ranges.ts';
 import {
+  buildRangeQuery,
+  type CompiledSelector,
+  compileSelector,
   type LabelledSeries,
-  rangeOf,
-  readSelector,
-  type Selector,
+  listQuerySelectors,
+  listScalarArguments,
   type SelectorText,
-  scalarsIn,
-  selectorsIn,
 } from '../../promql/selectors.ts';
 import { selectsServerErrors } from '../../promql/statuses.ts';
-import { mayBeEmpty, withoutFailures } from '../../promql/zero-fill.ts';
+import { toleratesEmptySelector, zeroFillErrorSeries } from '../../promql/zero-fill.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
 import {
   checkEmptySelector,
-  type Diagnosis,
-  emptyFailures,
-  isError,
-  joined,
-  NOTHING,
+  describeEmptyFailuresSelector,
+  EMPTY_DIAGNOSIS,
+  isErrorFinding,
+  mergeDiagnoses,
+  type SelectorDiagnosis,
   type SeriesIndex,
 } from '../../rules/metrics/empty-selector.ts';
-import { recordedRatesIn } from '../../rules/metrics/gauges.ts';
-import { keepsFailures, keepsSuccesses } from '../../rules/metrics/ineffective-matcher.ts';
-import { beyondLastBucket } from '../../rules/metrics/last-bucket.ts';
-import { towardsOneNumber } from '../../rules/metrics/several-series.ts';
-import { codeOf, whereOf } from '../../rules/metrics/shown.ts';
+import { checkRecordedRatesUsedAsCounters } from '../../rules/metrics/gauges.ts';
+import {
+  checkMatcherExcludesFailures,
+  checkMatcherExcludesSuccesses,
+} from '../../rules/metrics/ineffective-matcher.ts';
+import { checkThresholdAboveLastBucket } from '../../rules/metrics/last-bucket.ts';
+import { suggestQueryAggregation } from '../../rules/metrics/several-series.ts';
+import { formatMetricCodeSpan, formatQueryLocation } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
-import { type Checked, errorOf, explain, failed, type Missing, notFound, RAW_RANGE } from './findings.ts';
-import { type QueryAnswer, RANGE_MESSAGE, type RunQuery } from './response.ts';
-import { boundOf, firstSeries, NO_BOUNDS_MESSAGE, toBuckets, withoutReplicas, withoutSuccesses } from './sample.ts';
+import {
+  buildFailedQueryCheck,
+  buildQueryErrorFinding,
+  buildQueryNoDataFinding,
+  type EmptySelectorExplanation,
+  explainEmptySelector,
+  PREFLIGHT_QUERY_RANGE,
+  type QueryCheckResult,
+} from './findings.ts';
+import { type PrometheusQueryResult, RANGE_VECTOR_MESSAGE, type RunQuery } from './response.ts';
+import {
+  deduplicateReplicaSeries,
+  fetchFirstNonEmptyResult,
+  NO_BOUNDS_MESSAGE,
+  parseBucketUpperBound,
+  sampleZeroSuccessRatio,
+  toHistogramBucketSeries,
+} from './sample.ts';
 
 // Runs the pre-flight checks of Prometheus queries against stable.
 
@@ -41,15 +59,15 @@ type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 const POLL_INTERVAL_MS = 5_000;
 
 /** Runs every query once at the provider's current time. An unreachable provider is reported only once. */
-export const checkQueries = async (
+export const checkPrometheusQueries = async (
   runQuery: RunQuery,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
-): Promise<SourceCheck> => {
+): Promise<ProviderCheckResult> => {
   const results = await Promise.all(queries.map((query) => checkPrometheusQuery(runQuery, query, signal)));
   const intervals = results.flatMap(({ raw }) => estimateScrapeInterval(raw) ?? []);
   const bucketFindings = queries.flatMap((query, index) =>
-    beyondLastBucket(query, results[index]?.raw ?? [], queries.length === 1),
+    checkThresholdAboveLastBucket(query, results[index]?.raw ?? [], queries.length === 1),
   );
   return {
     findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
@@ -60,22 +78,26 @@ export const checkQueries = async (
   };
 };
 
-const checkPrometheusQuery = async (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+const checkPrometheusQuery = async (
+  runQuery: RunQuery,
+  query: BoundQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
   const result = await checkQueryByKind(runQuery, query, signal);
   if (query.kind === 'measured') {
     const fallbackTargets = result.raw.length === 0 ? (query.targets ?? []) : [];
-    const targetSeries = await firstSeries(
+    const targetSeries = await fetchFirstNonEmptyResult(
       runQuery,
-      fallbackTargets.map((selector) => rangeOf(selector, RAW_RANGE)),
+      fallbackTargets.map((selector) => buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE)),
       null,
       signal,
     );
     return { ...result, raw: [...result.raw, ...(targetSeries ?? [])] };
   }
-  return { ...result, findings: [...result.findings, ...recordedRatesIn(query)] };
+  return { ...result, findings: [...result.findings, ...checkRecordedRatesUsedAsCounters(query)] };
 };
 
-const checkQueryByKind = (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<Checked> => {
+const checkQueryByKind = (runQuery: RunQuery, query: BoundQuery, signal: AbortSignal): Promise<QueryCheckResult> => {
   switch (query.kind) {
     case 'counted':
       return checkRequestsAndFailuresQuery(runQuery, query, signal);
@@ -95,54 +117,64 @@ const checkRequestsAndFailuresQuery = async (
   runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
-): Promise<Checked> => {
+): Promise<QueryCheckResult> => {
   const [requests, failures] = await Promise.all([
-    runQuery(rangeOf(query.requests, RAW_RANGE), null, signal),
-    runQuery(rangeOf(query.failures, RAW_RANGE), null, signal),
+    runQuery(buildRangeQuery(query.requests, PREFLIGHT_QUERY_RANGE), null, signal),
+    runQuery(buildRangeQuery(query.failures, PREFLIGHT_QUERY_RANGE), null, signal),
   ]);
-  const problems = [requests, failures].flatMap((response) => (response.ok ? [] : [errorOf(query, response.problem)]));
+  const problems = [requests, failures].flatMap((response) =>
+    response.ok ? [] : [buildQueryErrorFinding(query, response.problem)],
+  );
   if (!requests.ok || problems.length > 0) return { findings: problems, raw: [] };
   const raw = requests.value.series;
   if (raw.length > 0)
     return {
-      ...(isEmptyQueryResult(failures) ? await checkEmptyFailuresSelector(runQuery, query, signal) : NOTHING),
+      ...(isEmptyQueryResult(failures) ? await checkEmptyFailuresSelector(runQuery, query, signal) : EMPTY_DIAGNOSIS),
       raw,
     };
   const explanations = await Promise.all(
-    selectorsIn(query.requests).map((selector) => explain(runQuery, query, selector, signal)),
+    listQuerySelectors(query.requests).map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
   );
-  return { findings: [notFound(query, '`requests` has no data for stable.', explanations)], raw: [] };
+  return { findings: [buildQueryNoDataFinding(query, '`requests` has no data for stable.', explanations)], raw: [] };
 };
 
 const checkExpressionQuery = async (
   runQuery: RunQuery,
   query: MeasuredQuery,
   signal: AbortSignal,
-): Promise<Checked> => {
-  const selectors = selectorsIn(query.query);
+): Promise<QueryCheckResult> => {
+  const selectors = listQuerySelectors(query.query);
   const [response, ...raw] = await Promise.all([
     runQueryWithZeroFill(runQuery, query.query, signal),
-    ...selectors.map((selector) => runQuery(rangeOf(selector.text, RAW_RANGE), null, signal)),
+    ...selectors.map((selector) => runQuery(buildRangeQuery(selector.text, PREFLIGHT_QUERY_RANGE), null, signal)),
   ]);
-  if (!response.ok) return failed(query, response.problem);
+  if (!response.ok) return buildFailedQueryCheck(query, response.problem);
   const { type } = response.value;
-  if (type === 'matrix') return failed(query, { code: 'metric-invalid', message: RANGE_MESSAGE, retryAfterMs: null });
+  if (type === 'matrix')
+    return buildFailedQueryCheck(query, { code: 'metric-invalid', message: RANGE_VECTOR_MESSAGE, retryAfterMs: null });
   const rawSeries = raw.flatMap((rawResult) => (rawResult.ok ? rawResult.value.series : []));
-  const series = withoutReplicas(response.value.series, query.replicaLabels);
+  const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
   if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], raw: rawSeries };
   const value = series[0]?.points[0]?.[1];
   const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(raw[index]));
   if (value !== undefined) {
     const hiddenDiagnosis =
-      emptySelectors.length === 0 ? NOTHING : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
+      emptySelectors.length === 0
+        ? EMPTY_DIAGNOSIS
+        : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
     const seriesBySelector = raw.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
     const failures = checkFailureOnlySelectors(
       query,
       selectors.map((selector, index) => ({ selector, found: seriesBySelector[index] ?? [] })),
     );
-    const matcherChecks = value > (query.limits?.max ?? value) ? [keepsFailures, keepsSuccesses] : [keepsFailures];
+    const matcherChecks =
+      value > (query.limits?.max ?? value)
+        ? [checkMatcherExcludesFailures, checkMatcherExcludesSuccesses]
+        : [checkMatcherExcludesFailures];
     const matcherFindings = selectors.flatMap(({ text }, index) =>
-      matcherChecks.flatMap((checkMatchers) => checkMatchers(whereOf(query), text, seriesBySelector[index] ?? [])),
+      matcherChecks.flatMap((checkMatchers) =>
+        checkMatchers(formatQueryLocation(query), text, seriesBySelector[index] ?? []),
+      ),
     );
     const valueFindings = Number.isFinite(value)
       ? [...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value)]
@@ -153,11 +185,15 @@ const checkExpressionQuery = async (
       raw: rawSeries,
     };
   }
-  const explanations = await Promise.all(emptySelectors.map((selector) => explain(runQuery, query, selector, signal)));
+  const explanations = await Promise.all(
+    emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
+  );
   const message = 'The query has no data for stable.';
   if (explanations.length > 0)
     return {
-      findings: [await addNoSuccessesExplanation(runQuery, query, notFound(query, message, explanations), signal)],
+      findings: [
+        await addNoSuccessesExplanation(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal),
+      ],
       raw: rawSeries,
     };
   const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
@@ -183,7 +219,8 @@ const addNoSuccessesExplanation = async (
   signal: AbortSignal,
 ): Promise<Finding> => {
   if ((query.limits?.min ?? 0) <= 0) return noDataFinding;
-  if ((await withoutSuccesses(runQuery, { ...query, failsAtZero: true }, null, signal)) === null) return noDataFinding;
+  if ((await sampleZeroSuccessRatio(runQuery, { ...query, failsAtZero: true }, null, signal)) === null)
+    return noDataFinding;
   return {
     ...noDataFinding,
     message: `${noDataFinding.message} Either stable fails every request, or the selector does not match its successful requests.`,
@@ -196,23 +233,27 @@ const addNoSuccessesExplanation = async (
  * An error ratio has no value while there are no failure series. The query is then retried with zero failures filled
  * in, as it is during the rollout.
  */
-const runQueryWithZeroFill = async (runQuery: RunQuery, query: string, signal: AbortSignal): Promise<QueryAnswer> => {
+const runQueryWithZeroFill = async (
+  runQuery: RunQuery,
+  query: string,
+  signal: AbortSignal,
+): Promise<PrometheusQueryResult> => {
   const response = await runQuery(query, null, signal);
-  const zeroFilled = isEmptyQueryResult(response) ? withoutFailures(query) : null;
+  const zeroFilled = isEmptyQueryResult(response) ? zeroFillErrorSeries(query) : null;
   if (zeroFilled === null) return response;
   const filledResponse = await runQuery(zeroFilled.query, null, signal);
   return filledResponse.ok ? filledResponse : response;
 };
 
-const isEmptyQueryResult = (response: QueryAnswer | undefined): boolean =>
+const isEmptyQueryResult = (response: PrometheusQueryResult | undefined): boolean =>
   response?.ok === true && response.value.series.length === 0;
 
 const buildSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
-  finding(
+  createFinding(
     'query-several-series',
-    whereOf(query),
+    formatQueryLocation(query),
     `The query returns ${series.length} series for stable instead of one.`,
-    `${towardsOneNumber(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
+    `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
   );
 
 /** Lists at most ten label names, so that untrusted labels cannot flood a report. */
@@ -228,9 +269,9 @@ const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readon
   const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
   if (violation === null) return [];
   return [
-    finding(
+    createFinding(
       'query-stable-beyond-threshold',
-      whereOf(query),
+      formatQueryLocation(query),
       `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
       "Check the threshold, and that it uses the query's unit.",
     ),
@@ -245,9 +286,9 @@ const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): reado
   const { max = null, maxIncrease = null } = query.limits ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return [];
   return [
-    finding(
+    createFinding(
       'query-stable-zero',
-      whereOf(query),
+      formatQueryLocation(query),
       "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
       'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
     ),
@@ -263,30 +304,32 @@ const findScalarWithSeveralSeries = async (
   query: MeasuredQuery,
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const responses = await Promise.all(scalarsIn(query.query).map((argument) => runQuery(argument, null, signal)));
+  const responses = await Promise.all(
+    listScalarArguments(query.query).map((argument) => runQuery(argument, null, signal)),
+  );
   const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
   if (maxSeriesCount < 2) return null;
-  return finding(
+  return createFinding(
     'query-several-series',
-    whereOf(query),
+    formatQueryLocation(query),
     `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
     'Aggregate them first: scalar(sum(…)).',
   );
 };
 
 const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
-  finding(
+  createFinding(
     'query-nan',
-    whereOf(query),
+    formatQueryLocation(query),
     `The query currently returns ${value} for stable, which counts as no data.`,
     'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
   );
 
 /** `rate` and similar functions return nothing for a series with only one sample. */
 const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
-  finding(
+  createFinding(
     'query-too-few-samples',
-    whereOf(query),
+    formatQueryLocation(query),
     `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
     'Retry after a few scrape intervals.',
     { passes: 'soon' },
@@ -295,20 +338,20 @@ const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding 
 /** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
 const findRangeTooShortForRate = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
   const interval = estimateScrapeInterval(raw);
-  const range = shortestRange(query.query);
+  const range = findShortestRange(query.query);
   if (interval === null || range === null || range.ms >= 2 * interval) return null;
-  return finding(
+  return createFinding(
     'query-range-too-short',
-    whereOf(query),
+    formatQueryLocation(query),
     `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
     'Use [{{window}}], which covers at least four scrapes.',
   );
 };
 
 const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
-  finding(
+  createFinding(
     'query-empty-result',
-    whereOf(query),
+    formatQueryLocation(query),
     `${message} Its metrics have series, but the expression filters all of them out.`,
     'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
   );
@@ -339,23 +382,27 @@ const computeSortedPointGaps = (points: LabelledSeries['points']): readonly Ms[]
 type LatencyQuery = BoundQuery & { readonly kind: 'latency' };
 
 /** Checks that stable's classic histogram has data, has a `+Inf` bucket, and has the configured bucket boundary. */
-const checkLatencyQuery = async (runQuery: RunQuery, query: LatencyQuery, signal: AbortSignal): Promise<Checked> => {
-  const response = await runQuery(rangeOf(query.histogram, RAW_RANGE), null, signal);
-  if (!response.ok) return failed(query, response.problem);
+const checkLatencyQuery = async (
+  runQuery: RunQuery,
+  query: LatencyQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  const response = await runQuery(buildRangeQuery(query.histogram, PREFLIGHT_QUERY_RANGE), null, signal);
+  if (!response.ok) return buildFailedQueryCheck(query, response.problem);
   const { series } = response.value;
   if (series.length > 0) return { findings: checkHistogramBounds(query, series), raw: series };
   const explanations = await Promise.all(
-    selectorsIn(query.histogram).map((selector) => explainEmptyHistogram(runQuery, query, selector, signal)),
+    listQuerySelectors(query.histogram).map((selector) => explainEmptyHistogram(runQuery, query, selector, signal)),
   );
-  return { findings: [notFound(query, '`histogram` has no data for stable.', explanations)], raw: [] };
+  return { findings: [buildQueryNoDataFinding(query, '`histogram` has no data for stable.', explanations)], raw: [] };
 };
 
 const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {
-  if (series.some(({ labels }) => boundOf(labels) === null)) {
+  if (series.some(({ labels }) => parseBucketUpperBound(labels) === null)) {
     return [
-      finding(
+      createFinding(
         'histogram-missing-buckets',
-        whereOf(query),
+        formatQueryLocation(query),
         `Invalid query: ${NO_BOUNDS_MESSAGE}.`,
         'Select `NAME_bucket` series only.',
       ),
@@ -364,9 +411,9 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
   const bounds = listBoundsPerHistogram(query, series);
   if (bounds.some((histogramBounds) => !histogramBounds.has(Number.POSITIVE_INFINITY))) {
     return [
-      finding(
+      createFinding(
         'histogram-missing-buckets',
-        whereOf(query),
+        formatQueryLocation(query),
         'The histogram has no le="+Inf" bucket, so the total request count is unknown.',
         'Check that the selector and relabelling do not drop it.',
       ),
@@ -375,7 +422,14 @@ const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeri
   const { bound = null } = query;
   if (bound === null || bounds.every((histogramBounds) => histogramBounds.has(bound))) return [];
   const message = `The histogram has no bucket boundary at ${bound}, so slower requests cannot be counted.`;
-  return [finding('histogram-unknown-bound', whereOf(query), message, suggestNearestBucketBounds(bound, bounds))];
+  return [
+    createFinding(
+      'histogram-unknown-bound',
+      formatQueryLocation(query),
+      message,
+      suggestNearestBucketBounds(bound, bounds),
+    ),
+  ];
 };
 
 /**
@@ -387,7 +441,7 @@ const listBoundsPerHistogram = (
   series: readonly LabelledSeries[],
 ): readonly ReadonlySet<number>[] => {
   const boundsById = new Map<string, Set<number>>();
-  for (const { id, bound } of toBuckets(series, query.replicaLabels)) {
+  for (const { id, bound } of toHistogramBucketSeries(series, query.replicaLabels)) {
     boundsById.set(id, (boundsById.get(id) ?? new Set<number>()).add(bound));
   }
   return [...boundsById.values()];
@@ -427,7 +481,7 @@ const explainEmptyHistogram = async (
   query: LatencyQuery,
   selector: SelectorText,
   signal: AbortSignal,
-): Promise<Missing> => {
+): Promise<EmptySelectorExplanation> => {
   const { text, metric } = selector;
   const hasSeries = async (expression: string): Promise<boolean> => {
     const response = await runQuery(`count(${expression})`, null, signal);
@@ -446,11 +500,11 @@ const explainEmptyHistogram = async (
   } else if (metric !== null && (await hasSeries(toNameSelector(`${metric}${BUCKET_SUFFIX}`)))) {
     return { text: `${text} matches no series.`, advice: `Select the buckets: ${metric}${BUCKET_SUFFIX}.` };
   }
-  return explain(runQuery, query, selector, signal);
+  return explainEmptySelector(runQuery, query, selector, signal);
 };
 
-const tryCompileSelector = (text: string): Selector | null => {
-  const selector = readSelector(text);
+const tryCompileSelector = (text: string): CompiledSelector | null => {
+  const selector = compileSelector(text);
   return selector.ok ? selector.value : null;
 };
 
@@ -461,12 +515,12 @@ const checkEmptyFailuresSelector = async (
   runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },
   signal: AbortSignal,
-): Promise<Diagnosis> => {
+): Promise<SelectorDiagnosis> => {
   const [requests, failures] = [tryCompileSelector(query.requests), tryCompileSelector(query.failures)];
-  if (requests === null || failures === null) return NOTHING;
+  if (requests === null || failures === null) return EMPTY_DIAGNOSIS;
   return checkEmptySelector(
     createPrometheusSeriesIndex(runQuery, signal),
-    emptyFailures(query.metric, failures, requests),
+    describeEmptyFailuresSelector(query.metric, failures, requests),
   );
 };
 
@@ -486,16 +540,16 @@ const checkHiddenEmptySelectors = async (
   query: BoundQuery & { readonly kind: 'measured' },
   emptySelectors: readonly SelectorText[],
   signal: AbortSignal,
-): Promise<Diagnosis> => {
+): Promise<SelectorDiagnosis> => {
   const texts = emptySelectors.map(({ text }) => text);
-  const others = selectorsIn(query.query).flatMap(({ text }) =>
+  const others = listQuerySelectors(query.query).flatMap(({ text }) =>
     texts.includes(text) ? [] : (tryCompileSelector(text) ?? []),
   );
   const seriesIndex = createPrometheusSeriesIndex(runQuery, signal);
   const diagnoses = texts.map(async (text) => {
-    const selector = mayBeEmpty(query.query, text, () => false) ? null : tryCompileSelector(text);
-    if (selector === null || ALERT_METRIC_NAMES.includes(selector.metric)) return NOTHING;
-    const subject = `${codeOf(`${selector.metric}{…}`)} in the query`;
+    const selector = toleratesEmptySelector(query.query, text, () => false) ? null : tryCompileSelector(text);
+    if (selector === null || ALERT_METRIC_NAMES.includes(selector.metric)) return EMPTY_DIAGNOSIS;
+    const subject = `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query`;
     return checkEmptySelector(seriesIndex, {
       metric: query.metric,
       what: subject,
@@ -505,9 +559,13 @@ const checkHiddenEmptySelectors = async (
     });
   });
   const results = await Promise.all(diagnoses);
-  const canMatch = ({ text }: SelectorText): boolean => results[texts.indexOf(text)]?.findings.some(isError) !== true;
-  const isFallback = (part: string): boolean => !MULTIPLIED_BY_ZERO.test(part) && selectorsIn(part).some(canMatch);
-  return joined(results.filter((_, index) => !mayBeEmpty(query.query, texts[index] ?? '', isFallback)));
+  const canMatch = ({ text }: SelectorText): boolean =>
+    results[texts.indexOf(text)]?.findings.some(isErrorFinding) !== true;
+  const isFallback = (part: string): boolean =>
+    !MULTIPLIED_BY_ZERO.test(part) && listQuerySelectors(part).some(canMatch);
+  return mergeDiagnoses(
+    results.filter((_, index) => !toleratesEmptySelector(query.query, texts[index] ?? '', isFallback)),
+  );
 };
 
 /** Matches a term such as `0 * sum(…)`, which only fills in zero for missing series, as `vector(0)` does. */
@@ -522,20 +580,20 @@ const checkFailureOnlySelectors = (
   query: BoundQuery & { readonly kind: 'measured' },
   series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
 ): readonly Finding[] => {
-  const zeroFilledSelectors = withoutFailures(query.query)?.selectors ?? [];
+  const zeroFilledSelectors = zeroFillErrorSeries(query.query)?.selectors ?? [];
   const failureOnlySelectors = series.filter(
     ({ selector, found }) =>
       found.length > 0 &&
       !zeroFilledSelectors.includes(selector.text) &&
       found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
       tryCompileSelector(selector.text)?.matchers.some(selectsServerErrors) === true &&
-      !mayBeEmpty(query.query, selector.text, () => true),
+      !toleratesEmptySelector(query.query, selector.text, () => true),
   );
   return failureOnlySelectors.map(({ selector }) =>
-    finding(
+    createFinding(
       'query-failures-only',
-      whereOf(query),
-      `${codeOf(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
+      formatQueryLocation(query),
+      `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
       'Default it to zero: `(… or vector(0))`.',
     ),
   );

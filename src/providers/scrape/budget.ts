@@ -2,7 +2,7 @@ import type { Clock } from '../../ports/clock.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** A per-second byte budget for scraping a set of pods. */
-export interface Budget {
+export interface ScrapeByteBudget {
   /** Reserves bytes for a scrape. Returns false if the budget does not have enough left. */
   take(bytes: number): boolean;
   /** Replaces the reserved estimate with the actual size of the response. */
@@ -13,13 +13,13 @@ export interface Budget {
  * The bandwidth limit for all direct scrapes together. Each set of pods has its own share, so that a large set cannot
  * starve the others.
  */
-export const BYTES_PER_SECOND = 2 * 1024 * 1024;
+export const MAX_SCRAPE_BYTES_PER_SECOND = 2 * 1024 * 1024;
 
 /**
  * Creates a token bucket that holds one second's worth of bytes. A larger response is let through, and later scrapes
  * wait until the excess is paid off.
  */
-export const createBudget = (clock: Pick<Clock, 'now'>, bytesPerSecond: number): Budget => {
+export const createScrapeByteBudget = (clock: Pick<Clock, 'now'>, bytesPerSecond: number): ScrapeByteBudget => {
   let remainingBytes = bytesPerSecond;
   let refilledAt: Ms = clock.now();
   return {

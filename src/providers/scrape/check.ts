@@ -1,18 +1,23 @@
 import { closest } from 'fastest-levenshtein';
-import { type Finding, finding } from '../../findings/finding.ts';
-import type { Selector } from '../../promql/selectors.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import type { CompiledSelector } from '../../promql/selectors.ts';
 import {
   checkEmptySelector,
-  type Diagnosis,
-  emptyFailures,
+  describeEmptyFailuresSelector,
   type LabelTest,
+  type SelectorDiagnosis,
   type SeriesIndex,
 } from '../../rules/metrics/empty-selector.ts';
-import { gaugesIn } from '../../rules/metrics/gauges.ts';
-import { LONGEST_EXAMPLE, labelsText, MOST_EXAMPLES, whereOf } from '../../rules/metrics/shown.ts';
+import { checkGaugesUsedAsCounters } from '../../rules/metrics/gauges.ts';
+import {
+  formatQueryLocation,
+  formatSeriesLabels,
+  MAX_EXAMPLE_SERIES,
+  MAX_EXAMPLE_SERIES_LENGTH,
+} from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
-import { type CounterQuery, type Found, matchesIn, type Selectors } from './counters.ts';
-import { PODS_PER_ROUND, type Reading, type Round } from './rounds.ts';
+import { type CounterQuery, listMatchingScrapedSeries, type ScrapedSeries, type SelectorCompiler } from './counters.ts';
+import { MAX_PODS_PER_ROUND, type PodScrape, type ScrapeRound } from './rounds.ts';
 
 // Runs the pre-flight checks of selectors against the pods' metrics endpoints.
 
@@ -38,10 +43,10 @@ export interface MetricDiscovery {
 }
 
 /** Checks whether the scraped pods expose a query's metric, and reports any problems with its selectors. */
-export const discoverMetric = async (
+export const discoverMetricOnPods = async (
   query: CounterQuery,
-  round: Round | null,
-  selectors: Selectors,
+  round: ScrapeRound | null,
+  selectors: SelectorCompiler,
 ): Promise<MetricDiscovery> => {
   const { metric } = query;
   const selectorTexts = query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures];
@@ -52,10 +57,15 @@ export const discoverMetric = async (
   if (round?.kind !== 'read' || round.readings.length === 0) return { metric, has: false, findings: [] };
   const selector = selectors(getRequiredSelector(query).text);
   if (!selector.ok) return { metric, has: false, findings: [] };
-  const has = round.readings.some((reading) => matchesIn(selector.value, reading).length > 0);
+  const has = round.readings.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
   if (!has) return { metric, has, findings: [buildScrapeNoDataFinding(query, selector.value, round.readings)] };
   const { findings, notices } = await checkEmptyFailuresSelector(query, selector.value, round.readings, selectors);
-  return { metric, has, findings: [...gaugesIn(query, createGaugeDetector(round.readings)), ...findings], notices };
+  return {
+    metric,
+    has,
+    findings: [...checkGaugesUsedAsCounters(query, createGaugeDetector(round.readings)), ...findings],
+    notices,
+  };
 };
 
 /**
@@ -63,7 +73,7 @@ export const discoverMetric = async (
  * line.
  */
 const createGaugeDetector =
-  (readings: readonly Reading[]) =>
+  (readings: readonly PodScrape[]) =>
   (name: string): string | null =>
     !/_(total|count|bucket)$/.test(name) &&
     readings.some(({ series }) => series.some((sample) => sample.isGauge === true && sample.name === name))
@@ -72,36 +82,45 @@ const createGaugeDetector =
 
 const checkEmptyFailuresSelector = async (
   query: CounterQuery,
-  requests: Selector,
-  readings: readonly Reading[],
-  selectors: Selectors,
-): Promise<Diagnosis> => {
+  requests: CompiledSelector,
+  readings: readonly PodScrape[],
+  selectors: SelectorCompiler,
+): Promise<SelectorDiagnosis> => {
   const failures = query.kind === 'counted' ? selectors(query.failures) : null;
   const hasFailureSeries =
-    failures?.ok !== true || readings.some((reading) => matchesIn(failures.value, reading).length > 0);
+    failures?.ok !== true || readings.some((reading) => listMatchingScrapedSeries(failures.value, reading).length > 0);
   if (hasFailureSeries) return { findings: [], notices: [] };
-  return checkEmptySelector(seriesIndexOf(readings), emptyFailures(query.metric, failures.value, requests));
+  return checkEmptySelector(
+    createScrapedSeriesIndex(readings),
+    describeEmptyFailuresSelector(query.metric, failures.value, requests),
+  );
 };
 
 const buildInvalidQueryFinding = (query: CounterQuery, reason: string): Finding =>
-  finding('query-rejected', whereOf(query), `Invalid query: ${reason}.`);
+  createFinding('query-rejected', formatQueryLocation(query), `Invalid query: ${reason}.`);
 
 /** Reports why a selector matches nothing on the scraped pods: an unknown metric, label or value. */
-const buildScrapeNoDataFinding = (query: CounterQuery, selector: Selector, readings: readonly Reading[]): Finding => {
+const buildScrapeNoDataFinding = (
+  query: CounterQuery,
+  selector: CompiledSelector,
+  readings: readonly PodScrape[],
+): Finding => {
   const { key, text } = getRequiredSelector(query);
   const explanation = explainEmptyScrapeSelector(text, selector, readings);
-  return finding(
+  return createFinding(
     'query-no-data',
-    whereOf(query),
+    formatQueryLocation(query),
     `\`${key}\` has no data for stable. ${explanation.text}`,
     explanation.advice,
   );
 };
 
-const explainEmptyScrapeSelector = (text: string, selector: Selector, readings: readonly Reading[]) => {
+const explainEmptyScrapeSelector = (text: string, selector: CompiledSelector, readings: readonly PodScrape[]) => {
   const { metric } = selector;
   if (metric === null) return { text: `${text} matches no series.`, advice: 'Check the metric name.' };
-  const metricSeries = readings.flatMap((reading) => matchesIn({ ...selector, matchesLabels: () => true }, reading));
+  const metricSeries = readings.flatMap((reading) =>
+    listMatchingScrapedSeries({ ...selector, matchesLabels: () => true }, reading),
+  );
   if (metricSeries.length === 0) {
     const closestName = findClosestMetricName(metric, readings);
     return {
@@ -114,8 +133,8 @@ const explainEmptyScrapeSelector = (text: string, selector: Selector, readings: 
   const unknownLabelsText = unknownLabels.length === 0 ? '' : ` Unknown labels: ${unknownLabels.join(', ')}.`;
   return {
     text: `${text} matches no series.${unknownLabelsText} Example series: ${metricSeries
-      .slice(0, MOST_EXAMPLES)
-      .map(({ labels }) => labelsText([...labels]))
+      .slice(0, MAX_EXAMPLE_SERIES)
+      .map(({ labels }) => formatSeriesLabels([...labels]))
       .join(', ')}.`,
     advice: unknownLabels.some((label) => PROMETHEUS_TARGET_LABELS.includes(label))
       ? `${PROMETHEUS_TARGET_LABELS.join(' and ')} are labels that Prometheus adds. Directly scraped series have namespace, pod and container.`
@@ -127,11 +146,11 @@ const explainEmptyScrapeSelector = (text: string, selector: Selector, readings: 
  * Returns the scraped metric name with the smallest edit distance to the requested one, or null if the pods expose no
  * metrics.
  */
-const findClosestMetricName = (metric: string, readings: readonly Reading[]): string | null => {
+const findClosestMetricName = (metric: string, readings: readonly PodScrape[]): string | null => {
   const names = [...new Set(readings.flatMap(({ series }) => series.map(({ name }) => name)))];
   return names.length === 0
     ? null
-    : closest(metric, names.slice(0, MAX_COMPARED_METRIC_NAMES)).slice(0, LONGEST_EXAMPLE);
+    : closest(metric, names.slice(0, MAX_COMPARED_METRIC_NAMES)).slice(0, MAX_EXAMPLE_SERIES_LENGTH);
 };
 
 const MAX_LABEL_VALUES = 100;
@@ -142,15 +161,15 @@ const matchesAllLabelTests = (labels: ReadonlyMap<string, string>, matchers: rea
 /**
  * Looks up a metric's series, labels and values in the scraped pods. Unlike Prometheus, pods have no history to search.
  */
-export const seriesIndexOf = (readings: readonly Reading[]): SeriesIndex => {
-  const listMetricSeries = (metric: string): readonly Found[] => {
+export const createScrapedSeriesIndex = (readings: readonly PodScrape[]): SeriesIndex => {
+  const listMetricSeries = (metric: string): readonly ScrapedSeries[] => {
     const metricSelector = {
       metric,
       matchers: [],
       matchesName: (name: string) => name === metric,
       matchesLabels: () => true,
     };
-    return readings.flatMap((reading) => matchesIn(metricSelector, reading));
+    return readings.flatMap((reading) => listMatchingScrapedSeries(metricSelector, reading));
   };
   return {
     has: async (metric, matchers) =>
@@ -175,20 +194,22 @@ export const seriesIndexOf = (readings: readonly Reading[]): SeriesIndex => {
 // The functions below build the pre-flight findings for pods that cannot be scraped.
 
 /** The time between two scrapes of a pod, if all pods fit into one round. */
-export const ROUND_EVERY_MS: Ms = 1_000;
+export const SCRAPE_ROUND_INTERVAL_MS: Ms = 1_000;
 
-type CompletedRound = Round & { readonly kind: 'read' };
+type CompletedRound = ScrapeRound & { readonly kind: 'read' };
 
 /** Returns the time needed to scrape every pod once, or null if no pod was scraped. */
-export const intervalOf = (rounds: readonly Round[]): Ms | null => {
+export const computePodScrapeInterval = (rounds: readonly ScrapeRound[]): Ms | null => {
   const intervals = rounds.flatMap((round) =>
-    round.kind === 'read' && round.readings.length > 0 ? [ROUND_EVERY_MS * Math.ceil(round.pods / PODS_PER_ROUND)] : [],
+    round.kind === 'read' && round.readings.length > 0
+      ? [SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.pods / MAX_PODS_PER_ROUND)]
+      : [],
   );
   return intervals.length === 0 ? null : Math.max(...intervals);
 };
 
 /** Only the first pod's error is shown, because the pods of one version usually fail in the same way. */
-export const silenceText = (silent: CompletedRound['silent']): string => {
+export const describeUnresponsivePods = (silent: CompletedRound['silent']): string => {
   const [first] = silent;
   const podsText = silent.length === 1 ? 'the only pod scraped' : `any of the ${silent.length} pods scraped`;
   return `no metrics from ${podsText}: ${first?.pod}: ${first?.problem.message}`;
@@ -201,10 +222,10 @@ interface ScrapeSourceInfo {
 }
 
 /** Reports problems with listing or scraping the pods, independent of any query. */
-export const findingsOf = (source: ScrapeSourceInfo, round: Round): readonly Finding[] => {
+export const checkScrapeRound = (source: ScrapeSourceInfo, round: ScrapeRound): readonly Finding[] => {
   if (round.kind === 'unlisted') return [buildPodListFailedFinding(source, round)];
   if (round.pods === 0) {
-    return [finding('scrape-unreachable', source.name, round.unknown[0] ?? `Found none of ${source.whose}.`)];
+    return [createFinding('scrape-unreachable', source.name, round.unknown[0] ?? `Found none of ${source.whose}.`)];
   }
   if (round.readings.length === 0) return [buildNoPodRespondedFinding(source, round)];
   return [
@@ -216,30 +237,31 @@ export const findingsOf = (source: ScrapeSourceInfo, round: Round): readonly Fin
 
 const buildPodListFailedFinding = (
   source: ScrapeSourceInfo,
-  { problem }: Round & { readonly kind: 'unlisted' },
+  { problem }: ScrapeRound & { readonly kind: 'unlisted' },
 ): Finding => {
   const message = `Could not find ${source.whose}: ${problem.message}.`;
   return problem.kind === 'forbidden' || problem.kind === 'unauthorised'
-    ? finding(
+    ? createFinding(
         'scrape-forbidden',
         source.name,
         message,
         'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.',
       )
-    : finding('scrape-unreachable', source.name, message);
+    : createFinding('scrape-unreachable', source.name, message);
 };
 
 const buildNoPodRespondedFinding = (source: ScrapeSourceInfo, { silent, postponed }: CompletedRound): Finding => {
   const forbiddenPod = silent.find(({ problem }) => problem.kind === 'forbidden');
   if (forbiddenPod !== undefined)
-    return finding(
+    return createFinding(
       'scrape-forbidden',
       source.name,
       `Pod ${forbiddenPod.pod} is unreachable at its IP, and the API server denied proxy access: ${forbiddenPod.problem.message}.`,
       'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
     );
-  const message = silent.length === 0 ? `${postponed} pods have not been scraped yet.` : `Got ${silenceText(silent)}.`;
-  return finding('scrape-unreachable', source.name, message, 'Check the metrics port and path.');
+  const message =
+    silent.length === 0 ? `${postponed} pods have not been scraped yet.` : `Got ${describeUnresponsivePods(silent)}.`;
+  return createFinding('scrape-unreachable', source.name, message, 'Check the metrics port and path.');
 };
 
 const checkPodsHaveMetricsEndpoint = (
@@ -249,7 +271,7 @@ const checkPodsHaveMetricsEndpoint = (
   unknown[0] === undefined
     ? []
     : [
-        finding(
+        createFinding(
           'scrape-partial',
           source.name,
           `${unknown.length} of ${unknown.length + pods} pods cannot be scraped. ${unknown[0]}`,
@@ -260,7 +282,7 @@ const checkAllPodsResponded = (source: ScrapeSourceInfo, { silent, readings }: C
   const [first] = silent;
   if (first === undefined) return [];
   const message = `${silent.length} of ${silent.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
-  return [finding('scrape-partial', source.name, message, 'Their requests are not included in the analysis.')];
+  return [createFinding('scrape-partial', source.name, message, 'Their requests are not included in the analysis.')];
 };
 
 /** Large responses are reported only once, in pre-flight, although they may still grow during the rollout. */
@@ -269,11 +291,11 @@ const checkResponsesFitByteBudget = (
   { readings, pods }: CompletedRound,
 ): readonly Finding[] => {
   const meanBytes = readings.reduce((total, reading) => total + reading.bytes, 0) / readings.length;
-  const podsPerRound = Math.min(pods, PODS_PER_ROUND);
+  const podsPerRound = Math.min(pods, MAX_PODS_PER_ROUND);
   if (meanBytes * podsPerRound <= source.bytesPerSecond) return [];
   const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));
   return [
-    finding(
+    createFinding(
       'scrape-large-response',
       source.name,
       `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${pods} pods are scraped each second, in rotation.`,

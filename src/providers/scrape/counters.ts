@@ -1,10 +1,10 @@
-import { readSelector, type Selector, sumOfHistogram } from '../../promql/selectors.ts';
+import { type CompiledSelector, compileSelector, toHistogramSumSelector } from '../../promql/selectors.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import type { Exposed } from '../exposition.ts';
-import { invalidSample, noData } from '../samples.ts';
-import type { Endpoint } from './read-pod.ts';
-import type { Reading } from './rounds.ts';
+import type { ExpositionSample } from '../exposition.ts';
+import { createInvalidMetricSample, createNoDataSample } from '../samples.ts';
+import type { PodMetricsEndpoint } from './read-pod.ts';
+import type { PodScrape } from './rounds.ts';
 
 /** A query that a direct scrape can serve: request and failure counters, or a latency histogram. */
 export type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
@@ -13,15 +13,15 @@ export type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' }
  * Turns pod scrapes into samples. It remembers which series each pod had, so that a new counter is known to have
  * started at zero.
  */
-export interface Counters {
+export interface ScrapedCounterTracker {
   /** Builds the query's sample from these scrapes of one version's pods. */
-  sample(query: CounterQuery, readings: readonly Reading[]): Sample;
+  sample(query: CounterQuery, readings: readonly PodScrape[]): Sample;
 }
 
 /**
  * A scraped series, with the labels that Prometheus would store. The metric name is kept separately from the labels.
  */
-export interface Found {
+export interface ScrapedSeries {
   readonly name: string;
   readonly labels: ReadonlyMap<string, string>;
   readonly value: number;
@@ -32,12 +32,12 @@ const MAX_CACHED_SELECTORS = 200;
 const MAX_REMEMBERED_PODS = 2_000;
 
 /** Compiles a PromQL selector, and caches the result by its text. */
-export type Selectors = (text: string) => Result<Selector, string>;
+export type SelectorCompiler = (text: string) => Result<CompiledSelector, string>;
 
-export const createSelectors = (): Selectors => {
-  const cache = new Map<string, Result<Selector, string>>();
+export const createCachingSelectorCompiler = (): SelectorCompiler => {
+  const cache = new Map<string, Result<CompiledSelector, string>>();
   return (text) => {
-    const selector = cache.get(text) ?? readSelector(text);
+    const selector = cache.get(text) ?? compileSelector(text);
     // The selector cache is cleared when full, because selectors contain pod names, which keep changing.
     if (cache.size >= MAX_CACHED_SELECTORS) cache.clear();
     cache.set(text, selector);
@@ -45,12 +45,12 @@ export const createSelectors = (): Selectors => {
   };
 };
 
-export const createCounters = (compile: Selectors): Counters => {
+export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedCounterTracker => {
   const memory: SeriesMemory = new Map();
   const collectSeries = <Kind extends Series>(
     converter: SeriesConverter<Kind>,
     text: string,
-    readings: readonly Reading[],
+    readings: readonly PodScrape[],
   ): Result<readonly Kind[], string> => {
     const selector = compile(text);
     if (!selector.ok) return problem(`invalid query: ${selector.problem}`);
@@ -69,13 +69,13 @@ export const createCounters = (compile: Selectors): Counters => {
           query.histogram,
           readings,
         );
-        if (!buckets.ok) return invalidSample(query, buckets.problem);
-        const sumSelector = sumOfHistogram(query.histogram);
+        if (!buckets.ok) return createInvalidMetricSample(query, buckets.problem);
+        const sumSelector = toHistogramSumSelector(query.histogram);
         const sums =
           sumSelector === null
             ? null
             : collectSeries({ key: buildKey('sum'), toSeries: toCounterSeries }, sumSelector, readings);
-        if (buckets.value.length === 0) return noData(query, 'empty');
+        if (buckets.value.length === 0) return createNoDataSample(query, 'empty');
         const sumsField = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
         return { metric, arm, kind: 'buckets', buckets: buckets.value, ...sumsField };
       }
@@ -84,24 +84,24 @@ export const createCounters = (compile: Selectors): Counters => {
         query.requests,
         readings,
       );
-      if (!requests.ok) return invalidSample(query, requests.problem);
+      if (!requests.ok) return createInvalidMetricSample(query, requests.problem);
       const failures = collectSeries(
         { key: buildKey('failures'), toSeries: toCounterSeries },
         query.failures,
         readings,
       );
-      if (!failures.ok) return invalidSample(query, failures.problem);
-      if (requests.value.length === 0) return noData(query, 'empty');
+      if (!failures.ok) return createInvalidMetricSample(query, failures.problem);
+      if (requests.value.length === 0) return createNoDataSample(query, 'empty');
       return { metric, arm, kind: 'counters', requests: requests.value, failures: failures.value };
     },
   };
 };
 
 /** Lists the series in one pod scrape that match a selector, after adding the target labels. */
-export const matchesIn = (
-  selector: Omit<Selector, 'text' | 'labels'>,
-  { endpoint, series }: Pick<Reading, 'endpoint' | 'series'>,
-): readonly Found[] =>
+export const listMatchingScrapedSeries = (
+  selector: Omit<CompiledSelector, 'text' | 'labels'>,
+  { endpoint, series }: Pick<PodScrape, 'endpoint' | 'series'>,
+): readonly ScrapedSeries[] =>
   series.flatMap((sample) => {
     if (!selector.matchesName(sample.name)) return [];
     const labels = withTargetLabels(sample.labels, endpoint);
@@ -113,8 +113,8 @@ export const matchesIn = (
  * gets the prefix `exported_`.
  */
 const withTargetLabels = (
-  exposedLabels: Exposed['labels'],
-  { namespace, pod, container }: Endpoint,
+  exposedLabels: ExpositionSample['labels'],
+  { namespace, pod, container }: PodMetricsEndpoint,
 ): ReadonlyMap<string, string> => {
   const targetLabels = Object.entries({ namespace, pod, container }).filter(([, value]) => value !== '');
   const labels = new Map([...exposedLabels].filter(([, value]) => value !== ''));
@@ -137,7 +137,7 @@ type SeriesMemory = Map<string, { readonly at: Ms; readonly ids: Set<string> }>;
  */
 interface SeriesConverter<Kind> {
   readonly key: string;
-  readonly toSeries: (labels: Found['labels'], name: string | null, rest: Omit<Series, 'id'>) => Kind | null;
+  readonly toSeries: (labels: ScrapedSeries['labels'], name: string | null, rest: Omit<Series, 'id'>) => Kind | null;
 }
 
 /**
@@ -147,14 +147,14 @@ interface SeriesConverter<Kind> {
 const extractLatestPoints = <Kind extends Series>(
   memory: SeriesMemory,
   { key, toSeries }: SeriesConverter<Kind>,
-  selector: Selector,
-  { endpoint, at, series }: Reading,
+  selector: CompiledSelector,
+  { endpoint, at, series }: PodScrape,
 ): readonly Kind[] => {
   const podKey = `${key}|${endpoint.id}`;
   const previousScrape = memory.get(podKey);
   const ids = previousScrape?.ids ?? new Set<string>();
   const seriesByKey = new Map<string, Kind>();
-  for (const { name, labels, value } of matchesIn(selector, { endpoint, series })) {
+  for (const { name, labels, value } of listMatchingScrapedSeries(selector, { endpoint, series })) {
     // A counter's value is finite and at least 0, so any other value is skipped.
     if (!Number.isFinite(value) || value < 0) continue;
     const converted = toSeries(labels, selector.metric === null ? name : null, {
@@ -195,7 +195,7 @@ const toBucketSeries: SeriesConverter<BucketSeries>['toSeries'] = (labels, name,
  * The series ID includes the metric name only if the selector does not fix it. Replica labels are kept, because in a
  * direct scrape they come from the pod and distinguish its counters.
  */
-const buildSeriesId = (labels: Found['labels'], name: string | null): string => {
+const buildSeriesId = (labels: ScrapedSeries['labels'], name: string | null): string => {
   const entries = [...labels, ...(name === null ? [] : [['__name__', name] as const])];
   return JSON.stringify(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 };

@@ -1,20 +1,39 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { type KubeObject, listRef, objectRef, POD, refKey, SERVICE } from '../../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import {
+  createListRef,
+  createObjectRef,
+  type KubeObject,
+  POD,
+  SERVICE,
+  toCacheKey,
+} from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
-import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import type { RouterScrapeSpec } from '../../rollout/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
-import { whereOf } from '../../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
-import { errorSample, invalidSample, noData } from '../samples.ts';
-import { BYTES_PER_SECOND, createBudget } from './budget.ts';
-import { discoverMetric, findingsOf, intervalOf, type MetricDiscovery, ROUND_EVERY_MS, silenceText } from './check.ts';
-import { type CounterQuery, type Counters, createCounters, createSelectors } from './counters.ts';
-import type { Where } from './read-pod.ts';
+import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
+import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';
+import {
+  checkScrapeRound,
+  computePodScrapeInterval,
+  describeUnresponsivePods,
+  discoverMetricOnPods,
+  type MetricDiscovery,
+  SCRAPE_ROUND_INTERVAL_MS,
+} from './check.ts';
+import {
+  type CounterQuery,
+  createCachingSelectorCompiler,
+  createScrapedCounterTracker,
+  type ScrapedCounterTracker,
+} from './counters.ts';
+import type { ScrapeEndpointSpec } from './read-pod.ts';
 import { createPodReader } from './read-pod.ts';
-import { createRounds, type Round, type Rounds } from './rounds.ts';
+import { createScrapeScheduler, type ScrapeRound, type ScrapeScheduler } from './rounds.ts';
 
 export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'roundMs'> & {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy'>;
@@ -23,13 +42,13 @@ export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'roundMs'>
 };
 
 /** Creates a provider that scrapes the stable and canary pods at the configured port and path. */
-export const createScrape = (options: ScrapeOptions & { readonly spec: Where }): PodSource => {
-  const { cluster, bytesPerSecond = BYTES_PER_SECOND } = options;
+export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: ScrapeEndpointSpec }): PodSource => {
+  const { cluster, bytesPerSecond = MAX_SCRAPE_BYTES_PER_SECOND } = options;
   return createPodScraper({
     ...options,
     name: 'scrape',
     whose: 'the stable pods',
-    podsOf: ({ pods }) => ({ key: refKey(pods), list: (signal) => cluster.list(pods, signal) }),
+    podsOf: ({ pods }) => ({ key: toCacheKey(pods), list: (signal) => cluster.list(pods, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
   });
 };
@@ -38,8 +57,8 @@ export const createScrape = (options: ScrapeOptions & { readonly spec: Where }):
  * Creates a provider that scrapes the pods behind a router's Service. Each router pod has the counters of both
  * versions, distinguished by the router's labels. The router's `namespace` and `pod` labels get the prefix `exported_`.
  */
-export const createRouterScrape = (options: ScrapeOptions & { readonly spec: RouterScrapeSpec }): PodSource => {
-  const { cluster, bytesPerSecond = BYTES_PER_SECOND, spec } = options;
+export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec: RouterScrapeSpec }): PodSource => {
+  const { cluster, bytesPerSecond = MAX_SCRAPE_BYTES_PER_SECOND, spec } = options;
   const pods = { key: 'router', list: createServicePodLister(cluster, spec) };
   return createPodScraper({
     ...options,
@@ -62,13 +81,13 @@ const createServicePodLister = (
   let selector: string | null = null;
   return async (signal): Promise<CallResult<readonly KubeObject[]>> => {
     if (selector === null) {
-      const serviceResult = await cluster.read(objectRef(SERVICE, namespace, service), signal);
+      const serviceResult = await cluster.read(createObjectRef(SERVICE, namespace, service), signal);
       if (serviceResult.kind !== 'ok') return serviceResult;
       selector = formatServiceSelector(serviceResult.value);
     }
     if (selector === null || selector === '')
       return { kind: 'invalid', message: `Service ${namespace}/${service} has no selector`, causes: [] };
-    return cluster.list(listRef(POD, namespace, selector), signal);
+    return cluster.list(createListRef(POD, namespace, selector), signal);
   };
 };
 
@@ -85,7 +104,7 @@ interface PodSourceOptions {
   readonly name: 'scrape' | 'scrape-router';
   /** Describes the scraped pods in messages, such as `the stable pods`. */
   readonly whose: string;
-  readonly spec: Where;
+  readonly spec: ScrapeEndpointSpec;
   /**
    * Returns the set of pods to scrape for a query. Queries with the same key share one pod list and one scrape round.
    */
@@ -110,7 +129,7 @@ export interface PodSource extends MetricsProvider {
   discover(queries: readonly BoundQuery[], signal: AbortSignal): Promise<ScrapeDiscovery>;
 }
 
-interface ScrapeDiscovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
+interface ScrapeDiscovery extends Pick<ProviderCheckResult, 'scrapeIntervalMs'> {
   /** Findings about the pods themselves, independent of any query. */
   readonly about: readonly Finding[];
   /** The discovery result for each queried metric. */
@@ -124,30 +143,32 @@ interface ScrapeDiscovery extends Pick<SourceCheck, 'scrapeIntervalMs'> {
 const createPodScraper = (options: PodSourceOptions): PodSource => {
   const { clock, bytesPerSecond } = options;
   const reader = createPodReader(options);
-  const selectors = createSelectors();
-  const counters = createCounters(selectors);
-  const roundsByPodSet = new Map<string, Rounds>();
-  const fetchRound = (query: BoundQuery, signal: AbortSignal): Promise<Round> => {
+  const selectors = createCachingSelectorCompiler();
+  const counters = createScrapedCounterTracker(selectors);
+  const roundsByPodSet = new Map<string, ScrapeScheduler>();
+  const fetchRound = (query: BoundQuery, signal: AbortSignal): Promise<ScrapeRound> => {
     const { key, list } = options.podsOf(query);
     const rounds =
       roundsByPodSet.get(key) ??
-      createRounds({ ...options, list, reader, budget: createBudget(clock, bytesPerSecond) });
+      createScrapeScheduler({ ...options, list, reader, budget: createScrapeByteBudget(clock, bytesPerSecond) });
     roundsByPodSet.set(key, rounds);
     return rounds.next(signal);
   };
   const discover: PodSource['discover'] = async (queries, signal) => {
-    const rounds = await Promise.all(queries.map((query) => (isOfCounters(query) ? fetchRound(query, signal) : null)));
+    const rounds = await Promise.all(
+      queries.map((query) => (isCounterQuery(query) ? fetchRound(query, signal) : null)),
+    );
     const distinctRounds = [...new Set(rounds)].filter((round) => round !== null);
     return {
-      about: distinctRounds.flatMap((round) => findingsOf(options, round)),
+      about: distinctRounds.flatMap((round) => checkScrapeRound(options, round)),
       metrics: await Promise.all(
         queries.map((query, index) =>
-          isOfCounters(query)
-            ? discoverMetric(query, rounds[index] ?? null, selectors)
-            : { metric: query.metric, has: false, findings: [needsPrometheus(query)] },
+          isCounterQuery(query)
+            ? discoverMetricOnPods(query, rounds[index] ?? null, selectors)
+            : { metric: query.metric, has: false, findings: [buildNeedsPrometheusFinding(query)] },
         ),
       ),
-      scrapeIntervalMs: intervalOf(distinctRounds),
+      scrapeIntervalMs: computePodScrapeInterval(distinctRounds),
     };
   };
   return {
@@ -156,42 +177,42 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
       const { about, metrics, scrapeIntervalMs } = await discover(queries, signal);
       const findings = [...about, ...metrics.flatMap((discovery) => discovery.findings)];
       const notices = metrics.flatMap((discovery) => discovery.notices ?? []);
-      return { findings, notices, scrapeIntervalMs, paceMs: ROUND_EVERY_MS };
+      return { findings, notices, scrapeIntervalMs, paceMs: SCRAPE_ROUND_INTERVAL_MS };
     },
     sample: (queries, _from, _to, signal) =>
       Promise.all(
         queries.map(async (query) =>
-          isOfCounters(query)
+          isCounterQuery(query)
             ? buildSampleFromRound(counters, query, await fetchRound(query, signal))
-            : invalidSample(query, `the ${NEEDS_PROMETHEUS_MESSAGE}`),
+            : createInvalidMetricSample(query, `the ${NEEDS_PROMETHEUS_MESSAGE}`),
         ),
       ),
-    history: async (queries) => queries.filter(isOfCounters).map((query) => noData(query, 'empty')),
+    history: async (queries) => queries.filter(isCounterQuery).map((query) => createNoDataSample(query, 'empty')),
   };
 };
 
-export const isOfCounters = (query: BoundQuery): query is CounterQuery => query.kind !== 'measured';
+export const isCounterQuery = (query: BoundQuery): query is CounterQuery => query.kind !== 'measured';
 
-const buildSampleFromRound = (counters: Counters, query: CounterQuery, round: Round): Sample => {
+const buildSampleFromRound = (counters: ScrapedCounterTracker, query: CounterQuery, round: ScrapeRound): Sample => {
   const toErrorSample = (message: string, retryAfterMs: Ms | null = null): Sample =>
-    errorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
+    createErrorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
   if (round.readings.length > 0) return counters.sample(query, round.readings);
   const { silent, unknown, postponed } = round;
   const retryDelays = silent.flatMap(({ problem }) => problem.retryAfterMs ?? []);
   if (silent.length > 0)
-    return toErrorSample(silenceText(silent), retryDelays.length === 0 ? null : Math.max(...retryDelays));
-  if (postponed > 0) return noData(query, 'stale');
-  return unknown[0] === undefined ? noData(query, 'empty') : toErrorSample(unknown[0]);
+    return toErrorSample(describeUnresponsivePods(silent), retryDelays.length === 0 ? null : Math.max(...retryDelays));
+  if (postponed > 0) return createNoDataSample(query, 'stale');
+  return unknown[0] === undefined ? createNoDataSample(query, 'empty') : toErrorSample(unknown[0]);
 };
 
 const NEEDS_PROMETHEUS_MESSAGE =
   'query is a PromQL expression, which needs `prometheus`. Direct scraping supports only counters';
 
-export const needsPrometheus = ({ metric }: BoundQuery): Finding =>
-  finding(
+export const buildNeedsPrometheusFinding = ({ metric }: BoundQuery): Finding =>
+  createFinding(
     'query-needs-prometheus',
-    whereOf({ metric }),
+    formatQueryLocation({ metric }),
     `The ${NEEDS_PROMETHEUS_MESSAGE}.`,
     'Add `prometheus`, or use `requests` and `failures`.',
   );

@@ -1,15 +1,15 @@
 import { BlockList, isIP } from 'node:net';
-import { asKind } from '../../kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { type PodPort, podPorts } from '../../kube/objects/pod-ports.ts';
+import { listPodPorts, type PodPort } from '../../kube/objects/pod-ports.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { ScrapeSpec } from '../../rollout/model/providers-spec.ts';
-import { isPodPath } from '../../util/pod-path.ts';
+import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { type Exposed, parseExposition } from '../exposition.ts';
+import { type ExpositionSample, parsePrometheusExposition } from '../exposition.ts';
 
-export const LARGEST_BODY_BYTES = 2 * 1024 * 1024;
+export const MAX_SCRAPE_BODY_BYTES = 2 * 1024 * 1024;
 /**
  * The timeouts for a direct scrape and for its proxied fallback. Together they last a little longer than the one-second
  * poll interval.
@@ -23,24 +23,24 @@ const FIRST_TIMEOUT_MS = { direct: 300, proxied: 5_000 } as const;
 const MAX_MESSAGE_LENGTH = 300;
 const ACCEPT_HEADER = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
-export type PodAnswer =
-  | { readonly kind: 'answer'; readonly bytes: number; readonly series: readonly Exposed[] }
-  | { readonly kind: 'problem'; readonly bytes: number; readonly problem: PodProblem };
+export type PodScrapeResult =
+  | { readonly kind: 'answer'; readonly bytes: number; readonly series: readonly ExpositionSample[] }
+  | { readonly kind: 'problem'; readonly bytes: number; readonly problem: PodScrapeError };
 
-export interface PodProblem {
+export interface PodScrapeError {
   readonly kind: 'forbidden' | 'unreachable' | 'unreadable';
   /** Describes the failure as a clause. It includes neither the pod's name nor its response body. */
   readonly message: string;
   readonly retryAfterMs: Ms | null;
 }
 
-export type Way = 'direct' | 'proxied';
+export type PodAccessMode = 'direct' | 'proxied';
 
 export interface PodReader {
   /** Scrapes one pod. The promise never rejects. */
-  read(endpoint: Endpoint, signal: AbortSignal): Promise<PodAnswer>;
+  read(endpoint: PodMetricsEndpoint, signal: AbortSignal): Promise<PodScrapeResult>;
   /** Returns how pods are reached, by IP or through the API server's proxy. Returns null until a pod has responded. */
-  way(): Way | null;
+  way(): PodAccessMode | null;
 }
 
 export interface PodReaderOptions {
@@ -60,8 +60,8 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
       way: () => 'proxied',
       read: (endpoint, signal) => scrapeThroughApiProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     };
-  let accessMode: Way | null = null;
-  const scrapeBothWays = async (endpoint: Endpoint, signal: AbortSignal): Promise<PodAnswer> => {
+  let accessMode: PodAccessMode | null = null;
+  const scrapeBothWays = async (endpoint: PodMetricsEndpoint, signal: AbortSignal): Promise<PodScrapeResult> => {
     const [directResult, proxiedResult] = await Promise.all([
       scrapeByPodIp(http, endpoint, FIRST_TIMEOUT_MS.direct, signal),
       scrapeThroughApiProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
@@ -80,13 +80,13 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
       const directResult =
         accessMode === 'direct' ? await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal) : null;
       // A response that is too large when scraped directly would also be too large through the proxy.
-      if (directResult?.kind === 'answer' || directResult?.bytes === LARGEST_BODY_BYTES) return directResult;
+      if (directResult?.kind === 'answer' || directResult?.bytes === MAX_SCRAPE_BODY_BYTES) return directResult;
       return scrapeThroughApiProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
   };
 };
 
-type SuccessfulScrape = PodAnswer & { readonly kind: 'answer' };
+type SuccessfulScrape = PodScrapeResult & { readonly kind: 'answer' };
 
 /**
  * True if both scrapes have the same `process_start_time_seconds` (or both lack it), and share more than half of their
@@ -106,10 +106,10 @@ const areScrapesFromSamePod = (first: SuccessfulScrape, second: SuccessfulScrape
 
 const scrapeByPodIp = async (
   http: Pick<Http, 'get'>,
-  { ip, scheme, port, path }: Endpoint,
+  { ip, scheme, port, path }: PodMetricsEndpoint,
   timeoutMs: Ms,
   signal: AbortSignal,
-): Promise<PodAnswer> => {
+): Promise<PodScrapeResult> => {
   if (ip === null) return createScrapeError('unreachable', 'it has no IP address yet');
   const host = ip.includes(':') ? `[${ip}]` : ip;
   const response = await http.get(`${scheme}://${host}:${port}${path}`, {
@@ -117,7 +117,7 @@ const scrapeByPodIp = async (
     ca: null,
     timeoutMs,
     signal,
-    largestBytes: LARGEST_BODY_BYTES,
+    largestBytes: MAX_SCRAPE_BODY_BYTES,
     retries: 0,
   });
   if (response.kind === 'unreachable')
@@ -129,10 +129,10 @@ const scrapeByPodIp = async (
 
 const scrapeThroughApiProxy = async (
   cluster: PodReaderOptions['cluster'],
-  { namespace, pod: name, scheme, port, path }: Endpoint,
+  { namespace, pod: name, scheme, port, path }: PodMetricsEndpoint,
   timeoutMs: Ms,
   signal: AbortSignal,
-): Promise<PodAnswer> => {
+): Promise<PodScrapeResult> => {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
   const response = await cluster.podProxy({ namespace, name, port, scheme }, path, deadline);
   if (response.kind === 'unreachable' && response.isTooLarge) return createResponseTooLargeError(response.message);
@@ -141,37 +141,41 @@ const scrapeThroughApiProxy = async (
     : toProxyScrapeError(response);
 };
 
-const toProxyScrapeError = (failure: CallProblem): PodAnswer =>
+const toProxyScrapeError = (failure: CallProblem): PodScrapeResult =>
   failure.kind === 'forbidden' || failure.kind === 'unauthorised'
     ? createScrapeError('forbidden', failure.message)
     : createScrapeError('unreachable', failure.message, failure.kind === 'throttled' ? failure.retryAfterMs : null);
 
-const parseScrapeResponse = (status: number, body: string): PodAnswer => {
+const parseScrapeResponse = (status: number, body: string): PodScrapeResult => {
   const bytes = Buffer.byteLength(body);
   if (status !== 200) {
     const suffix = status >= 300 && status < 400 ? ': redirects are not followed' : '';
     return { ...createScrapeError('unreachable', `HTTP ${status}${suffix}`), bytes };
   }
-  const parsed = parseExposition(body);
+  const parsed = parsePrometheusExposition(body);
   return parsed.ok
     ? { kind: 'answer', bytes, series: parsed.value }
     : { ...createScrapeError('unreadable', `the response is not valid metrics: ${parsed.problem}`), bytes };
 };
 
-const createScrapeError = (kind: PodProblem['kind'], message: string, retryAfterMs: Ms | null = null): PodAnswer => ({
+const createScrapeError = (
+  kind: PodScrapeError['kind'],
+  message: string,
+  retryAfterMs: Ms | null = null,
+): PodScrapeResult => ({
   kind: 'problem',
   bytes: 0,
   problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, MAX_MESSAGE_LENGTH), retryAfterMs },
 });
 
 /** The bytes of a discarded response still count against the scrape budget. */
-const createResponseTooLargeError = (message: string): PodAnswer => ({
+const createResponseTooLargeError = (message: string): PodScrapeResult => ({
   ...createScrapeError('unreachable', message),
-  bytes: LARGEST_BODY_BYTES,
+  bytes: MAX_SCRAPE_BODY_BYTES,
 });
 
 /** The address of a pod's metrics endpoint. */
-export interface Endpoint {
+export interface PodMetricsEndpoint {
   /** The pod's UID. The name is not enough, because a later pod may reuse it. */
   readonly id: string;
   readonly namespace: string;
@@ -190,19 +194,22 @@ export interface Endpoint {
  * The location of the metrics endpoint, from the `scrape` input or from a PodMonitor or ServiceMonitor. Only a monitor
  * sets `scheme`.
  */
-export type Where = ScrapeSpec & { readonly scheme?: string };
+export type ScrapeEndpointSpec = ScrapeSpec & { readonly scheme?: string };
 
 /** True if the pod's phase is Succeeded or Failed, so that it cannot be scraped. */
-export const hasEnded = (pod: KubeObject): boolean =>
-  ['Succeeded', 'Failed'].includes(asKind('Pod', pod).status?.phase ?? '');
+export const hasPodTerminated = (pod: KubeObject): boolean =>
+  ['Succeeded', 'Failed'].includes(asBuiltInKind('Pod', pod).status?.phase ?? '');
 
 /**
  * Resolves a pod's metrics endpoint from its annotations or from the configured port. The error is a sentence that
  * names the pod.
  */
-export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, string> => {
+export const resolvePodMetricsEndpoint = (
+  pod: KubeObject,
+  spec: ScrapeEndpointSpec,
+): Result<PodMetricsEndpoint, string> => {
   const { metadata } = pod;
-  const ports = podPorts(pod);
+  const ports = listPodPorts(pod);
   const requested = spec.kind === 'port' ? ok({ scheme: 'http', ...spec }) : readScrapeAnnotations(pod, ports);
   if (!requested.ok) return requested;
   const { port: portSpec, path, scheme } = requested.value;
@@ -217,7 +224,7 @@ export const endpointOf = (pod: KubeObject, spec: Where): Result<Endpoint, strin
     return problem(
       `Pod ${metadata.name}: the scheme "${truncateForMessage(scheme)}" is not supported. Use http or https.`,
     );
-  if (!isPodPath(path))
+  if (!isSafePodProxyPath(path))
     return problem(`Pod ${metadata.name}: "${truncateForMessage(path)}" is not a valid metrics path.`);
   const { container = getFirstContainerName(pod) } = ports.find(({ port }) => port === portNumber) ?? {};
   const { uid = metadata.name, namespace = '' } = metadata;
@@ -267,7 +274,7 @@ const describeDeclaredPorts = (ports: readonly PodPort[]): string => {
   return names.length === 0 ? '; its containers declare no ports' : `; its ports are ${names.join(', ')}`;
 };
 
-const getFirstContainerName = (pod: KubeObject): string => asKind('Pod', pod).spec?.containers[0]?.name ?? '';
+const getFirstContainerName = (pod: KubeObject): string => asBuiltInKind('Pod', pod).spec?.containers[0]?.name ?? '';
 
 /**
  * Lists the address ranges that no pod has and that must never be requested. The HTTP client also blocks link-local and
@@ -292,7 +299,7 @@ const createReservedAddressList = (): BlockList => {
 const RESERVED_ADDRESSES = createReservedAddressList();
 
 const getSafePodIp = (pod: KubeObject): string | null => {
-  const ip = asKind('Pod', pod).status?.podIP ?? '';
+  const ip = asBuiltInKind('Pod', pod).status?.podIP ?? '';
   const family = isIP(ip);
   return family === 0 || RESERVED_ADDRESSES.check(ip, family === 4 ? 'ipv4' : 'ipv6') ? null : ip;
 };

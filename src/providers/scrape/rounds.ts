@@ -2,12 +2,17 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, CallResult } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Exposed } from '../exposition.ts';
-import type { Budget } from './budget.ts';
-import type { PodProblem, PodReader } from './read-pod.ts';
-import { type Endpoint, endpointOf, hasEnded, type Where } from './read-pod.ts';
+import type { ExpositionSample } from '../exposition.ts';
+import type { ScrapeByteBudget } from './budget.ts';
+import type { PodReader, PodScrapeError } from './read-pod.ts';
+import {
+  hasPodTerminated,
+  type PodMetricsEndpoint,
+  resolvePodMetricsEndpoint,
+  type ScrapeEndpointSpec,
+} from './read-pod.ts';
 
-export const PODS_PER_ROUND = 10;
+export const MAX_PODS_PER_ROUND = 10;
 /**
  * Polls closer together than this share one scrape round. It is slightly under a second, to allow for timers that fire
  * early.
@@ -20,20 +25,20 @@ const RELIST_TIMEOUT_MS = 1_000;
 const DEFAULT_RESPONSE_BYTES = 64 * 1024;
 
 /** The result of scraping one pod, timestamped with the runner's clock. */
-export interface Reading {
-  readonly endpoint: Endpoint;
+export interface PodScrape {
+  readonly endpoint: PodMetricsEndpoint;
   readonly at: Ms;
   readonly bytes: number;
-  readonly series: readonly Exposed[];
+  readonly series: readonly ExpositionSample[];
 }
 
-export type Round =
+export type ScrapeRound =
   | { readonly kind: 'unlisted'; readonly problem: CallProblem }
   | {
       readonly kind: 'read';
-      readonly readings: readonly Reading[];
+      readonly readings: readonly PodScrape[];
       /** The pods whose scrape failed, each with its error. */
-      readonly silent: readonly { readonly pod: string; readonly problem: PodProblem }[];
+      readonly silent: readonly { readonly pod: string; readonly problem: PodScrapeError }[];
       /** An error sentence for each pod whose metrics endpoint could not be determined. */
       readonly unknown: readonly string[];
       /** The number of running pods that have a known metrics endpoint. */
@@ -42,19 +47,19 @@ export type Round =
       readonly postponed: number;
     };
 
-export interface Rounds {
+export interface ScrapeScheduler {
   /** Scrapes the pods whose turn it is. By default, at most one round runs per second. The promise never rejects. */
-  next(signal: AbortSignal): Promise<Round>;
+  next(signal: AbortSignal): Promise<ScrapeRound>;
 }
 
-export interface RoundsOptions {
+export interface ScrapeSchedulerOptions {
   /** Lists the pods to scrape. It is called at most once every five seconds. */
   readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
-  readonly spec: Where;
+  readonly spec: ScrapeEndpointSpec;
   /** Polls closer together than this share one scrape round. Defaults to just under a second. */
   readonly roundMs?: Ms;
   readonly reader: PodReader;
-  readonly budget: Budget;
+  readonly budget: ScrapeByteBudget;
   readonly clock: Pick<Clock, 'now'>;
 }
 
@@ -69,18 +74,18 @@ interface PodScrapeState {
 
 const NEVER_SCRAPED: PodScrapeState = { number: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
 
-export const createRounds = (options: RoundsOptions): Rounds => {
+export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeScheduler => {
   const stateByPod = new Map<string, PodScrapeState>();
   const listPods = createCachedPodLister(options);
   let startedAt: Ms | null = null;
-  let currentRound: Promise<Round> | null = null;
+  let currentRound: Promise<ScrapeRound> | null = null;
   let isRunning = false;
-  const runRound = async (signal: AbortSignal): Promise<Round> => {
+  const runRound = async (signal: AbortSignal): Promise<ScrapeRound> => {
     const listResult = await listPods(signal);
     if (listResult.kind !== 'ok') return { kind: 'unlisted', problem: listResult };
     const endpointResults = listResult.value
-      .filter((pod) => !hasEnded(pod))
-      .map((pod) => endpointOf(pod, options.spec));
+      .filter((pod) => !hasPodTerminated(pod))
+      .map((pod) => resolvePodMetricsEndpoint(pod, options.spec));
     const endpoints = endpointResults.flatMap((result) => (result.ok ? [result.value] : []));
     forgetRemovedPods(stateByPod, endpoints);
     const unknown = endpointResults.flatMap((result) => (result.ok ? [] : [result.problem]));
@@ -112,7 +117,7 @@ export const createRounds = (options: RoundsOptions): Rounds => {
 /**
  * If refreshing the pod list fails, the old list is kept. That is harmless, because deleted pods simply do not respond.
  */
-const createCachedPodLister = ({ list, clock }: RoundsOptions): RoundsOptions['list'] => {
+const createCachedPodLister = ({ list, clock }: ScrapeSchedulerOptions): ScrapeSchedulerOptions['list'] => {
   let listedAt: Ms | null = null;
   let cachedList: CallResult<readonly KubeObject[]> | null = null;
   return async (signal) => {
@@ -128,24 +133,24 @@ const createCachedPodLister = ({ list, clock }: RoundsOptions): RoundsOptions['l
   };
 };
 
-const forgetRemovedPods = (stateByPod: Map<string, PodScrapeState>, endpoints: readonly Endpoint[]): void => {
+const forgetRemovedPods = (stateByPod: Map<string, PodScrapeState>, endpoints: readonly PodMetricsEndpoint[]): void => {
   const ids = new Set(endpoints.map(({ id }) => id));
   for (const id of stateByPod.keys()) if (!ids.has(id)) stateByPod.delete(id);
 };
 
 /** Scrapes the pods that have waited longest, within the limit per round and the byte budget. */
 const scrapeLongestWaitingPods = async (
-  { reader, budget, clock }: RoundsOptions,
+  { reader, budget, clock }: ScrapeSchedulerOptions,
   stateByPod: Map<string, PodScrapeState>,
-  endpoints: readonly Endpoint[],
+  endpoints: readonly PodMetricsEndpoint[],
   signal: AbortSignal,
-): Promise<Pick<Round & { kind: 'read' }, 'readings' | 'silent' | 'postponed'>> => {
-  const getState = ({ id }: Endpoint): PodScrapeState => stateByPod.get(id) ?? NEVER_SCRAPED;
-  const waiting = endpoints.toSorted((a, b) => getState(a).number - getState(b).number).slice(0, PODS_PER_ROUND);
+): Promise<Pick<ScrapeRound & { kind: 'read' }, 'readings' | 'silent' | 'postponed'>> => {
+  const getState = ({ id }: PodMetricsEndpoint): PodScrapeState => stateByPod.get(id) ?? NEVER_SCRAPED;
+  const waiting = endpoints.toSorted((a, b) => getState(a).number - getState(b).number).slice(0, MAX_PODS_PER_ROUND);
   const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).bytes));
   const scrapePod = async (
-    endpoint: Endpoint,
-  ): Promise<Reading | { readonly pod: string; readonly problem: PodProblem }> => {
+    endpoint: PodMetricsEndpoint,
+  ): Promise<PodScrape | { readonly pod: string; readonly problem: PodScrapeError }> => {
     const previousState = getState(endpoint);
     const number = Math.max(0, ...[...stateByPod.values()].map((state) => state.number)) + 1;
     stateByPod.set(endpoint.id, { ...previousState, number });

@@ -1,9 +1,15 @@
 import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
-import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
-import { IDENTIFIER, iso, json, partial, podSetting } from './parts.ts';
+import {
+  createPartialResponseError,
+  definePodNameSetting,
+  toIsoTimestamp,
+  toJsonRequestBody,
+  UNQUOTED_FIELD_NAME,
+} from './parts.ts';
 
 /**
  * The response format of Azure Monitor Logs (MicrosoftDocs/azure-monitor-docs at 498534b,
@@ -37,11 +43,11 @@ const buildKustoQuery = ({ text, use }: ProviderQuery, seconds: number, pod: str
   const byClause = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
   if (use === 'count')
     return `${text}\n| extend Items_ = column_ifexists("ItemCount", 1), Pod_ = tostring(${pod || '""'}) | summarize Value_ = sum(Items_) ${byClause}, Pod_`;
-  const summarizeMatch = TRAILING_SUMMARIZE.exec(outsideQuotes(text, QUOTES));
+  const summarizeMatch = TRAILING_SUMMARIZE.exec(blankQuotedStrings(text, QUOTES));
   return `${text.slice(0, summarizeMatch?.index)}\n| summarize Value_ = ${text.slice(-(summarizeMatch?.[1]?.length ?? 0))}\n${byClause} | extend Pod_ = ""`;
 };
 
-export const azure: CountProvider = {
+export const azureMonitorVendor: CountProvider = {
   name: 'azure',
   title: 'Azure Monitor',
   bucketMs: 30_000,
@@ -61,7 +67,7 @@ export const azure: CountProvider = {
       example: '0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30',
       form: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i,
     },
-    pod: podSetting('AppRoleInstance', IDENTIFIER),
+    pod: definePodNameSetting('AppRoleInstance', UNQUOTED_FIELD_NAME),
   },
   url: () => 'https://api.loganalytics.azure.com',
   login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },
@@ -69,7 +75,7 @@ export const azure: CountProvider = {
   emptyHint:
     'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
   problemOf: ({ text, use }) => {
-    const unquotedText = outsideQuotes(text, QUOTES);
+    const unquotedText = blankQuotedStrings(text, QUOTES);
     if (/;|\bago\s*\(/.test(unquotedText))
       return 'must be a single expression without `let` or `ago`. The time range is added automatically';
     if (use === 'count')
@@ -86,14 +92,17 @@ export const azure: CountProvider = {
         `(${buildKustoQuery(query, bucketMs / 1000, pod)} | project Query_ = ${index}, Pod_, Bucket_, Value_ = todouble(Value_))`,
     );
     const query = `union ${tables.join(',\n')}\n| project Query_, Pod_, Bucket_, Value_`;
-    return { path: `/v1/workspaces/${workspace}/query`, body: json({ query, timespan: `${iso(from)}/${iso(to)}` }) };
+    return {
+      path: `/v1/workspaces/${workspace}/query`,
+      body: toJsonRequestBody({ query, timespan: `${toIsoTimestamp(from)}/${toIsoTimestamp(to)}` }),
+    };
   },
   read: (body) => {
     const {
       error,
       tables: [{ rows }],
     } = buildResponseSchema().parse(JSON.parse(body));
-    if (error !== undefined) return partial(error.message);
+    if (error !== undefined) return createPartialResponseError(error.message);
     return ok(
       rows.map(([query, pod, at, value]) => ({
         query,

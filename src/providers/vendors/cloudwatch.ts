@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import type { CountProvider, ProviderQueryRange, Row } from '../../ports/count-provider.ts';
-import { bucketStart } from '../../rollout/model/buckets.ts';
+import type { BucketCountRow, CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
+import { getBucketStart } from '../../rollout/model/buckets.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
-import { awsDomains } from '../../util/aws-partitions.ts';
+import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
-import { asItIs, json, labelOf, partial } from './parts.ts';
+import { createPartialResponseError, formatQueryId, keepNameUnescaped, toJsonRequestBody } from './parts.ts';
 
 // Computes failures as requests minus responses. A request may be counted in one bucket and its response in the next,
 // so the raw difference also includes requests in flight. That number jumps whenever a version's weight rises.
@@ -38,7 +38,10 @@ const estimateMaxRequestsInFlight = (buckets: readonly TrafficBucket[], bucketMs
  * the backlog exceeds the possible number of requests in flight, and the next bucket has not made up for it. The
  * allowance applies to the backlog rather than to each bucket, so a small steady loss is counted too.
  */
-export const unansweredIn = (buckets: readonly TrafficBucket[], bucketMs: Ms): readonly UnansweredRequests[] => {
+export const countUnansweredRequests = (
+  buckets: readonly TrafficBucket[],
+  bucketMs: Ms,
+): readonly UnansweredRequests[] => {
   const newestIndex = buckets.findLastIndex(({ requests }) => requests > 0);
   let backlog = 0;
   return buckets.map((bucket, index) => {
@@ -111,7 +114,7 @@ interface MetricTerm {
  * above 0 does not exist.
  */
 const buildMetricDataQueries = (query: ProviderQuery, index: number, bucketMs: Ms): readonly MetricTerm[] => {
-  const [label, Period] = [labelOf(index), bucketMs / 1000];
+  const [label, Period] = [formatQueryId(index), bucketMs / 1000];
   if (isMetricsInsightsQuery(query)) return [{ Id: label, role: 'added', request: { Expression: query.text, Period } }];
   const { Stat, Namespace, names, dimensions, isDifference } = parseCloudWatchQuery(query);
   const Dimensions = [...dimensions.matchAll(/([^\s=]+)=(?:"([^"]*)"|(\S+))/g)].map(([, Name, quoted, bare]) => ({
@@ -150,7 +153,7 @@ const convertPointsToRows = (
   query: number,
   terms: readonly MetricTerm[],
   points: ReadonlyMap<string, Points>,
-): readonly Row[] => {
+): readonly BucketCountRow[] => {
   const hasRole = (wantedRole: MetricTerm['role']): boolean => terms.some(({ role }) => role === wantedRole);
   const getPoints = (wantedRole: MetricTerm['role']): Points =>
     terms.flatMap(({ Id, role }) => (role === wantedRole ? (points.get(Id) ?? []) : []));
@@ -158,7 +161,7 @@ const convertPointsToRows = (
   const { to, bucketMs } = range;
   const start = computeQueryStartTime(range);
   const createBucketSummer = (role: MetricTerm['role']): ((at: Ms) => number) => {
-    const byBucket = Map.groupBy(getPoints(role), ([at]) => bucketStart(range, at));
+    const byBucket = Map.groupBy(getPoints(role), ([at]) => getBucketStart(range, at));
     return (at) => (byBucket.get(at) ?? []).reduce((sum, [, value]) => sum + value, 0);
   };
   const [requests, responses, seconds] = [
@@ -171,7 +174,7 @@ const convertPointsToRows = (
     responses: responses(at),
     latencyMs: hasRole('latency') ? 1000 * seconds(at) : ASSUMED_LATENCY_MS,
   }));
-  return unansweredIn(buckets, bucketMs).map(({ count, isProvisional }, index) => ({
+  return countUnansweredRequests(buckets, bucketMs).map(({ count, isProvisional }, index) => ({
     query,
     pod: null,
     at: start + index * bucketMs,
@@ -196,7 +199,7 @@ const validateCloudWatchQuery = (query: ProviderQuery): string | null => {
     : 'must be a count. Use `Sum` or `SampleCount`, or `SUM` or `COUNT` in a `SELECT`';
 };
 
-export const cloudwatch: CountProvider = {
+export const cloudWatchVendor: CountProvider = {
   name: 'cloudwatch',
   title: 'CloudWatch',
   bucketMs: 60_000,
@@ -204,9 +207,9 @@ export const cloudwatch: CountProvider = {
   // These are the periods under a minute that CloudWatch accepts (`Period` of `MetricStat` in botocore 1.45.8).
   shortBucketsMs: [10_000, 20_000, 30_000],
   delayMs: 180_000,
-  language: { quotes: `"'`, bare: asItIs, hasTargetGroups: true },
+  language: { quotes: `"'`, bare: keepNameUnescaped, hasTargetGroups: true },
   settings: { region: { example: 'eu-west-1', form: /^[a-z]+(?:-[a-z]+)+-\d+$/ } },
-  url: ({ region = '' }) => `https://monitoring.${region}.${awsDomains(region)[0]}`,
+  url: ({ region = '' }) => `https://monitoring.${region}.${getAwsEndpointDomains(region)[0]}`,
   login: { cloud: 'aws', service: 'monitoring' },
   perRequest: 100,
   isAlone: isMetricsInsightsQuery,
@@ -222,7 +225,7 @@ export const cloudwatch: CountProvider = {
   ask: (range) => ({
     path: '/',
     headers: [['X-Amz-Target', 'GraniteServiceVersion20100801.GetMetricData']],
-    body: json(
+    body: toJsonRequestBody(
       {
         StartTime: computeQueryStartTime(range) / 1000,
         EndTime: range.to / 1000,
@@ -240,7 +243,8 @@ export const cloudwatch: CountProvider = {
     const status = results.find(({ StatusCode }) => StatusCode !== 'Complete')?.StatusCode;
     if (status === 'Forbidden') return problem({ kind: 'denied', words: message?.Value ?? status });
     const partialReason = message?.Value ?? status;
-    if (partialReason !== undefined || NextToken) return partial(partialReason ?? 'the result has more pages');
+    if (partialReason !== undefined || NextToken)
+      return createPartialResponseError(partialReason ?? 'the result has more pages');
     // A Metrics Insights `SELECT` with `GROUP BY` returns several results with the same `Id`.
     const points = new Map(
       [...Map.groupBy(results, ({ Id }) => Id)].map(([Id, idResults]): [string, Points] => [
@@ -254,7 +258,7 @@ export const cloudwatch: CountProvider = {
     // CloudWatch returns a result with empty lists even for a metric without data, so a missing result means a partial
     // response.
     if (!range.queries.some(isMetricsInsightsQuery) && terms.flat().some(({ Id }) => !points.has(Id)))
-      return partial('a metric has no result');
+      return createPartialResponseError('a metric has no result');
     return ok(terms.flatMap((queryTerms, query) => convertPointsToRows(range, query, queryTerms, points)));
   },
 };

@@ -2,7 +2,12 @@ import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
-import { asItIs, invalid, podSetting, tooCoarse } from './parts.ts';
+import {
+  createCoarseResolutionError,
+  createInvalidQueryError,
+  definePodNameSetting,
+  keepNameUnescaped,
+} from './parts.ts';
 
 /**
  * The response schema follows DataDog/datadog-api-client-typescript at 0702d99,
@@ -35,7 +40,7 @@ const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: s
         (metric, modifier) => `${metric}.rollup(${modifier === '.as_count()' ? 'sum, ' : ''}${seconds})`,
       );
 
-export const datadog: CountProvider = {
+export const datadogVendor: CountProvider = {
   name: 'datadog',
   title: 'Datadog',
   // Datadog supports shorter buckets, but the default is a minute because the whole organization shares its API rate
@@ -43,14 +48,14 @@ export const datadog: CountProvider = {
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 90_000,
-  language: { quotes: '', bare: asItIs },
+  language: { quotes: '', bare: keepNameUnescaped },
   settings: {
     site: {
       example: 'datadoghq.eu',
       form: /^(?:\w+\.)?(?:datadoghq\.(?:com|eu)|ddog-gov\.com)$/,
       default: 'datadoghq.com',
     },
-    pod: podSetting('pod_name'),
+    pod: definePodNameSetting('pod_name'),
   },
   url: ({ site = '' }) => `https://api.${site.replace(/^ap[pi]\./, '')}`,
   headers: ['DD-API-KEY', 'DD-APPLICATION-KEY'],
@@ -77,9 +82,9 @@ export const datadog: CountProvider = {
   }),
   read: (body, { bucketMs, settings: { pod } }) => {
     const { status, error, series } = buildResponseSchema().parse(JSON.parse(body));
-    if (status !== 'ok' || error) return invalid(error || status);
+    if (status !== 'ok' || error) return createInvalidQueryError(error || status);
     const coarseSeries = series?.find(({ interval }) => (interval ?? 0) * 1000 > bucketMs);
-    if (coarseSeries !== undefined) return tooCoarse(coarseSeries.interval ?? 0);
+    if (coarseSeries !== undefined) return createCoarseResolutionError(coarseSeries.interval ?? 0);
     return ok(
       (series ?? []).flatMap(({ query_index: query, tag_set: tags, pointlist }) => {
         const podName = tags?.find((tag) => tag.startsWith(`${pod}:`))?.split(':')[1] ?? null;

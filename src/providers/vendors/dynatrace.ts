@@ -1,8 +1,14 @@
 import { z } from 'zod';
-import type { CountProvider, Refusal } from '../../ports/count-provider.ts';
-import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import type { CountProvider, ProviderQueryError } from '../../ports/count-provider.ts';
+import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok, type Result } from '../../util/units.ts';
-import { asItIs, invalid, partial, podSetting, tooCoarse } from './parts.ts';
+import {
+  createCoarseResolutionError,
+  createInvalidQueryError,
+  createPartialResponseError,
+  definePodNameSetting,
+  keepNameUnescaped,
+} from './parts.ts';
 
 const buildResponseSchema = () =>
   z.object({
@@ -43,11 +49,11 @@ const computeResolutionSeconds = ({ resolution, result }: DynatraceResponse): nu
 };
 
 /** A Dynatrace warning may explain why a result is empty. Such a result must not be read as "no failures". */
-const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<never, Refusal> | null => {
+const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<never, ProviderQueryError> | null => {
   const resultWarnings = result.flatMap((metricResult) => metricResult.warnings);
   const allWarnings = [...warnings, ...resultWarnings];
   const unknownKey = allWarnings.find((text) => /has no such key/i.test(text));
-  if (unknownKey !== undefined) return invalid(unknownKey);
+  if (unknownKey !== undefined) return createInvalidQueryError(unknownKey);
   const generalWarnings = warnings.filter((text) => !resultWarnings.includes(text));
   const emptyResultWarnings = result.flatMap((metricResult) =>
     metricResult.data.length === 0 ? [...metricResult.warnings, ...generalWarnings] : [],
@@ -55,13 +61,13 @@ const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<ne
   const partialWarning =
     allWarnings.find((text) => /limit|truncat|incomplete|partial/i.test(text)) ??
     emptyResultWarnings.find((text) => !/deprecat/i.test(text));
-  return partialWarning === undefined ? null : partial(partialWarning);
+  return partialWarning === undefined ? null : createPartialResponseError(partialWarning);
 };
 
 const buildErrorBodySchema = () => z.object({ error: z.object({ message: z.string() }) });
 
 /** A wrong URL also returns HTTP 404, but its message does not mention a metric key. */
-const parseMetricNotFoundError = (body: string): Refusal | null => {
+const parseMetricNotFoundError = (body: string): ProviderQueryError | null => {
   try {
     const words = buildErrorBodySchema().parse(JSON.parse(body)).error.message;
     return /(?<![/\w])metric\b/i.test(words) ? { kind: 'not-found', words } : null;
@@ -74,7 +80,7 @@ const parseMetricNotFoundError = (body: string): Refusal | null => {
  * The adapter for the Dynatrace Metrics API v2:
  * https://docs.dynatrace.com/docs/dynatrace-api/environment-api/metric-v2/get-data-points
  */
-export const dynatrace: CountProvider = {
+export const dynatraceVendor: CountProvider = {
   name: 'dynatrace',
   title: 'Dynatrace',
   bucketMs: 60_000,
@@ -82,16 +88,16 @@ export const dynatrace: CountProvider = {
   delayMs: 120_000,
   language: {
     quotes: '"',
-    bare: asItIs,
+    bare: keepNameUnescaped,
     partly: /\b(?:(?:prefix|contains)\([^()]*|entityName(?:\.startsWith)?\(~?"?)$/,
   },
-  settings: { pod: podSetting('k8s.pod.name') },
+  settings: { pod: definePodNameSetting('k8s.pod.name') },
   headers: ['Authorization'],
   perRequest: 10,
   problemOf: ({ text }) => {
     if (/^(?:timeseries|fetch)\s/.test(text))
       return 'DQL is not supported. Use a metric selector, such as `shop.requests:filter(eq("k8s.workload.name","{{deployment}}"))`';
-    return /:(?:fold|last|timeshift)(?![\w.-])/.test(outsideQuotes(text, '"'))
+    return /:(?:fold|last|timeshift)(?![\w.-])/.test(blankQuotedStrings(text, '"'))
       ? 'remove `:fold`, `:last` and `:timeshift`. The analysis needs every bucket with its original timestamp'
       : null;
   },
@@ -110,15 +116,16 @@ export const dynatrace: CountProvider = {
     const { nextPageKey, result } = parsed;
     const warning = findBlockingWarning(parsed);
     if (warning !== null) return warning;
-    if (nextPageKey) return partial('the result has more pages');
+    if (nextPageKey) return createPartialResponseError('the result has more pages');
     if (
       result.some(
         (metricResult) => Math.max(metricResult.dataPointCountRatio ?? 0, metricResult.dimensionCountRatio ?? 0) >= 1,
       )
     )
-      return partial('the query reached the limit of data points or series');
-    if (computeResolutionSeconds(parsed) * 1000 > bucketMs) return tooCoarse(computeResolutionSeconds(parsed));
-    if (result.length !== queries.length) return invalid('each selector must name exactly one metric');
+      return createPartialResponseError('the query reached the limit of data points or series');
+    if (computeResolutionSeconds(parsed) * 1000 > bucketMs)
+      return createCoarseResolutionError(computeResolutionSeconds(parsed));
+    if (result.length !== queries.length) return createInvalidQueryError('each selector must name exactly one metric');
     return ok(
       result.flatMap(({ data }, query) =>
         data.flatMap(({ dimensionMap, timestamps, values }) =>

@@ -1,8 +1,14 @@
 import { z } from 'zod';
-import type { CountProvider, ProviderQueryRange, Row } from '../../ports/count-provider.ts';
+import type { BucketCountRow, CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
-import { invalid, json, labelOf, partial, podSetting } from './parts.ts';
+import {
+  createInvalidQueryError,
+  createPartialResponseError,
+  definePodNameSetting,
+  formatQueryId,
+  toJsonRequestBody,
+} from './parts.ts';
 
 const buildResponseSchema = () =>
   z.object({
@@ -71,7 +77,7 @@ const buildSearchRequestBody = ({
   }));
   const histogram = { field: time, fixed_interval: `${bucketMs / 1000}s`, min_doc_count: 1 };
   const aggs = queries.map((query, index) => [
-    labelOf(index),
+    formatQueryId(index),
     {
       filter: filters[index],
       aggs: {
@@ -84,7 +90,7 @@ const buildSearchRequestBody = ({
   return { size: 0, query: { range }, aggs: Object.fromEntries(aggs) };
 };
 
-export const elasticsearch: CountProvider = {
+export const elasticsearchVendor: CountProvider = {
   name: 'elasticsearch',
   title: 'Elasticsearch',
   bucketMs: 10_000,
@@ -99,7 +105,7 @@ export const elasticsearch: CountProvider = {
   settings: {
     index: { example: 'logs-*', form: /^(?!\.+$)[\w.*,:-]+$/ },
     time: { example: 'timestamp', form: /^[\w.@-]+$/, default: '@timestamp' },
-    pod: podSetting('kubernetes.pod.name'),
+    pod: definePodNameSetting('kubernetes.pod.name'),
   },
   inCluster: true,
   // A proxied search is sent as a GET, and more queries would not fit into the 4 KB request line.
@@ -118,7 +124,7 @@ export const elasticsearch: CountProvider = {
       ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,
   ask: (range) => {
-    const [path, body] = [`/${range.settings['index']}/_search`, json(buildSearchRequestBody(range))];
+    const [path, body] = [`/${range.settings['index']}/_search`, toJsonRequestBody(buildSearchRequestBody(range))];
     return range.isProxied
       ? {
           path,
@@ -136,24 +142,29 @@ export const elasticsearch: CountProvider = {
       _clusters: clusters,
       aggregations,
     } = buildResponseSchema().parse(JSON.parse(body));
-    if (shards.total === 0) return invalid('no index matches `index` in `store-settings`');
-    if (shards.failed > 0) return partial(`${shards.failed} of ${shards.total} shards failed`);
+    if (shards.total === 0) return createInvalidQueryError('no index matches `index` in `store-settings`');
+    if (shards.failed > 0) return createPartialResponseError(`${shards.failed} of ${shards.total} shards failed`);
     // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as
     // successful.
     if (shards.successful < shards.total)
-      return partial(`${shards.total - shards.successful} of ${shards.total} shards are unavailable`);
-    if (isTimedOut) return partial('the search timed out');
+      return createPartialResponseError(
+        `${shards.total - shards.successful} of ${shards.total} shards are unavailable`,
+      );
+    if (isTimedOut) return createPartialResponseError('the search timed out');
     // A cluster that is not successful was skipped, is partial, has failed or is still running (`ClusterStatistics` in
     // elastic/elasticsearch-specification).
     if (clusters !== undefined && clusters.successful < clusters.total)
-      return partial(`only ${clusters.successful} of ${clusters.total} clusters returned complete results`);
+      return createPartialResponseError(
+        `only ${clusters.successful} of ${clusters.total} clusters returned complete results`,
+      );
     const aggregationSchema = buildAggregationSchema();
     const buckets = queries.flatMap((_, query) =>
-      aggregationSchema.parse(aggregations[labelOf(query)]).times.buckets.map((bucket) => ({ ...bucket, query })),
+      aggregationSchema.parse(aggregations[formatQueryId(query)]).times.buckets.map((bucket) => ({ ...bucket, query })),
     );
-    if (buckets.some(({ pods }) => pods?.sum_other_doc_count)) return partial(`there are more than ${MAX_PODS} pods`);
+    if (buckets.some(({ pods }) => pods?.sum_other_doc_count))
+      return createPartialResponseError(`there are more than ${MAX_PODS} pods`);
     return ok(
-      buckets.flatMap(({ query, key: at, doc_count: docCount, number, pods }): readonly Row[] => {
+      buckets.flatMap(({ query, key: at, doc_count: docCount, number, pods }): readonly BucketCountRow[] => {
         if (pods !== undefined)
           return pods.buckets.map(({ key, doc_count: value }) => ({ query, pod: key, at, value }));
         return [
@@ -169,8 +180,8 @@ export const elasticsearch: CountProvider = {
   },
 };
 
-export const opensearch: CountProvider = {
-  ...elasticsearch,
+export const openSearchVendor: CountProvider = {
+  ...elasticsearchVendor,
   name: 'opensearch',
   title: 'OpenSearch',
   login: { service: 'es' },

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
-import { iso, partial } from './parts.ts';
+import { createPartialResponseError, toIsoTimestamp } from './parts.ts';
 
 /**
  * The schema of `ListTimeSeriesResponse` in google.monitoring.v3. Its JSON omits empty and zero fields, and encodes
@@ -32,7 +32,7 @@ const buildResponseSchema = () => {
 
 const ALIGNER_REDUCER_FILTER = /^(ALIGN_\w+)\s+(REDUCE_\w+)\s+(.+)$/s;
 
-export const google: CountProvider = {
+export const googleMonitoringVendor: CountProvider = {
   name: 'google',
   title: 'Google Cloud Monitoring',
   bucketMs: 60_000,
@@ -72,8 +72,8 @@ export const google: CountProvider = {
       path: `/v3/projects/${project}/timeSeries`,
       parameters: [
         ['filter', filter],
-        ['interval.startTime', iso(from)],
-        ['interval.endTime', iso(to)],
+        ['interval.startTime', toIsoTimestamp(from)],
+        ['interval.endTime', toIsoTimestamp(to)],
         ['aggregation.alignmentPeriod', `${bucketMs / 1000}s`],
         ['aggregation.perSeriesAligner', aligner],
         ['aggregation.crossSeriesReducer', reducer],
@@ -88,8 +88,9 @@ export const google: CountProvider = {
       unreachable,
       executionErrors: [error],
     } = buildResponseSchema().parse(JSON.parse(body));
-    if (error !== undefined || nextPageToken) return partial(error?.message ?? 'the result has more pages');
-    if (unreachable.length > 0) return partial(`unreachable: ${unreachable.join(', ')}`);
+    if (error !== undefined || nextPageToken)
+      return createPartialResponseError(error?.message ?? 'the result has more pages');
+    if (unreachable.length > 0) return createPartialResponseError(`unreachable: ${unreachable.join(', ')}`);
     const [labelSource, , label = ''] = pod.split('.');
     return ok(
       timeSeries.flatMap(({ metric, resource, points }) => {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
-import { indexOf, labelOf, podSetting, tooCoarse } from './parts.ts';
+import { createCoarseResolutionError, definePodNameSetting, formatQueryId, parseQueryIndex } from './parts.ts';
 
 const buildResponseSchema = () =>
   z.array(z.object({ target: z.string(), datapoints: z.array(z.tuple([z.number().nullable(), z.number()])) }));
@@ -29,7 +29,7 @@ const buildGraphiteTarget = (
   return `aliasSub(aliasByTags(${text},${/^\d+$/.test(pod) ? pod : `'${pod}'`}),'^','${label} ')`;
 };
 
-export const graphite: CountProvider = {
+export const graphiteVendor: CountProvider = {
   name: 'graphite',
   title: 'Graphite',
   bucketMs: 60_000,
@@ -42,14 +42,14 @@ export const graphite: CountProvider = {
     pattern: { within: /=~([^"']*)$/, isWhole: false, example: "seriesByTag('name=requests','pod=~{{pods}}')" },
     partly: /\b(?:grep|exclude)\(.*,\s*["']$/s,
   },
-  settings: { pod: podSetting('2') },
+  settings: { pod: definePodNameSetting('2') },
   inCluster: true,
   perRequest: 12,
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/render',
     parameters: [
       ...queries.map(
-        (query, index) => ['target', buildGraphiteTarget(query, labelOf(index), bucketMs / 1000, pod)] as const,
+        (query, index) => ['target', buildGraphiteTarget(query, formatQueryId(index), bucketMs / 1000, pod)] as const,
       ),
       // The range starts one bucket early, because Graphite excludes `from` itself and a derivative needs the preceding
       // point.
@@ -63,11 +63,11 @@ export const graphite: CountProvider = {
     const series = buildResponseSchema().parse(JSON.parse(body));
     const steps = series.flatMap(({ datapoints: [first, second] }) => (first && second ? [second[1] - first[1]] : []));
     const coarseStep = steps.find((seconds) => seconds * 1000 > bucketMs);
-    if (coarseStep !== undefined) return tooCoarse(coarseStep);
+    if (coarseStep !== undefined) return createCoarseResolutionError(coarseStep);
     return ok(
       series.flatMap(({ target, datapoints }) =>
         datapoints.map(([value, at]) => ({
-          query: indexOf(target),
+          query: parseQueryIndex(target),
           pod: target.split(' ')[1] ?? null,
           at: at * 1000,
           value,

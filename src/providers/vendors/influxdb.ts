@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
-import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
-import { invalid, partial, podSetting } from './parts.ts';
+import { createInvalidQueryError, createPartialResponseError, definePodNameSetting } from './parts.ts';
 
 const buildResponseSchema = () =>
   z.object({
@@ -31,7 +31,7 @@ const buildInfluxQlStatement = (
   { text, use }: ProviderQuery,
   { from, to, bucketMs, settings: { pod } }: ProviderQueryRange,
 ): string => {
-  const whereIndex = outsideQuotes(text, QUOTES).search(/\swhere\s/i);
+  const whereIndex = blankQuotedStrings(text, QUOTES).search(/\swhere\s/i);
   const prefix =
     whereIndex < 0
       ? `${text}\nWHERE`
@@ -41,7 +41,7 @@ const buildInfluxQlStatement = (
   return `${prefix} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${use === 'count' ? groupByTags : ''} fill(none)`;
 };
 
-export const influxdb: CountProvider = {
+export const influxDbVendor: CountProvider = {
   name: 'influxdb',
   title: 'InfluxDB',
   bucketMs: 10_000,
@@ -51,7 +51,7 @@ export const influxdb: CountProvider = {
     quotes: QUOTES,
     pattern: { within: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isWhole: false, example: 'pod =~ /{{pods}}/' },
   },
-  settings: { database: { example: 'telegraf', form: /^[\w ./-]+$/ }, pod: podSetting('pod_name') },
+  settings: { database: { example: 'telegraf', form: /^[\w ./-]+$/ }, pod: definePodNameSetting('pod_name') },
   inCluster: true,
   perRequest: 12,
   problemOf: ({ text }) => {
@@ -59,7 +59,9 @@ export const influxdb: CountProvider = {
     // and a comment can hide where a quote ends.
     if (!/^select\s/i.test(text) || /;|(?<![a-z_])into\b/i.test(text.replace(/\{\{[^{}]*\}\}/g, '')))
       return 'must be a single InfluxQL `SELECT` without `;` or `INTO`, such as `SELECT sum(value) FROM requests WHERE pod =~ /{{pods}}/`';
-    return /\bgroup\s+by\b|\btime\s*[<>]|\$timeFilter|\slimit\s+\d|\(\s*select\s/i.test(outsideQuotes(text, QUOTES))
+    return /\bgroup\s+by\b|\btime\s*[<>]|\$timeFilter|\slimit\s+\d|\(\s*select\s/i.test(
+      blankQuotedStrings(text, QUOTES),
+    )
       ? 'remove time conditions, `GROUP BY`, `LIMIT` and subqueries. The time range and buckets are added automatically'
       : null;
   },
@@ -76,15 +78,16 @@ export const influxdb: CountProvider = {
     const error = results.find((result) => result.error !== undefined)?.error;
     // When a request has several statements, InfluxDB 1.6.7 reports only "not executed", whatever stopped the first
     // one.
-    if (error === 'not executed') return invalid('not executed; check `database`, and that each field is a number');
-    if (error !== undefined) return invalid(error);
+    if (error === 'not executed')
+      return createInvalidQueryError('not executed; check `database`, and that each field is a number');
+    if (error !== undefined) return createInvalidQueryError(error);
     const allSeries = results.flatMap(({ statement_id: query, series }) =>
       series.map((entry) => ({ ...entry, query })),
     );
     if (results.length < queries.length || [...results, ...allSeries].some((entry) => entry.partial))
-      return partial('the result was truncated at `max-row-limit`');
+      return createPartialResponseError('the result was truncated at `max-row-limit`');
     if (allSeries.some(({ values }) => values.some(({ length }) => length > 2)))
-      return invalid('it selects several values instead of one');
+      return createInvalidQueryError('it selects several values instead of one');
     return ok(
       allSeries.flatMap(({ query, tags, values }) =>
         values.map(([at, value]) => ({ query, pod: tags?.[pod] ?? null, at, value })),

@@ -1,7 +1,14 @@
 import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
-import { IDENTIFIER, indexOf, iso, labelOf, partial, podSetting } from './parts.ts';
+import {
+  createPartialResponseError,
+  definePodNameSetting,
+  formatQueryId,
+  parseQueryIndex,
+  toIsoTimestamp,
+  UNQUOTED_FIELD_NAME,
+} from './parts.ts';
 
 const buildResponseSchema = () =>
   z.object({
@@ -26,7 +33,7 @@ const QUERY_ID_LABEL = 'canary_rollout_query';
  */
 const HARMLESS_WARNING = /^Query was executed using the new experimental query engine/;
 
-export const loki: CountProvider = {
+export const lokiVendor: CountProvider = {
   name: 'loki',
   title: 'Loki',
   bucketMs: 10_000,
@@ -40,7 +47,7 @@ export const loki: CountProvider = {
     partly: /\|[=~]\s*["`][^"`]*$/,
     templates: /\|\s*(?:line|label)_format\b[^|]*$/,
   },
-  settings: { pod: podSetting('pod', IDENTIFIER) },
+  settings: { pod: definePodNameSetting('pod', UNQUOTED_FIELD_NAME) },
   inCluster: true,
   perRequest: 8,
   problemOf: ({ text, use }) => {
@@ -55,15 +62,15 @@ export const loki: CountProvider = {
     const expressions = queries.map(({ text, use }, index) => {
       // Lines with parser errors are filtered out, because a single such line would fail the whole Loki query.
       const countExpression = `sum${pod ? ` by (${pod}) ` : ''}(count_over_time(${text}\n| __error__="" [${step}]))`;
-      return `label_replace(${use === 'count' ? countExpression : text}\n, "${QUERY_ID_LABEL}", "${labelOf(index)}", "", "")`;
+      return `label_replace(${use === 'count' ? countExpression : text}\n, "${QUERY_ID_LABEL}", "${formatQueryId(index)}", "", "")`;
     });
     return {
       path: '/loki/api/v1/query_range',
       // A Loki point covers the step before its timestamp, so the range starts one bucket later.
       parameters: [
         ['query', expressions.join(' or ')],
-        ['start', iso(from + bucketMs)],
-        ['end', iso(to)],
+        ['start', toIsoTimestamp(from + bucketMs)],
+        ['end', toIsoTimestamp(to)],
         ['step', step],
       ],
     };
@@ -75,11 +82,11 @@ export const loki: CountProvider = {
   read: (body, { settings: { pod = '' } }) => {
     const { warnings, data } = buildResponseSchema().parse(JSON.parse(body));
     const warning = warnings?.find((text) => !HARMLESS_WARNING.test(text));
-    if (warning !== undefined) return partial(warning);
+    if (warning !== undefined) return createPartialResponseError(warning);
     return ok(
       data.result.flatMap(({ metric, values }) =>
         values.map(([end, value]) => ({
-          query: indexOf(metric[QUERY_ID_LABEL]),
+          query: parseQueryIndex(metric[QUERY_ID_LABEL]),
           pod: metric[pod] ?? null,
           at: end * 1000 - 1,
           value: Number(value),

@@ -1,8 +1,15 @@
 import { z } from 'zod';
-import type { CountProvider, Refusal } from '../../ports/count-provider.ts';
-import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import type { CountProvider, ProviderQueryError } from '../../ports/count-provider.ts';
+import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok, problem } from '../../util/units.ts';
-import { invalid, json, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
+import {
+  createCoarseResolutionError,
+  createInvalidQueryError,
+  createPartialResponseError,
+  definePodNameSetting,
+  formatQueryId,
+  toJsonRequestBody,
+} from './parts.ts';
 
 const buildResponseSchema = () => {
   const result = z.looseObject({
@@ -23,7 +30,7 @@ const buildResponseSchema = () => {
  * (internal/http/graphql.go, retry.go, pkg/alerts/policies.go), except `FORBIDDEN`, `ACCESS_DENIED` and
  * `INVALID_INPUT`. Any error discards the response, and its class determines how it is reported.
  */
-const ERROR_CLASSES: ReadonlyMap<string, Refusal['kind']> = new Map([
+const ERROR_CLASSES: ReadonlyMap<string, ProviderQueryError['kind']> = new Map([
   ['BAD_API_KEY', 'denied'],
   ['FORBIDDEN', 'denied'],
   ['ACCESS_DENIED', 'denied'],
@@ -44,7 +51,7 @@ const collectNestedNumbers = (value: unknown): readonly number[] => {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(collectNestedNumbers) : [];
 };
 
-export const newrelic: CountProvider = {
+export const newRelicVendor: CountProvider = {
   name: 'newrelic',
   title: 'New Relic',
   bucketMs: 60_000,
@@ -57,7 +64,7 @@ export const newrelic: CountProvider = {
   settings: {
     account: { example: '1234567', form: /^\d+$/ },
     region: { example: 'eu', form: /^(?:us|eu|jp)$/i, default: 'us' },
-    pod: podSetting('host'),
+    pod: definePodNameSetting('host'),
   },
   // The regional API hosts come from newrelic-client-go at dc87be3, pkg/region/region_constants.go.
   url: ({ region = 'us' }) => `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
@@ -68,7 +75,7 @@ export const newrelic: CountProvider = {
     if (!/^(?:select|from)\s/i.test(text))
       return "must be NRQL, such as `SELECT count(*) FROM Log WHERE pod_name RLIKE '{{pods}}'`";
     const reservedClause = /\s(since|until|timeseries|facet|limit|compare with)(?:\s|$)/i.exec(
-      outsideQuotes(text, QUOTES),
+      blankQuotedStrings(text, QUOTES),
     )?.[1];
     return reservedClause === undefined
       ? null
@@ -84,9 +91,12 @@ export const newrelic: CountProvider = {
     const fields = queries.map(({ text, use }, index) => {
       const facet = pod && use === 'count' ? `FACET \`${pod}\` LIMIT MAX ` : '';
       const nrql = `${text}\n${facet}SINCE ${from} UNTIL ${to} TIMESERIES ${bucketMs / 1000} seconds`;
-      return `${labelOf(index)}: nrql(query: ${JSON.stringify(nrql)}, timeout: 9) { results }`;
+      return `${formatQueryId(index)}: nrql(query: ${JSON.stringify(nrql)}, timeout: 9) { results }`;
     });
-    return { path: '/graphql', body: json({ query: `{ actor { account(id: ${account}) { ${fields.join(' ')} } } }` }) };
+    return {
+      path: '/graphql',
+      body: toJsonRequestBody({ query: `{ actor { account(id: ${account}) { ${fields.join(' ')} } } }` }),
+    };
   },
   read: (body, { queries, bucketMs }) => {
     const { errors: [error] = [], data } = buildResponseSchema().parse(JSON.parse(body));
@@ -98,8 +108,8 @@ export const newrelic: CountProvider = {
         words: message,
       });
     }
-    const results = queries.map((_, index) => data?.actor?.account?.[labelOf(index)]?.results);
-    if (results.includes(undefined)) return partial('a query has no results');
+    const results = queries.map((_, index) => data?.actor?.account?.[formatQueryId(index)]?.results);
+    if (results.includes(undefined)) return createPartialResponseError('a query has no results');
     const rows = results.flatMap((queryResults = [], query) =>
       queryResults.map(({ beginTimeSeconds, endTimeSeconds, inspectedCount: _read, facet, ...columns }) => ({
         query,
@@ -109,9 +119,10 @@ export const newrelic: CountProvider = {
         numbers: collectNestedNumbers(columns),
       })),
     );
-    if (rows.some(({ numbers }) => numbers.length > 1)) return invalid('it selects several values instead of one');
+    if (rows.some(({ numbers }) => numbers.length > 1))
+      return createInvalidQueryError('it selects several values instead of one');
     const coarseRow = rows.find(({ seconds }) => seconds * 1000 > bucketMs);
-    if (coarseRow !== undefined) return tooCoarse(coarseRow.seconds);
+    if (coarseRow !== undefined) return createCoarseResolutionError(coarseRow.seconds);
     return ok(rows.map(({ query, pod, at, numbers }) => ({ query, pod, at, value: numbers[0] ?? null })));
   },
 };

@@ -1,19 +1,25 @@
 import { isSameProvider } from '../../analysis/providers/planned-buckets.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import type { CountProvider, ProviderQueryRange, ProviderRequest, Refusal, Row } from '../../ports/count-provider.ts';
-import type { Http, HttpAnswer } from '../../ports/http.ts';
-import { bucketStart } from '../../rollout/model/buckets.ts';
-import { placeholdersIn } from '../../rollout/model/placeholders.ts';
-import { inRequests, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
+import type {
+  BucketCountRow,
+  CountProvider,
+  ProviderQueryError,
+  ProviderQueryRange,
+  ProviderRequest,
+} from '../../ports/count-provider.ts';
+import type { Http, HttpResult } from '../../ports/http.ts';
+import { getBucketStart } from '../../rollout/model/buckets.ts';
+import { findPlaceholders } from '../../rollout/model/placeholders.ts';
+import { batchProviderQueries, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
-import { bindIn, TARGET_GROUP } from '../../rollout/model/query-language.ts';
+import { bindProviderQuery, TARGET_GROUP_PLACEHOLDER } from '../../rollout/model/query-language.ts';
 import type { BoundQuery, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { bounded } from '../bounded.ts';
-import { wordsOf } from '../prometheus/error-text.ts';
-import { baseOf, redactorOf } from '../prometheus/query.ts';
-import { invalid, type QueryProblem } from '../prometheus/response.ts';
-import { targetGroupsOf } from './target-groups.ts';
+import { limitConcurrency } from '../bounded.ts';
+import { extractResponseErrorText } from '../prometheus/error-text.ts';
+import { createProviderSecretRedactor, getProviderBaseUrl } from '../prometheus/query.ts';
+import { createInvalidQueryProblem, type QueryProblem } from '../prometheus/response.ts';
+import { findServiceTargetGroups } from './target-groups.ts';
 
 /** Metrics providers limit how many queries one user may run at once. Azure Log Analytics allows five. */
 const MAX_CONCURRENT_REQUESTS = 4;
@@ -21,15 +27,15 @@ const MAX_CONCURRENT_REQUESTS = 4;
 const MAX_BUCKETS = 300;
 
 type QueryRole = 'requests' | 'failures' | 'values';
-export type Point = Pick<Row, 'pod' | 'at' | 'isProvisional'> & { readonly value: number };
-export type Sides = Readonly<Record<QueryRole, readonly Point[]>>;
+export type VendorPoint = Pick<BucketCountRow, 'pod' | 'at' | 'isProvisional'> & { readonly value: number };
+export type PointsByRole = Readonly<Record<QueryRole, readonly VendorPoint[]>>;
 
-export interface Polled {
+export interface VendorPollResult {
   readonly query: BoundQuery;
-  readonly answer: Result<Sides, ProviderProblem>;
+  readonly answer: Result<PointsByRole, ProviderProblem>;
 }
 
-export interface Span {
+export interface PollTimeRange {
   readonly from: Ms;
   readonly to: Ms;
 }
@@ -50,73 +56,74 @@ const listQueryTextsByRole = (query: BoundQuery): readonly (readonly [QueryRole,
 };
 
 const bindVendorSubQueries = async (
-  { vendor, spec, cluster }: SendOptions,
+  { vendor, spec, cluster }: VendorRequestOptions,
   query: BoundQuery,
   signal: AbortSignal,
 ): Promise<Result<readonly SubQuery[], ProviderProblem>> => {
   const { store } = query;
   if (store === undefined || !isSameProvider(store, spec))
-    return invalid(
+    return createInvalidQueryProblem(
       'the rollout started with a different `store`, `bucket` or `delay`. Use the same values as the run that started it',
     );
-  const usesTargetGroup = (text: string): boolean => placeholdersIn(text).some(({ name }) => name === TARGET_GROUP);
+  const usesTargetGroup = (text: string): boolean =>
+    findPlaceholders(text).some(({ name }) => name === TARGET_GROUP_PLACEHOLDER);
   const texts = listQueryTextsByRole(query);
   const targetGroups = texts.some(([, text]) => usesTargetGroup(text))
-    ? await targetGroupsOf(cluster, store.values, signal)
+    ? await findServiceTargetGroups(cluster, store.values, signal)
     : ok([]);
-  if (!targetGroups.ok) return invalid(targetGroups.problem);
+  if (!targetGroups.ok) return createInvalidQueryProblem(targetGroups.problem);
   const parts: SubQuery[] = [];
   for (const [side, written] of texts) {
     const role = { use: side === 'values' ? 'value' : 'count', isFailures: side === 'failures' } as const;
     // The query is validated again because it may come from the saved state. More people can write that state than have
     // the provider's credentials.
     const validationError = vendor.problemOf?.({ text: written, ...role }) ?? null;
-    if (validationError !== null) return invalid(validationError);
+    if (validationError !== null) return createInvalidQueryProblem(validationError);
     for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
-      const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP]: group };
-      const boundText = bindIn(vendor.language, written, values);
-      if (!boundText.ok) return invalid(boundText.problem);
+      const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP_PLACEHOLDER]: group };
+      const boundText = bindProviderQuery(vendor.language, written, values);
+      if (!boundText.ok) return createInvalidQueryProblem(boundText.problem);
       parts.push({ side, ...role, written, text: boundText.value });
     }
   }
   return ok(parts);
 };
 
-type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly Point[], ProviderProblem>>;
+type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly VendorPoint[], ProviderProblem>>;
 
 /**
  * A query fails as a whole if any of its parts fails, because requests without their failures would look like a pass.
  */
-const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): Polled['answer'] => {
-  const sides: Record<QueryRole, readonly Point[]> = { requests: [], failures: [], values: [] };
+const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): VendorPollResult['answer'] => {
+  const sides: Record<QueryRole, readonly VendorPoint[]> = { requests: [], failures: [], values: [] };
   for (const part of parts) {
-    const result = results.get(part) ?? invalid('the query was not sent');
+    const result = results.get(part) ?? createInvalidQueryProblem('the query was not sent');
     if (!result.ok) return result;
     if (part.use === 'count' && !result.value.every(({ value }) => value >= 0 && value <= Number.MAX_SAFE_INTEGER))
-      return invalid(`\`${part.side}\` returned a negative or non-numeric count`);
+      return createInvalidQueryProblem(`\`${part.side}\` returned a negative or non-numeric count`);
     sides[part.side] = [...sides[part.side], ...result.value];
   }
   return ok(sides);
 };
 
 /** Runs all queries for one time range in as few HTTP requests as possible. The promise never rejects. */
-export const look = async (
-  options: SendOptions,
+export const pollVendorQueries = async (
+  options: VendorRequestOptions,
   queries: readonly BoundQuery[],
-  span: Span,
+  span: PollTimeRange,
   signal: AbortSignal,
-): Promise<readonly Polled[]> => {
+): Promise<readonly VendorPollResult[]> => {
   const { bucketMs, settings, address } = options.spec;
   const from = Math.max(span.from, span.to - MAX_BUCKETS * bucketMs);
   const range = { from, to: span.to, bucketMs, settings, isProxied: address.kind === 'service' };
   const boundQueries = await Promise.all(
     queries.map(async (query) => ({ query, parts: await bindVendorSubQueries(options, query, signal) })),
   );
-  const runBatch = bounded(async (parts: readonly SubQuery[]) => {
+  const runBatch = limitConcurrency(async (parts: readonly SubQuery[]) => {
     const rows = await fetchVendorRows(options, { ...range, queries: parts }, signal);
     return parts.map((part, index) => [part, rows.ok ? ok(extractQueryPoints(rows.value, index)) : rows] as const);
   }, MAX_CONCURRENT_REQUESTS);
-  const batches = inRequests(
+  const batches = batchProviderQueries(
     options.vendor,
     boundQueries.flatMap(({ parts }) => (parts.ok ? parts.value : [])),
   );
@@ -127,7 +134,7 @@ export const look = async (
   }));
 };
 
-const extractQueryPoints = (rows: readonly Row[], index: number): readonly Point[] =>
+const extractQueryPoints = (rows: readonly BucketCountRow[], index: number): readonly VendorPoint[] =>
   rows.flatMap(({ query, pod, value, ...rest }) =>
     query === index && value !== null ? [{ ...rest, pod: pod || null, value }] : [],
   );
@@ -143,19 +150,19 @@ interface RunningTotal {
 type TotalsByPod = ReadonlyMap<string | null, RunningTotal>;
 
 /** The bucket counts of one metric and version, accumulated into running totals. */
-export interface Totals {
+export interface CumulativeTotals {
   /** The end of the newest bucket with a non-zero count. Null if there is no such bucket. */
   readonly until: Ms | null;
   readonly requests: TotalsByPod;
   readonly failures: TotalsByPod;
 }
 
-export const NO_TOTALS: Totals = { until: null, requests: new Map(), failures: new Map() };
+export const EMPTY_TOTALS: CumulativeTotals = { until: null, requests: new Map(), failures: new Map() };
 
-export const sumsByBucket = (points: readonly Point[], bucketMs: Ms): ReadonlyMap<Ms, number> => {
+export const sumPointsByBucket = (points: readonly VendorPoint[], bucketMs: Ms): ReadonlyMap<Ms, number> => {
   const sums = new Map<Ms, number>();
   for (const { at, value } of points) {
-    const start = bucketStart({ bucketMs }, at);
+    const start = getBucketStart({ bucketMs }, at);
     sums.set(start, (sums.get(start) ?? 0) + value);
   }
   return sums;
@@ -166,17 +173,22 @@ export const sumsByBucket = (points: readonly Point[], bucketMs: Ms): ReadonlyMa
  * providers report 0 before data arrives, which must not look like a period without failures. Late data for an earlier
  * bucket is added to the next point.
  */
-export const withAnswer = (previousTotals: Totals, sides: Sides, bucketMs: Ms): Totals => {
-  const keepPositive = (points: readonly Point[]): readonly Point[] => points.filter(({ value }) => value > 0);
-  const starts = [...sumsByBucket(keepPositive([...sides.requests, ...sides.failures]), bucketMs).keys()];
+export const accumulateBucketCounts = (
+  previousTotals: CumulativeTotals,
+  sides: PointsByRole,
+  bucketMs: Ms,
+): CumulativeTotals => {
+  const keepPositive = (points: readonly VendorPoint[]): readonly VendorPoint[] =>
+    points.filter(({ value }) => value > 0);
+  const starts = [...sumPointsByBucket(keepPositive([...sides.requests, ...sides.failures]), bucketMs).keys()];
   if (starts.length === 0) return previousTotals;
   const until = Math.max(previousTotals.until ?? 0, Math.max(...starts) + bucketMs);
-  const accumulate = (previousByPod: TotalsByPod, newPoints: readonly Point[]): TotalsByPod => {
+  const accumulate = (previousByPod: TotalsByPod, newPoints: readonly VendorPoint[]): TotalsByPod => {
     const byPod = Map.groupBy(keepPositive(newPoints), ({ pod }) => pod);
     return new Map(
       [...new Set([...previousByPod.keys(), ...byPod.keys()])].map((pod) => {
         const counts = new Map(previousByPod.get(pod)?.counts);
-        for (const [start, sum] of sumsByBucket(byPod.get(pod) ?? [], bucketMs))
+        for (const [start, sum] of sumPointsByBucket(byPod.get(pod) ?? [], bucketMs))
           counts.set(start, Math.max(sum, counts.get(start) ?? 0));
         // A new series starts with a zero point. Otherwise its first bucket would only set the baseline, and not be
         // counted.
@@ -205,7 +217,7 @@ const extendCumulativePoints = ({ counts, points }: RunningTotal, until: Ms, buc
   return [...points, ...newPoints];
 };
 
-export const seriesOf = (totalsByPod: TotalsByPod): readonly Series[] =>
+export const toCumulativeSeries = (totalsByPod: TotalsByPod): readonly Series[] =>
   [...totalsByPod].map(([pod, { points }]) => ({
     id: JSON.stringify(pod === null ? [] : [['pod', pod]]),
     pod,
@@ -215,7 +227,7 @@ export const seriesOf = (totalsByPod: TotalsByPod): readonly Series[] =>
 /** The request timeout is shorter than the poll timeout, so that the error names the provider. */
 const TIMEOUT_MS: Ms = 9_500;
 
-export interface SendOptions {
+export interface VendorRequestOptions {
   readonly vendor: CountProvider;
   readonly spec: ProviderSpec;
   readonly http: Http;
@@ -226,7 +238,7 @@ export interface ProviderProblem extends Omit<QueryProblem, 'code'> {
   readonly code: QueryProblem['code'] | 'metric-not-found';
 }
 
-type RowsResult = Result<readonly Row[], ProviderProblem>;
+type RowsResult = Result<readonly BucketCountRow[], ProviderProblem>;
 
 const createProviderProblem = (
   code: ProviderProblem['code'],
@@ -235,7 +247,7 @@ const createProviderProblem = (
 ): RowsResult => problem({ code, message, retryAfterMs });
 
 const PROBLEM_BY_ERROR_KIND: Readonly<
-  Record<Refusal['kind'], readonly [code: ProviderProblem['code'], state: string]>
+  Record<ProviderQueryError['kind'], readonly [code: ProviderProblem['code'], state: string]>
 > = {
   partial: ['metrics-unreachable', 'returned a partial response'],
   invalid: ['metric-invalid', 'rejected the query'],
@@ -246,7 +258,7 @@ const PROBLEM_BY_ERROR_KIND: Readonly<
 
 const toVendorProblem = (
   { title }: CountProvider,
-  kind: Refusal['kind'],
+  kind: ProviderQueryError['kind'],
   detail: string,
   retryAfterMs: Ms | null = null,
 ): RowsResult =>
@@ -261,16 +273,16 @@ const toVendorProblem = (
  * and cut to one line.
  */
 const fetchVendorRows = async (
-  options: SendOptions,
+  options: VendorRequestOptions,
   range: ProviderQueryRange,
   signal: AbortSignal,
 ): Promise<RowsResult> => {
   const { vendor, spec } = options;
-  const redact = redactorOf(spec);
+  const redact = createProviderSecretRedactor(spec);
   const response = await sendVendorHttpRequest(options, vendor.ask(range), signal);
   if (response.kind === 'unreachable') return createProviderProblem('metrics-unreachable', redact(response.message));
   const formatErrorSuffix = (text: string): string => {
-    const words = wordsOf(JSON.stringify(redact(text)));
+    const words = extractResponseErrorText(JSON.stringify(redact(text)));
     return words === null ? '' : `: ${words}`;
   };
   if (response.status >= 300 || response.status === 206) {
@@ -296,7 +308,8 @@ const tryParseVendorResponse = (
   body: string,
   range: ProviderQueryRange,
 ): ReturnType<CountProvider['read']> | null => {
-  const hasQueryAndTime = ({ query, at }: Row): boolean => range.queries[query] !== undefined && Number.isFinite(at);
+  const hasQueryAndTime = ({ query, at }: BucketCountRow): boolean =>
+    range.queries[query] !== undefined && Number.isFinite(at);
   try {
     const parsed = vendor.read(body, range);
     return parsed.ok && !parsed.value.every(hasQueryAndTime) ? null : parsed;
@@ -309,12 +322,12 @@ const tryParseVendorResponse = (
 const extractVendorErrorReason = (body: string): string => {
   const reason = /"(?:reason|text|Message|errors)"\s*:\s*\[?\s*("(?:\\.|[^"\\])*")/.exec(body.slice(0, 8_192))?.[1];
   const innermostMessage = [...body.slice(0, 8_192).matchAll(/"message"\s*:\s*("(?:\\.|[^"\\])*")/g)].at(-1)?.[1];
-  return wordsOf(reason ?? innermostMessage ?? body) ?? '';
+  return extractResponseErrorText(reason ?? innermostMessage ?? body) ?? '';
 };
 
 const classifyHttpError = (
   vendor: CountProvider,
-  response: HttpAnswer & { readonly kind: 'answer' },
+  response: HttpResult & { readonly kind: 'answer' },
   detail: string,
 ): RowsResult => {
   const { status, body, retryAfterMs } = response;
@@ -337,11 +350,11 @@ const joinBaseAndApiPath = (base: string, path: string): string => {
 };
 
 const sendVendorHttpRequest = async (
-  { spec: { address, headers: userHeaders, ca }, http, cluster }: SendOptions,
+  { spec: { address, headers: userHeaders, ca }, http, cluster }: VendorRequestOptions,
   { path, parameters = [], headers: vendorHeaders = [], body }: ProviderRequest,
   signal: AbortSignal,
-): Promise<HttpAnswer> => {
-  const url = baseOf(address);
+): Promise<HttpResult> => {
+  const url = getProviderBaseUrl(address);
   url.pathname = joinBaseAndApiPath(url.pathname.replace(/\/+$/, ''), path);
   for (const [name, value] of parameters) url.searchParams.append(name, String(value));
   const headers = [...userHeaders.filter(([name]) => name.toLowerCase() !== 'content-type'), ...vendorHeaders];

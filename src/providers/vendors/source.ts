@@ -1,63 +1,69 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { Clock } from '../../ports/clock.ts';
-import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
-import { bucketStart, trustedUntil } from '../../rollout/model/buckets.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
+import { getBucketStart, getLastCompleteBucketEnd } from '../../rollout/model/buckets.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
-import { whereOf } from '../../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../../rules/metrics/shown.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { errorSample, noData } from '../samples.ts';
-import type { ProviderProblem, SendOptions } from './poll.ts';
+import { createErrorSample, createNoDataSample } from '../samples.ts';
+import type { ProviderProblem, VendorRequestOptions } from './poll.ts';
 import {
-  look,
-  NO_TOTALS,
-  type Point,
-  type Polled,
-  type Sides,
-  type Span,
-  seriesOf,
-  sumsByBucket,
-  type Totals,
-  withAnswer,
+  accumulateBucketCounts,
+  type CumulativeTotals,
+  EMPTY_TOTALS,
+  type PointsByRole,
+  type PollTimeRange,
+  pollVendorQueries,
+  sumPointsByBucket,
+  toCumulativeSeries,
+  type VendorPoint,
+  type VendorPollResult,
 } from './poll.ts';
 
 /** Each poll queries this many earlier buckets again, to pick up data that arrived late. */
 const REQUERIED_BUCKETS = 10;
 const PREFLIGHT_RANGE_MS: Ms = 15 * 60_000;
 
-export type StoreOptions = SendOptions & { readonly clock: Pick<Clock, 'now'> };
+export type VendorProviderOptions = VendorRequestOptions & { readonly clock: Pick<Clock, 'now'> };
 
 /** Wraps a vendor that returns counts per time bucket as a metrics provider with cumulative counters. */
-export const createVendorProvider = (options: StoreOptions): MetricsProvider => ({
+export const createVendorProvider = (options: VendorProviderOptions): MetricsProvider => ({
   check: (queries, signal) => checkVendorQueries(options, queries, signal),
   sample: createVendorSampler(options),
   history: async (queries, from, to, signal) => {
     const { spec } = options;
-    const span = { from: trustedUntil(spec, from), to: trustedUntil(spec, to) };
+    const span = { from: getLastCompleteBucketEnd(spec, from), to: getLastCompleteBucketEnd(spec, to) };
     const countedQueries = queries.filter(({ kind }) => kind === 'counted');
-    if (span.from >= span.to) return countedQueries.map((query) => noData(query, 'empty'));
-    return (await look(options, countedQueries, span, signal)).map(
-      (result) => convertPollResultToSample(result, NO_TOTALS, spec.bucketMs).sample,
+    if (span.from >= span.to) return countedQueries.map((query) => createNoDataSample(query, 'empty'));
+    return (await pollVendorQueries(options, countedQueries, span, signal)).map(
+      (result) => convertPollResultToSample(result, EMPTY_TOTALS, spec.bucketMs).sample,
     );
   },
 });
 
-const isQueryRejected = ({ answer }: Polled): boolean => !answer.ok && answer.problem.code !== 'metrics-unreachable';
+const isQueryRejected = ({ answer }: VendorPollResult): boolean =>
+  !answer.ok && answer.problem.code !== 'metrics-unreachable';
 
 const checkVendorQueries = async (
-  options: StoreOptions,
+  options: VendorProviderOptions,
   queries: readonly BoundQuery[],
   signal: AbortSignal,
-): Promise<SourceCheck> => {
+): Promise<ProviderCheckResult> => {
   const { spec, clock } = options;
-  const span = { from: trustedUntil(spec, clock.now() - PREFLIGHT_RANGE_MS), to: trustedUntil(spec, clock.now()) };
-  const batchResults = await look(options, queries, span, signal);
-  const results: Polled[] = [];
+  const span = {
+    from: getLastCompleteBucketEnd(spec, clock.now() - PREFLIGHT_RANGE_MS),
+    to: getLastCompleteBucketEnd(spec, clock.now()),
+  };
+  const batchResults = await pollVendorQueries(options, queries, span, signal);
+  const results: VendorPollResult[] = [];
   // One invalid query fails the whole batch, so each rejected query is retried alone.
   for (const result of batchResults)
     results.push(
-      ...(isQueryRejected(result) && queries.length > 1 ? await look(options, [result.query], span, signal) : [result]),
+      ...(isQueryRejected(result) && queries.length > 1
+        ? await pollVendorQueries(options, [result.query], span, signal)
+        : [result]),
     );
   const findings = results.flatMap((result) => checkVendorPollResult(options, result, span));
   const uniqueFindings = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
@@ -75,27 +81,27 @@ const isRawSeriesQuery = (query: BoundQuery): boolean =>
 /**
  * Queries the vendor only once per bucket, however often the sampler is called, and backs off while it is rate limited.
  */
-const createVendorSampler = (options: StoreOptions): MetricsProvider['sample'] => {
+const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['sample'] => {
   const { spec } = options;
   const cache = new Map<string, SampleWithTotals & { readonly askedFor: Ms }>();
   let backoff: (ProviderProblem & { readonly until: Ms }) | null = null;
   return async (queries, since, now, signal): Promise<readonly Sample[]> => {
     const activeBackoff = backoff;
     if (activeBackoff !== null && now < activeBackoff.until)
-      return queries.map((query) => errorOf(query, activeBackoff));
-    const to = trustedUntil(spec, now);
+      return queries.map((query) => toErrorSampleWithoutRetry(query, activeBackoff));
+    const to = getLastCompleteBucketEnd(spec, now);
     const dueQueries = queries.filter(
       (query) => !isRawSeriesQuery(query) && cache.get(getQueryCacheKey(query))?.askedFor !== to,
     );
     const totalEnds = dueQueries.map(
-      (query) => cache.get(getQueryCacheKey(query))?.totals.until ?? trustedUntil(spec, since),
+      (query) => cache.get(getQueryCacheKey(query))?.totals.until ?? getLastCompleteBucketEnd(spec, since),
     );
     const from = Math.min(to, ...totalEnds) - REQUERIED_BUCKETS * spec.bucketMs;
-    const results = await look(options, dueQueries, { from, to }, signal);
+    const results = await pollVendorQueries(options, dueQueries, { from, to }, signal);
     for (const result of results) {
       const key = getQueryCacheKey(result.query);
       cache.set(key, {
-        ...convertPollResultToSample(result, cache.get(key)?.totals ?? NO_TOTALS, spec.bucketMs),
+        ...convertPollResultToSample(result, cache.get(key)?.totals ?? EMPTY_TOTALS, spec.bucketMs),
         askedFor: to,
       });
       if (!result.answer.ok && result.answer.problem.retryAfterMs !== null)
@@ -103,7 +109,8 @@ const createVendorSampler = (options: StoreOptions): MetricsProvider['sample'] =
     }
     return queries.map(
       (query) =>
-        (isRawSeriesQuery(query) ? undefined : cache.get(getQueryCacheKey(query))?.sample) ?? noData(query, 'empty'),
+        (isRawSeriesQuery(query) ? undefined : cache.get(getQueryCacheKey(query))?.sample) ??
+        createNoDataSample(query, 'empty'),
     );
   };
 };
@@ -116,18 +123,24 @@ const MIN_RISING_BUCKETS = 10;
 const MIN_BUSY_BUCKET_REQUESTS = 20;
 
 /** Builds the pre-flight findings for one vendor query, from stable's recent data. */
-const checkVendorPollResult = ({ vendor, spec }: SendOptions, result: Polled, span: Span): readonly Finding[] => {
+const checkVendorPollResult = (
+  { vendor, spec }: VendorRequestOptions,
+  result: VendorPollResult,
+  span: PollTimeRange,
+): readonly Finding[] => {
   const { query, answer } = result;
-  const where = whereOf(query);
+  const where = formatQueryLocation(query);
   if (!answer.ok) {
     const { code, message } = answer.problem;
     const [rule, advice] = selectRuleAndAdvice(code, vendor.title);
-    return [finding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code })];
+    return [
+      createFinding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code }),
+    ];
   }
-  const { sample } = convertPollResultToSample(result, NO_TOTALS, spec.bucketMs);
+  const { sample } = convertPollResultToSample(result, EMPTY_TOTALS, spec.bucketMs);
   if (sample.kind === 'no-data' && sample.why === 'several')
     return [
-      finding(
+      createFinding(
         'query-several-series',
         where,
         'The query returns several series for stable instead of one.',
@@ -138,7 +151,7 @@ const checkVendorPollResult = ({ vendor, spec }: SendOptions, result: Polled, sp
     const time = `the ${formatDuration(span.to - span.from)} ending ${formatDuration(spec.delayMs)} ago`;
     const key = query.kind === 'measured' ? 'query' : 'requests';
     return [
-      finding(
+      createFinding(
         'query-no-data',
         where,
         `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
@@ -147,7 +160,7 @@ const checkVendorPollResult = ({ vendor, spec }: SendOptions, result: Polled, sp
     ];
   }
   const warnings = query.kind === 'measured' ? [] : detectSuspiciousCounts(answer.value, span, spec.bucketMs);
-  return warnings.map(([rule, message, advice]) => finding(rule, where, message, advice));
+  return warnings.map(([rule, message, advice]) => createFinding(rule, where, message, advice));
 };
 
 const selectRuleAndAdvice = (code: Finding['code'], vendor: string): readonly [rule: RuleId, advice: string] => {
@@ -162,11 +175,11 @@ const selectRuleAndAdvice = (code: Finding['code'], vendor: string): readonly [r
 };
 
 const detectSuspiciousCounts = (
-  { requests, failures }: Sides,
-  { from, to }: Span,
+  { requests, failures }: PointsByRole,
+  { from, to }: PollTimeRange,
   bucketMs: Ms,
 ): readonly Warning[] => {
-  const buckets = [...sumsByBucket(requests, bucketMs)].filter(([, sum]) => sum > 0).sort(([a], [b]) => a - b);
+  const buckets = [...sumPointsByBucket(requests, bucketMs)].filter(([, sum]) => sum > 0).sort(([a], [b]) => a - b);
   const sums = buckets.map(([, sum]) => sum);
   const lagMs = to - bucketMs - (buckets.at(-1)?.[0] ?? 0);
   const warnings: Warning[] = [];
@@ -201,54 +214,56 @@ const detectSuspiciousCounts = (
  * `retryAfterMs` is dropped, because the vendor's sampler backs off by itself and other providers should not wait with
  * it.
  */
-export const errorOf = (query: BoundQuery, { code, message }: Pick<ProviderProblem, 'code' | 'message'>): Sample =>
-  errorSample(query, { code, message });
+export const toErrorSampleWithoutRetry = (
+  query: BoundQuery,
+  { code, message }: Pick<ProviderProblem, 'code' | 'message'>,
+): Sample => createErrorSample(query, { code, message });
 
 /** Returns the value of the latest non-empty bucket, timestamped at the bucket's end. */
-const sampleLatestBucketValue = (query: BoundQuery, values: readonly Point[], bucketMs: Ms): Sample => {
+const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint[], bucketMs: Ms): Sample => {
   const { metric, arm } = query;
-  const start = bucketStart(
+  const start = getBucketStart(
     { bucketMs },
     values.reduce((latest, { at }) => Math.max(latest, at), 0),
   );
   const [point, ...others] = values.filter(({ at }) => at >= start);
-  if (point === undefined) return noData(query, 'empty');
-  if (others.length > 0) return noData(query, 'several');
+  if (point === undefined) return createNoDataSample(query, 'empty');
+  if (others.length > 0) return createNoDataSample(query, 'several');
   return Number.isFinite(point.value)
     ? { metric, arm, kind: 'value', value: point.value, at: start + bucketMs }
-    : noData(query, 'nan');
+    : createNoDataSample(query, 'nan');
 };
 
 /**
  * Cuts off both requests and failures before the first provisional failure count. A running total cannot be lowered
  * later, and requests without their failures would look like a pass.
  */
-const dropProvisionalBuckets = (sides: Sides, bucketMs: Ms): Sides => {
+const dropProvisionalBuckets = (sides: PointsByRole, bucketMs: Ms): PointsByRole => {
   const starts = sides.failures.flatMap(({ at, isProvisional }) =>
-    isProvisional ? bucketStart({ bucketMs }, at) : [],
+    isProvisional ? getBucketStart({ bucketMs }, at) : [],
   );
   const end = Math.min(...starts);
-  const isBefore = ({ at }: Point): boolean => at < end;
+  const isBefore = ({ at }: VendorPoint): boolean => at < end;
   return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
 };
 
 interface SampleWithTotals {
   readonly sample: Sample;
-  readonly totals: Totals;
+  readonly totals: CumulativeTotals;
 }
 
 /** Converts a poll result to a sample, and adds its counts to the previous running totals. */
 const convertPollResultToSample = (
-  { query, answer }: Polled,
-  previousTotals: Totals,
+  { query, answer }: VendorPollResult,
+  previousTotals: CumulativeTotals,
   bucketMs: Ms,
 ): SampleWithTotals => {
-  if (!answer.ok) return { sample: errorOf(query, answer.problem), totals: previousTotals };
+  if (!answer.ok) return { sample: toErrorSampleWithoutRetry(query, answer.problem), totals: previousTotals };
   if (query.kind === 'measured')
     return { sample: sampleLatestBucketValue(query, answer.value.values, bucketMs), totals: previousTotals };
-  const totals = withAnswer(previousTotals, dropProvisionalBuckets(answer.value, bucketMs), bucketMs);
-  if (totals.requests.size === 0) return { sample: noData(query, 'empty'), totals };
-  const sides = { requests: seriesOf(totals.requests), failures: seriesOf(totals.failures) };
+  const totals = accumulateBucketCounts(previousTotals, dropProvisionalBuckets(answer.value, bucketMs), bucketMs);
+  if (totals.requests.size === 0) return { sample: createNoDataSample(query, 'empty'), totals };
+  const sides = { requests: toCumulativeSeries(totals.requests), failures: toCumulativeSeries(totals.failures) };
   return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
 };
 
@@ -259,11 +274,13 @@ const convertPollResultToSample = (
 const createMissingInputsProvider = (inputs: string): MetricsProvider => {
   const problem = { code: 'metrics-unreachable', message: `this job is missing ${inputs}` } as const;
   const returnErrors = async (queries: readonly BoundQuery[]): Promise<readonly Sample[]> =>
-    queries.map((query) => errorOf(query, problem));
+    queries.map((query) => toErrorSampleWithoutRetry(query, problem));
   return {
     check: async (queries) => ({
       findings: queries.map(({ metric }) =>
-        finding('metrics-provider-missing', whereOf({ metric }), problem.message, null, { code: problem.code }),
+        createFinding('metrics-provider-missing', formatQueryLocation({ metric }), problem.message, null, {
+          code: problem.code,
+        }),
       ),
       scrapeIntervalMs: null,
       paceMs: 5_000,
@@ -274,7 +291,7 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
 };
 
 /** Sends vendor queries only to the vendor, and all other queries to `fallback`. */
-export const withVendor = (
+export const routeQueriesToVendor = (
   fallback: MetricsProvider | null,
   vendor: MetricsProvider | null,
 ): MetricsProvider | null => {

@@ -1,8 +1,15 @@
 import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
-import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
-import { indexOf, invalid, labelOf, partial, podSetting, tooCoarse } from './parts.ts';
+import {
+  createCoarseResolutionError,
+  createInvalidQueryError,
+  createPartialResponseError,
+  definePodNameSetting,
+  formatQueryId,
+  parseQueryIndex,
+} from './parts.ts';
 
 /**
  * Parses the messages of one type from SignalFlow's server-sent events (signalfx/signalflow-client-python at 7efde83,
@@ -22,14 +29,14 @@ const QUOTES = `"'`;
 const COUNTING_STREAM = /\brollup\s*=\s*["'](?:sum|delta)["']|^histogram\(.*\.count\(/s;
 const ROLLUP_ADVICE = "add `rollup='sum'` to `data(…)`, or `rollup='delta'` for a cumulative counter";
 
-export const splunkObservability: CountProvider = {
+export const splunkObservabilityVendor: CountProvider = {
   name: 'splunk-observability',
   title: 'Splunk Observability',
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 60_000,
   language: { quotes: QUOTES },
-  settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: podSetting('k8s.pod.name') },
+  settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: definePodNameSetting('k8s.pod.name') },
   url: ({ realm }) => `https://stream.${realm}.signalfx.com`,
   headers: ['X-SF-Token'],
   perRequest: 20,
@@ -41,7 +48,7 @@ export const splunkObservability: CountProvider = {
     // (docs.signalfx.com/en/latest/concepts/rollups-resolutions.html).
     if (/\brollup\s*=\s*["']count["']/.test(text))
       return `\`rollup='count'\` counts data points, not requests; ${ROLLUP_ADVICE}`;
-    const isPlainData = text.startsWith('data(') && !/\)\s*[-.*/+]/.test(outsideQuotes(text, QUOTES));
+    const isPlainData = text.startsWith('data(') && !/\)\s*[-.*/+]/.test(blankQuotedStrings(text, QUOTES));
     return isPlainData ? `must be a count; ${ROLLUP_ADVICE}` : null;
   },
   warningOf: ({ text, use }) =>
@@ -51,7 +58,7 @@ export const splunkObservability: CountProvider = {
   ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const sum = pod ? `.sum(by=['${pod}'], allow_missing=True)` : '.sum()';
     const lines = queries.map(
-      ({ text, use }, index) => `(${text})${use === 'count' ? sum : ''}.publish('${labelOf(index)}')`,
+      ({ text, use }, index) => `(${text})${use === 'count' ? sum : ''}.publish('${formatQueryId(index)}')`,
     );
     return {
       path: '/v2/signalflow/execute',
@@ -66,18 +73,18 @@ export const splunkObservability: CountProvider = {
   },
   read: (body, { bucketMs, settings: { pod = '' } }) => {
     const [error] = parseSignalFlowMessages(body, 'error', { errors: z.array(z.object({ code: z.string() })) });
-    if (error !== undefined) return invalid(error.errors.map(({ code }) => code).join(', '));
+    if (error !== undefined) return createInvalidQueryError(error.errors.map(({ code }) => code).join(', '));
     const isFinished = parseSignalFlowMessages(body, 'control-message', { event: z.string() }).some(
       ({ event }) => event === 'END_OF_CHANNEL',
     );
-    if (!isFinished) return partial('the computation did not finish');
+    if (!isFinished) return createPartialResponseError('the computation did not finish');
     const contents = z.object({ resolutionMs: z.number().optional() }).nullish();
     for (const { message } of parseSignalFlowMessages(body, 'message', {
       message: z.object({ messageCode: z.string(), contents }),
     })) {
-      if (message.messageCode === 'FIND_LIMITED_RESULT_SET') return partial('too many series match');
+      if (message.messageCode === 'FIND_LIMITED_RESULT_SET') return createPartialResponseError('too many series match');
       const resolutionMs = message.contents?.resolutionMs ?? 0;
-      if (resolutionMs > bucketMs) return tooCoarse(resolutionMs / 1000);
+      if (resolutionMs > bucketMs) return createCoarseResolutionError(resolutionMs / 1000);
     }
     const metadata = parseSignalFlowMessages(body, 'metadata', {
       tsId: z.string(),
@@ -90,7 +97,7 @@ export const splunkObservability: CountProvider = {
         ({ logicalTimestampMs: end, data: points }) =>
           points.map(({ tsId, value }) => {
             const { sf_streamLabel: label, [pod]: name } = series.get(tsId) ?? {};
-            return { query: indexOf(label), pod: typeof name === 'string' ? name : null, at: end - 1, value };
+            return { query: parseQueryIndex(label), pod: typeof name === 'string' ? name : null, at: end - 1, value };
           }),
       ),
     );

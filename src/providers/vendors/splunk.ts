@@ -1,8 +1,13 @@
 import { z } from 'zod';
 import type { CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
-import { outsideQuotes } from '../../rollout/model/query-language.ts';
+import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
-import { asItIs, invalid, partial, podSetting } from './parts.ts';
+import {
+  createInvalidQueryError,
+  createPartialResponseError,
+  definePodNameSetting,
+  keepNameUnescaped,
+} from './parts.ts';
 
 const buildResponseSchema = () =>
   z.object({
@@ -39,7 +44,7 @@ const buildSplunkSearch = ({ queries, bucketMs, settings: { pod } }: ProviderQue
   return `${events} | ${bucket}${podField} | stats count as cr_value by cr_query cr_at${podGrouping}`;
 };
 
-export const splunk: CountProvider = {
+export const splunkVendor: CountProvider = {
   name: 'splunk',
   title: 'Splunk',
   // Buckets default to a minute, because each poll is a Splunk search job and a user may run only a few.
@@ -48,7 +53,7 @@ export const splunk: CountProvider = {
   delayMs: 60_000,
   language: {
     quotes: '"',
-    bare: asItIs,
+    bare: keepNameUnescaped,
     pattern: {
       within: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
       isWhole: false,
@@ -56,7 +61,7 @@ export const splunk: CountProvider = {
     },
     partly: /(?:^|[^=,\s]\s+)"?$/,
   },
-  settings: { pod: podSetting('k8s.pod.name') },
+  settings: { pod: definePodNameSetting('k8s.pod.name') },
   headers: ['Authorization'],
   emptyHint:
     "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",
@@ -65,7 +70,7 @@ export const splunk: CountProvider = {
   problemOf: ({ text, use }) => {
     if (use === 'value' && !TRAILING_STATS.test(text))
       return 'must end in one function without `as` or `by`, such as `| stats p99(duration)`';
-    const unquotedText = outsideQuotes(use === 'value' ? text.replace(TRAILING_STATS, '') : text, '"');
+    const unquotedText = blankQuotedStrings(use === 'value' ? text.replace(TRAILING_STATS, '') : text, '"');
     if (/\b(?:earliest|latest)\s*=/i.test(unquotedText))
       return 'remove `earliest` and `latest`. The time range is added automatically';
     return UNSAFE_SEARCH_SYNTAX.test(unquotedText)
@@ -89,8 +94,11 @@ export const splunk: CountProvider = {
   read: (body) => {
     const { preview, messages, results } = buildResponseSchema().parse(JSON.parse(body));
     const problemMessage = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
-    if (problemMessage !== undefined) return (problemMessage.type === 'FATAL' ? invalid : partial)(problemMessage.text);
-    if (preview) return partial('the results are a preview');
+    if (problemMessage !== undefined)
+      return (problemMessage.type === 'FATAL' ? createInvalidQueryError : createPartialResponseError)(
+        problemMessage.text,
+      );
+    if (preview) return createPartialResponseError('the results are a preview');
     return ok(
       results.map((row) => ({
         query: Number(row.cr_query),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { listRef, type Permission } from '../../kube/objects/objects.ts';
+import { createListRef, type Permission } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
@@ -9,7 +9,7 @@ const TARGET_GROUP_BINDING_KIND = {
   plural: 'targetgroupbindings',
 };
 
-export const LIST_BINDINGS: Permission = {
+export const LIST_TARGET_GROUP_BINDINGS_PERMISSION: Permission = {
   group: 'elbv2.k8s.aws',
   resource: TARGET_GROUP_BINDING_KIND.plural,
   verbs: ['list'],
@@ -24,12 +24,12 @@ const buildBindingSpecSchema = () =>
  * Finds a Service's target groups, named as in CloudWatch (`targetgroup/NAME/ID`). There is one for each port and
  * Ingress that routes to the Service.
  */
-export const targetGroupsOf = async (
+export const findServiceTargetGroups = async (
   cluster: Pick<Cluster, 'list'>,
   { namespace, service }: { readonly namespace: string; readonly service: string },
   signal: AbortSignal,
 ): Promise<Result<readonly string[], string>> => {
-  const listResult = await cluster.list(listRef(TARGET_GROUP_BINDING_KIND, namespace), signal);
+  const listResult = await cluster.list(createListRef(TARGET_GROUP_BINDING_KIND, namespace), signal);
   if (listResult.kind !== 'ok')
     return problem(`\`{{target-group}}\` could not list TargetGroupBindings in ${namespace}: ${listResult.message}`);
   const groups = listResult.value.flatMap(({ spec }) => {

@@ -1,25 +1,31 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { listRef, type Permission } from '../../kube/objects/objects.ts';
-import { quantityOf } from '../../kube/objects/quantity.ts';
-import { serviceProxyPermission } from '../../kube/objects/rbac.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { createListRef, type Permission } from '../../kube/objects/objects.ts';
+import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
+import { buildServiceProxyPermission } from '../../kube/objects/rbac.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import type { Http, HttpAnswer } from '../../ports/http.ts';
-import type { MetricsProvider, SourceCheck } from '../../ports/metrics-provider.ts';
-import { climbs, isBelow, serviceAddress, type WebSpec, wholeUrl } from '../../rollout/model/endpoint.ts';
-import { bindUrl } from '../../rollout/model/endpoint-placeholders.ts';
+import type { Http, HttpResult } from '../../ports/http.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
+import {
+  hasPathTraversal,
+  isUnderWebUrl,
+  parseServiceAddress,
+  resolveWebUrl,
+  type WebSpec,
+} from '../../rollout/model/endpoint.ts';
+import { bindUrlPlaceholders } from '../../rollout/model/endpoint-placeholders.ts';
 import type { BoundQuery, Sample, Series } from '../../rollout/model/sample.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { whereOf } from '../../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../../rules/metrics/shown.ts';
 import { formatDuration } from '../../util/format.ts';
-import { meantKey, numbersAt, parseJsonPath } from '../../util/json-path.ts';
-import { textOf } from '../../util/shape.ts';
+import { parseJsonPath, readNumbersAtPath, suggestJsonKey } from '../../util/json-path.ts';
+import { asString } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { wordsOf } from '../prometheus/error-text.ts';
-import { invalid, type QueryProblem, unreachable } from '../prometheus/response.ts';
-import { LOOKBACK_MS } from '../prometheus/sample.ts';
-import { errorSample, type NoDataReason, noData } from '../samples.ts';
+import { extractResponseErrorText } from '../prometheus/error-text.ts';
+import { createInvalidQueryProblem, createUnreachableProblem, type QueryProblem } from '../prometheus/response.ts';
+import { COUNTER_LOOKBACK_MS } from '../prometheus/sample.ts';
+import { createErrorSample, createNoDataSample, type NoDataReason } from '../samples.ts';
 
 const isEndpointQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
 const listNonEndpointQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
@@ -32,7 +38,10 @@ const DEFAULT_SCRAPE_INTERVAL_MS = 15_000;
  * The slower scrape interval determines when a value reflects a new weight. Counters keep the interval of the base
  * provider.
  */
-const mergeProviderChecks = (baseCheck: SourceCheck, endpointCheck: SourceCheck): SourceCheck => {
+const mergeProviderChecks = (
+  baseCheck: ProviderCheckResult,
+  endpointCheck: ProviderCheckResult,
+): ProviderCheckResult => {
   const findings = [...baseCheck.findings, ...endpointCheck.findings];
   const baseIntervalMs = baseCheck.scrapeIntervalMs ?? DEFAULT_SCRAPE_INTERVAL_MS;
   if ((endpointCheck.scrapeIntervalMs ?? 0) <= baseIntervalMs) return { ...baseCheck, findings };
@@ -48,8 +57,11 @@ const mergeProviderChecks = (baseCheck: SourceCheck, endpointCheck: SourceCheck)
  * Sends metrics that name their own endpoint (a web URL or the External Metrics API) there, and all others to the base
  * provider.
  */
-export const withEndpoints = (baseProvider: MetricsProvider | null, options: EndpointOptions): MetricsProvider => {
-  const endpointProvider = createEndpoints(options);
+export const withEndpointMetrics = (
+  baseProvider: MetricsProvider | null,
+  options: EndpointOptions,
+): MetricsProvider => {
+  const endpointProvider = createEndpointMetricsProvider(options);
   const createDispatcher =
     (method: 'sample' | 'history'): MetricsProvider['sample'] =>
     async (queries, ...args) => {
@@ -78,7 +90,9 @@ export const withEndpoints = (baseProvider: MetricsProvider | null, options: End
     },
     lacks: (metrics) => {
       if (baseProvider === null && !metrics.every(isEndpointQuery)) return '`prometheus` or `scrape`';
-      return metrics.some(({ endpoint }) => endpoint?.kind === 'web' && wholeUrl(endpoint.url, options.web) === null)
+      return metrics.some(
+        ({ endpoint }) => endpoint?.kind === 'web' && resolveWebUrl(endpoint.url, options.web) === null,
+      )
         ? '`web`'
         : null;
     },
@@ -89,7 +103,7 @@ export const withEndpoints = (baseProvider: MetricsProvider | null, options: End
  * Lists the RBAC permissions that web and external metrics need. A name that contains a placeholder is not known yet,
  * so its permission covers every name.
  */
-export const endpointPermissions = (
+export const listEndpointMetricPermissions = (
   { metrics, sources }: Pick<Spec, 'metrics' | 'sources'>,
   namespace: string,
 ): readonly Permission[] => {
@@ -99,11 +113,12 @@ export const endpointPermissions = (
       const resource = metric.query.includes('{{') ? '*' : metric.query;
       return [{ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' }];
     }
-    const url = endpoint?.kind === 'web' ? wholeUrl(bindUrl(endpoint.url, { namespace }), sources.web) : null;
-    const service = serviceAddress(url?.replace(/\{\{.*?\}\}/g, 'any') ?? '');
+    const url =
+      endpoint?.kind === 'web' ? resolveWebUrl(bindUrlPlaceholders(endpoint.url, { namespace }), sources.web) : null;
+    const service = parseServiceAddress(url?.replace(/\{\{.*?\}\}/g, 'any') ?? '');
     if (service === null) return [];
     const namespaceField = service.namespace !== namespace && { namespace: service.namespace };
-    const namedPermission = serviceProxyPermission(service, 'query a web endpoint through the API server');
+    const namedPermission = buildServiceProxyPermission(service, 'query a web endpoint through the API server');
     const { name: _unknown, ...anyServicePermission } = namedPermission;
     const isServiceNameKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url ?? '');
     return [{ ...(isServiceNameKnown ? namedPermission : anyServicePermission), ...namespaceField }];
@@ -159,7 +174,7 @@ const checkCountersNeverDecrease = ([query, result]: QueryWithResult): readonly 
   const advice =
     'Return a cumulative total for all pods of a version. Use `scrape` for per-pod counters, or `query` for a value over a recent window.';
   const message = "The endpoint's counters for stable decreased between two responses.";
-  return [finding('counter-decreases', whereOf(query), message, advice)];
+  return [createFinding('counter-decreases', formatQueryLocation(query), message, advice)];
 };
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */
@@ -173,7 +188,7 @@ const checkEndpointQueries = async (
   queries: readonly BoundQuery[],
   now: Ms,
   signal: AbortSignal,
-): Promise<SourceCheck> => {
+): Promise<ProviderCheckResult> => {
   const counts: CountHistory = new Map();
   const firstResults = await poll(queries, now, counts, signal);
   let lastResults: readonly QueryWithResult[] = firstResults;
@@ -199,7 +214,7 @@ const checkEndpointQueries = async (
 };
 
 /** Creates the provider for web endpoints and the External Metrics API, which have current values but no history. */
-export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
+export const createEndpointMetricsProvider = (options: EndpointOptions): MetricsProvider => {
   const poll = createEndpointPoller(options);
   const counts: CountHistory = new Map();
   return {
@@ -211,7 +226,7 @@ export const createEndpoints = (options: EndpointOptions): MetricsProvider => {
       return (await poll(queries, to, history, signal)).map((entry) => convertResultToSample(...entry));
     },
     history: async (queries) =>
-      queries.filter(({ kind }) => kind !== 'measured').map((query) => noData(query, 'empty')),
+      queries.filter(({ kind }) => kind !== 'measured').map((query) => createNoDataSample(query, 'empty')),
   };
 };
 
@@ -234,9 +249,9 @@ const sendWebRequest = async (
   { web, http, cluster, timeoutMs = TIMEOUT_MS }: WebRequestOptions,
   url: string,
   signal: AbortSignal,
-): Promise<HttpAnswer> => {
-  const { headers: userHeaders = [], ca = null } = web !== undefined && isBelow(url, web) ? web : {};
-  const service = serviceAddress(url);
+): Promise<HttpResult> => {
+  const { headers: userHeaders = [], ca = null } = web !== undefined && isUnderWebUrl(url, web) ? web : {};
+  const service = parseServiceAddress(url);
   if (service === null) {
     const headers = [
       ...DEFAULT_HEADERS.filter(([defaultName]) => !userHeaders.some(([name]) => name.toLowerCase() === defaultName)),
@@ -271,18 +286,19 @@ const fetchEndpointJson = async (
   configuredUrl: string,
   signal: AbortSignal,
 ): Promise<JsonResult> => {
-  const url = wholeUrl(configuredUrl, options.web);
-  if (url === null) return invalid('`url` is a relative path, but `web` is not set in this job');
+  const url = resolveWebUrl(configuredUrl, options.web);
+  if (url === null) return createInvalidQueryProblem('`url` is a relative path, but `web` is not set in this job');
   // The URL is checked for `..` again, because it may come from the saved state.
-  if (climbs(url)) return invalid('`url` has `..` in its path');
+  if (hasPathTraversal(url)) return createInvalidQueryProblem('`url` has `..` in its path');
   const response = await sendWebRequest(options, url, signal);
-  if (response.kind === 'unreachable') return unreachable(`the endpoint did not respond: ${response.message}`);
+  if (response.kind === 'unreachable')
+    return createUnreachableProblem(`the endpoint did not respond: ${response.message}`);
   if (response.status !== 200)
-    return unreachable(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);
+    return createUnreachableProblem(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);
   try {
     return ok(JSON.parse(response.body.trim()));
   } catch {
-    return unreachable("the endpoint's response is not JSON");
+    return createUnreachableProblem("the endpoint's response is not JSON");
   }
 };
 
@@ -295,13 +311,13 @@ const MAX_KEPT_SNAPSHOTS = 30;
 
 const readNumberAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
   const path = parseJsonPath(text);
-  if (!path.ok) return invalid(`\`${text}\` is not a valid JSON path`);
-  const suggestedKey = meantKey(content, path.value.steps);
+  if (!path.ok) return createInvalidQueryProblem(`\`${text}\` is not a valid JSON path`);
+  const suggestedKey = suggestJsonKey(content, path.value.steps);
   const advice =
     suggestedKey === null
       ? 'Use the path of a single number in the response, or compare a string: `$.status == "ok"`.'
       : `Did you mean \`${suggestedKey}\`?`;
-  return requireSingleNumber(numbersAt(content, path.value), `\`${text}\``, advice);
+  return requireSingleNumber(readNumbersAtPath(content, path.value), `\`${text}\``, advice);
 };
 
 const readCountAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
@@ -320,7 +336,7 @@ const readCountAtJsonPath = (content: unknown, text: string): Result<number, Mis
  */
 const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, counts: CountHistory): SampleResult => {
   const { metric, arm } = query;
-  if (query.kind === 'latency') return invalid('web endpoints do not support histograms');
+  if (query.kind === 'latency') return createInvalidQueryProblem('web endpoints do not support histograms');
   if (query.kind === 'measured') {
     const parsed = readNumberAtJsonPath(content, query.query);
     return parsed.ok ? ok({ metric, arm, kind: 'value', value: parsed.value, at }) : parsed;
@@ -361,17 +377,18 @@ interface ExternalOptions {
 }
 
 const classifyExternalMetricError = (name: string, failure: CallProblem): SampleResult => {
-  const errorText = wordsOf(failure.message) ?? failure.kind;
+  const errorText = extractResponseErrorText(failure.message) ?? failure.kind;
   if (failure.kind === 'missing') {
     const advice = `Run \`kubectl get --raw /apis/${EXTERNAL_METRIC_VALUE_KIND.apiVersion}\` to check that an adapter is installed and lists the metric.`;
     return problem({ why: 'empty', message: `the cluster has no external metric \`${name}\``, advice });
   }
-  if (failure.kind === 'invalid') return invalid(`the External Metrics API rejected the request: ${errorText}`);
+  if (failure.kind === 'invalid')
+    return createInvalidQueryProblem(`the External Metrics API rejected the request: ${errorText}`);
   if (failure.kind === 'forbidden' || failure.kind === 'unauthorised')
-    return unreachable(
+    return createUnreachableProblem(
       `the API server rejected the credentials, which need \`list\` on \`${name}\` in the API group ${EXTERNAL_METRICS_GROUP}: ${errorText}`,
     );
-  return unreachable(
+  return createUnreachableProblem(
     `the External Metrics API did not respond: ${errorText}`,
     failure.kind === 'throttled' ? failure.retryAfterMs : null,
   );
@@ -388,18 +405,18 @@ const readExternalMetric = async (
   signal: AbortSignal,
 ): Promise<SampleResult> => {
   if (query.kind !== 'measured' || query.endpoint?.kind !== 'external')
-    return invalid('an external metric is a single value');
+    return createInvalidQueryProblem('an external metric is a single value');
   const { metric, arm, query: name, endpoint, pods } = query;
-  const ref = listRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, endpoint.labels);
+  const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, endpoint.labels);
   const response = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   if (response.kind !== 'ok') return classifyExternalMetricError(name, response);
   const subject = `the external metric \`${name}\`${endpoint.labels === '' ? '' : ` with \`${endpoint.labels}\``}`;
-  const numbers = response.value.map(({ value }) => quantityOf(value) ?? Number.NaN);
+  const numbers = response.value.map(({ value }) => parseResourceQuantity(value) ?? Number.NaN);
   const parsed = requireSingleNumber(numbers, subject, 'Check that `labels` selects one series per version.');
   if (!parsed.ok) return parsed;
-  const reportedAt = Date.parse(textOf(response.value[0]?.['timestamp']) ?? '');
+  const reportedAt = Date.parse(asString(response.value[0]?.['timestamp']) ?? '');
   const at = reportedAt < now ? reportedAt : now;
-  if (now - at > LOOKBACK_MS)
+  if (now - at > COUNTER_LOOKBACK_MS)
     return problem({
       why: 'stale',
       message: `${subject} is ${formatDuration(now - at)} old`,
@@ -438,7 +455,9 @@ const requireSingleNumber = (
 
 const convertResultToSample = (query: BoundQuery, result: SampleResult): Sample => {
   if (result.ok) return result.value;
-  return 'why' in result.problem ? noData(query, result.problem.why) : errorSample(query, result.problem);
+  return 'why' in result.problem
+    ? createNoDataSample(query, result.problem.why)
+    : createErrorSample(query, result.problem);
 };
 
 const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
@@ -450,9 +469,9 @@ const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
 const buildMissingValueFinding = (query: BoundQuery, missingValue: MissingValue): Finding => {
   // A ratio is NaN while there is no traffic, but a counter must always be a number.
   const isIdle = 'why' in missingValue && missingValue.why === 'nan' && query.kind === 'measured';
-  return finding(
+  return createFinding(
     isIdle ? 'query-nan' : selectRuleForMissingValue(missingValue),
-    whereOf(query),
+    formatQueryLocation(query),
     `Could not read the metric for stable: ${missingValue.message}.`,
     missingValue.advice,
   );

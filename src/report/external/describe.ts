@@ -1,5 +1,5 @@
-import { UNNOTICED } from '../../rollout/model/external.ts';
-import type { Entry } from '../../rollout/model/journal.ts';
+import { UNNOTICED_STATUS } from '../../rollout/model/external.ts';
+import type { JournalEntry } from '../../rollout/model/journal.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 
@@ -7,8 +7,8 @@ import { formatWeight } from '../../util/format.ts';
  * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with
  * its name.
  */
-export const releaseStatusText = ({ plan, followed, paused }: Rollout): string => {
-  const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED;
+export const describeControllerStatus = ({ plan, followed, paused }: Rollout): string => {
+  const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED_STATUS;
   const activity = {
     unnoticed: 'has not picked it up yet',
     starting: 'is starting the canary',
@@ -33,16 +33,16 @@ const getLogGroupTitle = ({ phase, step, plan }: Rollout): string => {
     : `step ${step + 1} of ${plan.steps.length}: ${formatWeight(plannedStep.weight)}`;
 };
 
-type LogLine = Pick<Entry, 'level' | 'text'>;
+type LogLine = Pick<JournalEntry, 'level' | 'text'>;
 
 const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => [
   ...(rollout.reason === null ? [] : [{ level: 'info', text: rollout.reason.text } as const]),
-  { level: 'info', text: releaseStatusText(rollout) },
+  { level: 'info', text: describeControllerStatus(rollout) },
   ...rollout.warnings.map((text): LogLine => ({ level: 'warning', text })),
 ];
 
 /** Builds journal entries for the changes between two polls of an external controller's release. */
-export const newsOf = (before: Rollout | null, after: Rollout): readonly Entry[] => {
+export const buildControllerJournalEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {
   const previousTexts = before === null ? [] : listReleaseStatusLines(before).map(({ text }) => text);
   const commandLines = after.asked
     .filter(({ id }) => before?.asked.some((command) => command.id === id) !== true)

@@ -1,9 +1,9 @@
 // Converts a line of a report into styled text spans, which each chat notifier renders in its own format.
-import type { Line, Words } from '../../rollout/model/notification.ts';
-import { safeUrl } from '../escape.ts';
-import { type Inline, toPlain } from '../inline.ts';
+import type { NotificationLine, TextSpan } from '../../rollout/model/notification.ts';
+import { toSafeLinkUrl } from '../escape.ts';
+import { type InlineText, inlineTextToPlain } from '../inline.ts';
 
-export const words = (text: string, style: Partial<Words> = {}): Words => ({
+export const createTextSpan = (text: string, style: Partial<TextSpan> = {}): TextSpan => ({
   text,
   isBold: false,
   isCode: false,
@@ -11,10 +11,15 @@ export const words = (text: string, style: Partial<Words> = {}): Words => ({
   ...style,
 });
 
-export const lineOf = ({ parts }: Inline): Line =>
-  parts.flatMap((part): Line => {
-    if (part.kind === 'strong') return lineOf(part.inner).map((span) => ({ ...span, isBold: true }));
-    const text = toPlain({ kind: 'inline', parts: [part] });
+export const toNotificationLine = ({ parts }: InlineText): NotificationLine =>
+  parts.flatMap((part): NotificationLine => {
+    if (part.kind === 'strong') return toNotificationLine(part.inner).map((span) => ({ ...span, isBold: true }));
+    const text = inlineTextToPlain({ kind: 'inline', parts: [part] });
     if (text === '') return [];
-    return [words(text, { isCode: part.kind === 'code', url: part.kind === 'link' ? safeUrl(part.url) : null })];
+    return [
+      createTextSpan(text, {
+        isCode: part.kind === 'code',
+        url: part.kind === 'link' ? toSafeLinkUrl(part.url) : null,
+      }),
+    ];
   });

@@ -1,24 +1,35 @@
-import { isTerminal } from '../../rollout/machine/stage.ts';
-import { waitsForApproval } from '../../rollout/machine/waiting.ts';
-import { type Facts, type Notification, plainLine, type ReleaseEvent } from '../../rollout/model/notification.ts';
-import type { FirstRelease, Outcome } from '../../rollout/model/outcome.ts';
-import type { Run } from '../../rollout/model/plan.ts';
+import { isTerminalPhase } from '../../rollout/machine/stage.ts';
+import { isAwaitingApproval } from '../../rollout/machine/waiting.ts';
+import {
+  type Notification,
+  type ReleaseEvent,
+  type ReleaseFacts,
+  toPlainTextLine,
+} from '../../rollout/model/notification.ts';
+import type { FirstRelease, RunOutcome } from '../../rollout/model/outcome.ts';
+import type { RunInfo } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { safeUrl } from '../escape.ts';
-import { headline as headlineOf } from '../headline.ts';
-import { type Inline, say, toPlain } from '../inline.ts';
-import { finalWeight, resultOf } from '../result.ts';
-import { deploymentIn, extraTrafficText, type Situation, versions, wasAborted } from '../subject.ts';
-import { lineOf } from './blocks.ts';
-import { firstReleaseLines, rolloutLines } from './chat-lines.ts';
+import { toSafeLinkUrl } from '../escape.ts';
+import { buildReportHeadline } from '../headline.ts';
+import { type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';
+import { buildResultOutput, getFinalWeightPercent } from '../result.ts';
+import {
+  formatCohortOrMirrorSuffix,
+  formatDeploymentInCluster,
+  formatOldAndNewVersion,
+  type ReportSubject,
+  wasRolloutAborted,
+} from '../subject.ts';
+import { toNotificationLine } from './blocks.ts';
+import { buildFirstReleaseChatLines, buildRolloutChatLines } from './chat-lines.ts';
 
-const buildReleaseStartedEvent = (at: Ms, line: Inline): ReleaseEvent => ({
+const buildReleaseStartedEvent = (at: Ms, line: InlineText): ReleaseEvent => ({
   key: 'started',
   kind: 'started',
   at,
-  text: toPlain(line),
+  text: inlineTextToPlain(line),
   calls: false,
 });
 
@@ -32,7 +43,7 @@ const buildReleaseEndedEvent = (kind: ReleaseEvent['kind'], at: Ms, text: string
 
 const listFirstReleaseEvents = (
   { times, subject, status, application }: FirstRelease,
-  run: Run,
+  run: RunInfo,
   headline: string,
 ): readonly ReleaseEvent[] =>
   times === null || status === 'planned'
@@ -40,23 +51,23 @@ const listFirstReleaseEvents = (
     : [
         buildReleaseStartedEvent(
           times.startedAt,
-          say`${deploymentIn(subject.deployment, run.cluster)}: ${application === undefined || application.isFirst ? say`first release` : say`release without a canary`}`,
+          inlineText`${formatDeploymentInCluster(subject.deployment, run.cluster)}: ${application === undefined || application.isFirst ? inlineText`first release` : inlineText`release without a canary`}`,
         ),
         buildReleaseEndedEvent(status, times.finishedAt, headline),
       ];
 
 const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
   const { plan } = rollout;
-  const name = deploymentIn(plan.target.deployment, plan.run.cluster);
-  const { from, to } = versions(plan);
+  const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
+  const { from, to } = formatOldAndNewVersion(plan);
   const steps = rollout.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
     const step = { number: index + 1, weight: weight / 100 };
-    const share = say`${formatWeight(weight)} of traffic on ${to}${extraTrafficText(plan.steps[index] ?? {})}`;
-    const text = toPlain(say`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
+    const share = inlineText`${formatWeight(weight)} of traffic on ${to}${formatCohortOrMirrorSuffix(plan.steps[index] ?? {})}`;
+    const text = inlineTextToPlain(inlineText`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
     return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, calls: false, step }];
   });
   return [
-    buildReleaseStartedEvent(rollout.startedAt, say`${name}: starting canary ${to} next to ${from}`),
+    buildReleaseStartedEvent(rollout.startedAt, inlineText`${name}: starting canary ${to} next to ${from}`),
     ...steps,
     ...listOutcomeOrWaitEvents(rollout, headline, now),
   ];
@@ -82,7 +93,7 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
   if (phase === 'rolled-back')
     return [
       {
-        ...buildReleaseEndedEvent(wasAborted(rollout) ? 'aborted' : phase, at, text),
+        ...buildReleaseEndedEvent(wasRolloutAborted(rollout) ? 'aborted' : phase, at, text),
         calls: reason?.code !== 'superseded',
       },
     ];
@@ -105,7 +116,7 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
       calls: needsAttention,
     });
   }
-  if (approval !== null && waitsForApproval(rollout) && hasWaitOfKind('approval'))
+  if (approval !== null && isAwaitingApproval(rollout) && hasWaitOfKind('approval'))
     events.push({ key: `approval-${approval.step + 1}`, kind: 'approval', at: approval.since, text, calls: true });
   return events;
 };
@@ -114,15 +125,15 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
  * Builds the notification for a release, or returns null if no release was started. `run` is the current run, and is
  * used for a first release, which has no plan.
  */
-export const notificationOf = (subject: Situation, run: Run, now: Ms): Notification | null => {
+export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, now: Ms): Notification | null => {
   const assembleNotification = (
-    facts: Facts,
-    lines: readonly Inline[],
+    facts: ReleaseFacts,
+    lines: readonly InlineText[],
     listEvents: (headline: string) => readonly ReleaseEvent[],
   ): Notification => {
-    const headline = lineOf(headlineOf(subject, now, facts.cluster));
-    const blocks = [{ kind: 'lines', lines: lines.map(lineOf) }] as const;
-    return { facts, headline, blocks, moments: listEvents(plainLine(headline)), at: now };
+    const headline = toNotificationLine(buildReportHeadline(subject, now, facts.cluster));
+    const blocks = [{ kind: 'lines', lines: lines.map(toNotificationLine) }] as const;
+    return { facts, headline, blocks, moments: listEvents(toPlainTextLine(headline)), at: now };
   };
   switch (subject.kind) {
     case 'running':
@@ -130,13 +141,17 @@ export const notificationOf = (subject: Situation, run: Run, now: Ms): Notificat
       // A release that the external controller has not picked up may still end without changes, and its message would
       // then stay open forever.
       if (subject.rollout.followed?.standing.phase === 'unnoticed' && subject.rollout.finishedAt === null) return null;
-      return assembleNotification(buildRolloutFacts(subject.rollout), rolloutLines(subject.rollout), (headline) =>
-        listRolloutEvents(subject.rollout, headline, now),
+      return assembleNotification(
+        buildRolloutFacts(subject.rollout),
+        buildRolloutChatLines(subject.rollout),
+        (headline) => listRolloutEvents(subject.rollout, headline, now),
       );
     case 'first-release':
       if (subject.times === null) return null;
-      return assembleNotification(buildReleaseFacts(subject, run), firstReleaseLines(subject, run), (headline) =>
-        listFirstReleaseEvents(subject, run, headline),
+      return assembleNotification(
+        buildReleaseFacts(subject, run),
+        buildFirstReleaseChatLines(subject, run),
+        (headline) => listFirstReleaseEvents(subject, run, headline),
       );
     default:
       return null;
@@ -145,13 +160,13 @@ export const notificationOf = (subject: Situation, run: Run, now: Ms): Notificat
 
 const RUNNING_FACTS = { status: 'running', reasonCode: null, reason: null } as const;
 
-const buildRolloutFacts = (rollout: Rollout): Facts => ({
+const buildRolloutFacts = (rollout: Rollout): ReleaseFacts => ({
   ...buildReleaseFacts({ kind: 'finished', rollout }, rollout.plan.run),
-  ...(isTerminal(rollout.phase) ? {} : RUNNING_FACTS),
+  ...(isTerminalPhase(rollout.phase) ? {} : RUNNING_FACTS),
 });
 
-const buildReleaseFacts = (outcome: Outcome, run: Run): Facts => {
-  const { rollout, status, reasonCode, reason, steps, harm } = resultOf(outcome);
+const buildReleaseFacts = (outcome: RunOutcome, run: RunInfo): ReleaseFacts => {
+  const { rollout, status, reasonCode, reason, steps, harm } = buildResultOutput(outcome);
   return {
     id: rollout?.id ?? '',
     namespace: rollout?.namespace ?? '',
@@ -160,13 +175,13 @@ const buildReleaseFacts = (outcome: Outcome, run: Run): Facts => {
     environment: run.environment ?? null,
     repository: run.repository,
     commit: run.commit,
-    runUrl: safeUrl(run.url ?? ''),
+    runUrl: toSafeLinkUrl(run.url ?? ''),
     fromImages: rollout?.fromImages ?? [],
     toImages: rollout?.toImages ?? [],
     status,
     reasonCode,
     reason,
-    weight: finalWeight(outcome),
+    weight: getFinalWeightPercent(outcome),
     steps,
     harm,
   };

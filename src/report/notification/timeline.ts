@@ -4,7 +4,7 @@ import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** The spans that show how a release spent its time, as far as one job observed it. */
-export interface Timeline {
+export interface ReleaseTimeline {
   readonly open: readonly Omit<TimelineSpan, 'to'>[];
   readonly over: readonly TimelineSpan[];
 }
@@ -22,7 +22,7 @@ const WAIT_SPAN_NAMES: Readonly<Record<Wait['kind'], string>> = {
   approval: 'wait for approval',
 };
 
-export const activitiesOf = ({ phase, step, stage, waits, plan }: Rollout): readonly Activity[] => {
+export const listCurrentActivities = ({ phase, step, stage, waits, plan }: Rollout): readonly Activity[] => {
   const isStep = phase === 'progressing';
   const name = isStep ? `step ${step + 1}: ${formatWeight(plan.steps[step]?.weight ?? 0)}` : PHASE_SPAN_NAMES[phase];
   if (name === undefined) return [];
@@ -40,7 +40,7 @@ export const activitiesOf = ({ phase, step, stage, waits, plan }: Rollout): read
  * Creates a job's timeline. If the job, which started at `jobAt`, resumed a rollout, the timeline begins with the gap
  * since the previous job.
  */
-export const newTimeline = (rollout: Rollout | null, jobAt: Ms): Timeline => ({
+export const createReleaseTimeline = (rollout: Rollout | null, jobAt: Ms): ReleaseTimeline => ({
   open: [],
   over: (rollout === null || rollout.phase === 'left' ? [] : rollout.unwatched)
     .filter(({ to }) => to >= jobAt)
@@ -54,7 +54,11 @@ const MAX_TIMELINE_SPANS = 2_000;
 
 const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.within === b.within;
 
-export const advanced = ({ open, over }: Timeline, activities: readonly Activity[], now: Ms): Timeline => {
+export const advanceReleaseTimeline = (
+  { open, over }: ReleaseTimeline,
+  activities: readonly Activity[],
+  now: Ms,
+): ReleaseTimeline => {
   const continuingSpans = open.filter((span) => activities.some((activity) => isSameActivity(span, activity)));
   const endedSpans = open
     .filter((span) => !continuingSpans.includes(span))

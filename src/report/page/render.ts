@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Ms } from '../../util/units.ts';
-import { STANDINGS, WORST_FIRST } from '../clusters.ts';
-import { safeUrl, visible } from '../escape.ts';
-import { runLink, toPlain } from '../inline.ts';
-import { instant, isoTime } from '../numbers.ts';
-import type { History, Open, Past, Snapshot } from './snapshot.ts';
+import { RELEASE_STATUS_DISPLAY, RELEASE_STATUSES_WORST_FIRST } from '../clusters.ts';
+import { revealInvisibleCharacters, toSafeLinkUrl } from '../escape.ts';
+import { buildWorkflowRunLink, inlineTextToPlain } from '../inline.ts';
+import { formatIsoTimestamp, formatUtcTimeToMinute } from '../numbers.ts';
+import type { OpenRolloutSummary, PastRolloutSummary, StatusPageHistory, StatusPageSnapshot } from './snapshot.ts';
 
 /** HTML that is trusted or already escaped. */
 interface Html {
@@ -16,7 +16,7 @@ type HtmlValue = string | number | null | Html | readonly HtmlValue[];
 const toEscapedMarkup = (value: HtmlValue): string => {
   if (value === null) return '';
   if (typeof value === 'object') return 'markup' in value ? value.markup : value.map(toEscapedMarkup).join('');
-  return visible(String(value)).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+  return revealInvisibleCharacters(String(value)).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 };
 
 /**
@@ -105,10 +105,10 @@ const renderHtmlDocument = (title: string, body: Html): string =>
 </html>
 `.markup;
 
-export interface PageParts {
+export interface StatusPageInput {
   /** The cluster snapshots to show. There must be at least one. */
-  readonly snapshots: readonly Snapshot[];
-  readonly history: History;
+  readonly snapshots: readonly StatusPageSnapshot[];
+  readonly history: StatusPageHistory;
   /** The names of the expected clusters, in the order of their waves. */
   readonly expected: readonly string[];
   readonly problems: readonly string[];
@@ -118,14 +118,19 @@ type WithCluster<Value> = Value & { readonly cluster: string };
 
 const MAX_PAST_ROLLOUTS = 300;
 
-const formatNamespacedName = ({ namespace, deployment }: Pick<Open, 'namespace' | 'deployment'>): string =>
-  `${namespace}/${deployment}`;
+const formatNamespacedName = ({
+  namespace,
+  deployment,
+}: Pick<OpenRolloutSummary, 'namespace' | 'deployment'>): string => `${namespace}/${deployment}`;
 
-const renderTimeElement = (at: Ms): Html => safeHtml`<time datetime="${isoTime(at)}">${instant(at, 0)}</time>`;
+const renderTimeElement = (at: Ms): Html =>
+  safeHtml`<time datetime="${formatIsoTimestamp(at)}">${formatUtcTimeToMinute(at, 0)}</time>`;
 
 const renderRunLink = (url: string | null): Html | null => {
-  const link = runLink(url ?? '');
-  return link === null ? null : safeHtml`<a href="${safeUrl(url ?? '')}" rel="noreferrer">${toPlain(link)}</a>`;
+  const link = buildWorkflowRunLink(url ?? '');
+  return link === null
+    ? null
+    : safeHtml`<a href="${toSafeLinkUrl(url ?? '')}" rel="noreferrer">${inlineTextToPlain(link)}</a>`;
 };
 
 const renderFooterLine = (parts: readonly (Html | string | null)[]): Html => {
@@ -133,13 +138,13 @@ const renderFooterLine = (parts: readonly (Html | string | null)[]): Html => {
   return safeHtml`<p class="soft">${nonEmptyParts.map((part, index) => (index === 0 ? part : safeHtml` · ${part}`))}</p>`;
 };
 
-const renderRolloutListItem = (rollout: WithCluster<Open> | Past, body: Html): Html => {
-  const { state, words } = STANDINGS[rollout.standing];
+const renderRolloutListItem = (rollout: WithCluster<OpenRolloutSummary> | PastRolloutSummary, body: Html): Html => {
+  const { state, words } = RELEASE_STATUS_DISPLAY[rollout.standing];
   const clusterLabel = rollout.cluster === '' ? null : safeHtml` <span>in ${rollout.cluster}</span>`;
   return safeHtml`<li class="${state}"><div class="head"><h3>${formatNamespacedName(rollout)}${clusterLabel}</h3> <b>${words}</b></div> ${body}</li>\n`;
 };
 
-const renderOpenRolloutItem = (rollout: WithCluster<Open>): Html => {
+const renderOpenRolloutItem = (rollout: WithCluster<OpenRolloutSummary>): Html => {
   const { versions, percent, step, savedAt, text, runUrl } = rollout;
   const share = percent === null ? 'weight unknown' : `${percent}% on the new version`;
   const bar =
@@ -155,7 +160,7 @@ const renderOpenRolloutItem = (rollout: WithCluster<Open>): Html => {
   );
 };
 
-const renderPastRolloutItem = (rollout: Past): Html =>
+const renderPastRolloutItem = (rollout: PastRolloutSummary): Html =>
   renderRolloutListItem(
     rollout,
     safeHtml`<p>${rollout.text}</p> ${renderFooterLine([renderTimeElement(rollout.at), `${rollout.commit.slice(0, 7)} ${rollout.title}`, renderRunLink(rollout.runUrl)])}`,
@@ -163,7 +168,7 @@ const renderPastRolloutItem = (rollout: Past): Html =>
 
 const renderStableVersionsItem = ([name, clusterVersions]: readonly [
   string,
-  readonly WithCluster<Snapshot['stable'][number]>[],
+  readonly WithCluster<StatusPageSnapshot['stable'][number]>[],
 ]): Html => {
   const doVersionsDiffer = new Set(clusterVersions.flatMap(({ version }) => version ?? [])).size > 1;
   const lines = clusterVersions.map(
@@ -180,9 +185,9 @@ const dedupeByKey = <Value>(values: readonly Value[], getKey: (value: Value) => 
 /**
  * Collects entries from all snapshots without duplicates, because two workflow steps may have read the same namespace.
  */
-const collectFromSnapshots = <Value extends Pick<Open, 'namespace' | 'deployment'>>(
-  snapshots: readonly Snapshot[],
-  pick: (snapshot: Snapshot) => readonly Value[] | null,
+const collectFromSnapshots = <Value extends Pick<OpenRolloutSummary, 'namespace' | 'deployment'>>(
+  snapshots: readonly StatusPageSnapshot[],
+  pick: (snapshot: StatusPageSnapshot) => readonly Value[] | null,
 ): readonly WithCluster<Value>[] =>
   dedupeByKey(
     snapshots.flatMap((snapshot) => (pick(snapshot) ?? []).map((entry) => ({ ...entry, cluster: snapshot.cluster }))),
@@ -199,7 +204,7 @@ const renderPageSection = (
     ? null
     : safeHtml`<section aria-label="${title}"><h2>${title}</h2>\n<ul class="${layout}">${items}</ul>${note === null ? null : renderFooterLine([note])}</section>\n`;
 
-const renderPastRolloutsSection = ({ rollouts, reach }: History): Html | null => {
+const renderPastRolloutsSection = ({ rollouts, reach }: StatusPageHistory): Html | null => {
   if (reach === null) return null;
   const pastRollouts = dedupeByKey(rollouts, (a) => JSON.stringify(a)).toSorted((a, b) => b.at - a.at);
   const count =
@@ -215,7 +220,7 @@ const renderPastRolloutsSection = ({ rollouts, reach }: History): Html | null =>
 };
 
 /** The title mentions unread clusters, because they may have open rollouts too. */
-const formatStatusPageTitle = (open: readonly Open[], unreadClusterCount: number): string => {
+const formatStatusPageTitle = (open: readonly OpenRolloutSummary[], unreadClusterCount: number): string => {
   const haltedCount = open.filter(({ standing }) => standing === 'halted').length;
   const count = open.length === 1 ? '1 rollout is open' : `${open.length} rollouts are open`;
   const emptyText = unreadClusterCount === 0 ? 'No rollout is open' : 'No open rollout was seen';
@@ -229,7 +234,7 @@ const formatStatusPageTitle = (open: readonly Open[], unreadClusterCount: number
 };
 
 /** Renders the status page: open rollouts with the worst first, stable's version in each cluster, and past rollouts. */
-export const renderPage = ({ snapshots: allSnapshots, history, expected, problems }: PageParts): string => {
+export const renderStatusPage = ({ snapshots: allSnapshots, history, expected, problems }: StatusPageInput): string => {
   const names = [...new Set([...expected, ...allSnapshots.map(({ cluster }) => cluster).sort()])];
   const snapshots = names.flatMap((name) => allSnapshots.filter(({ cluster }) => cluster === name));
   const missingClusters = expected.filter((name) => !allSnapshots.some(({ cluster }) => cluster === name));
@@ -237,7 +242,7 @@ export const renderPage = ({ snapshots: allSnapshots, history, expected, problem
     ...missingClusters,
     ...allSnapshots.filter(({ open }) => open === null).map(({ cluster }) => cluster),
   ]);
-  const rankByStatus = ({ standing }: Open): number => WORST_FIRST.indexOf(standing);
+  const rankByStatus = ({ standing }: OpenRolloutSummary): number => RELEASE_STATUSES_WORST_FIRST.indexOf(standing);
   const open = collectFromSnapshots(snapshots, (a) => a.open).toSorted((a, b) => rankByStatus(a) - rankByStatus(b));
   const stable = Map.groupBy(
     collectFromSnapshots(snapshots, (snapshot) => snapshot.stable),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { WORST_FIRST } from '../clusters.ts';
+import { RELEASE_STATUSES_WORST_FIRST } from '../clusters.ts';
 
 const textSchema = z.string();
 /** A timestamp must lie within the range that a JavaScript `Date` can represent. */
@@ -7,7 +7,7 @@ const timestampSchema = z.number().min(0).max(8e15);
 const deploymentFields = { namespace: textSchema, deployment: textSchema };
 const rolloutFields = {
   ...deploymentFields,
-  standing: z.enum(WORST_FIRST),
+  standing: z.enum(RELEASE_STATUSES_WORST_FIRST),
   text: textSchema,
   runUrl: textSchema.nullable(),
 };
@@ -60,13 +60,13 @@ const SNAPSHOT_SCHEMA = z.object({
   history: HISTORY_SCHEMA,
 });
 
-export type Open = Readonly<z.infer<typeof OPEN_ROLLOUT_SCHEMA>>;
-export type Past = Readonly<z.infer<typeof PAST_ROLLOUT_SCHEMA>>;
-export type History = Readonly<z.infer<typeof HISTORY_SCHEMA>>;
-export type Snapshot = Readonly<z.infer<typeof SNAPSHOT_SCHEMA>>;
+export type OpenRolloutSummary = Readonly<z.infer<typeof OPEN_ROLLOUT_SCHEMA>>;
+export type PastRolloutSummary = Readonly<z.infer<typeof PAST_ROLLOUT_SCHEMA>>;
+export type StatusPageHistory = Readonly<z.infer<typeof HISTORY_SCHEMA>>;
+export type StatusPageSnapshot = Readonly<z.infer<typeof SNAPSHOT_SCHEMA>>;
 
 /** Returns null if the JSON is not a valid snapshot, or has a later schema version. */
-export const parseSnapshot = (json: string): Snapshot | null => {
+export const parseStatusPageSnapshot = (json: string): StatusPageSnapshot | null => {
   try {
     return SNAPSHOT_SCHEMA.parse(JSON.parse(json));
   } catch {

@@ -1,7 +1,7 @@
-import { canonical } from '../../util/shape.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import type { ApplicationAdvance, Rollout } from '../model/rollout.ts';
-import { enterNamed } from './stage.ts';
+import { enterStageByName } from './stage.ts';
 
 const TASK_POLL_INTERVAL_MS: Ms = 1_000;
 
@@ -9,7 +9,7 @@ const TASK_POLL_INTERVAL_MS: Ms = 1_000;
  * Records the progress of an application's tasks, and leaves the stage's write pending. New progress increases the
  * revision, so that it is saved before the next task runs.
  */
-export const recordAdvance = (
+export const recordApplicationProgress = (
   rollout: Rollout,
   { progress, waitingFor, template, undoes }: ApplicationAdvance,
   notes: readonly string[],
@@ -20,7 +20,7 @@ export const recordAdvance = (
     ...rollout,
     application: progress,
     plan: template === undefined ? plan : { ...plan, target: { ...plan.target, template } },
-    revision: canonical(progress) === canonical(rollout.application) ? revision : revision + 1,
+    revision: toCanonicalJson(progress) === toCanonicalJson(rollout.application) ? revision : revision + 1,
     warnings: [...warnings, ...notes],
     stage: {
       ...stage,
@@ -32,5 +32,5 @@ export const recordAdvance = (
   };
   return undoes === undefined
     ? updatedRollout
-    : enterNamed({ ...updatedRollout, reason: undoes, undoes: true }, 'revert-stable', now);
+    : enterStageByName({ ...updatedRollout, reason: undoes, undoes: true }, 'revert-stable', now);
 };

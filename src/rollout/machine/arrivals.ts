@@ -16,13 +16,14 @@ const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timi
 /**
  * Returns how many scrapes without a request are needed, at this scrape interval, before the canary counts as drained.
  */
-export const emptyScrapes = (scrapeIntervalMs: Ms): number => (scrapeIntervalMs >= DRAINED_AFTER_MS ? 1 : 2);
+export const countIdleScrapesForDrain = (scrapeIntervalMs: Ms): number =>
+  scrapeIntervalMs >= DRAINED_AFTER_MS ? 1 : 2;
 
 /**
  * True if the drain must be confirmed from the raw counters behind the `query` metrics, because no other metric counts
  * the canary's requests.
  */
-export const readsArrivals = ({ stage, plan, traffic }: Rollout): boolean =>
+export const shouldReadDrainCounters = ({ stage, plan, traffic }: Rollout): boolean =>
   stage.name === 'drain' &&
   traffic.wanted.canary === 0 &&
   plan.abilities.unit === 'requests' &&
@@ -31,11 +32,11 @@ export const readsArrivals = ({ stage, plan, traffic }: Rollout): boolean =>
 const getDrainStartTime = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.since;
 
 /** Returns the earliest time at which there can be enough scrapes to confirm the drain. */
-export const arrivalsDue = (rollout: Rollout): Ms =>
-  getDrainStartTime(rollout) + emptyScrapes(getScrapeIntervalMs(rollout)) * getScrapeIntervalMs(rollout);
+export const getDrainQueryDueTime = (rollout: Rollout): Ms =>
+  getDrainStartTime(rollout) + countIdleScrapesForDrain(getScrapeIntervalMs(rollout)) * getScrapeIntervalMs(rollout);
 
 /** Returns the start of the time range for the drain query. The range includes some scrapes from before the drain. */
-export const arrivalsFrom = (rollout: Rollout): Ms =>
+export const getDrainQueryRangeStart = (rollout: Rollout): Ms =>
   getDrainStartTime(rollout) - (RATE_SAMPLE_SCRAPES + 1) * getScrapeIntervalMs(rollout);
 
 /**
@@ -44,7 +45,7 @@ export const arrivalsFrom = (rollout: Rollout): Ms =>
  */
 const getDrainQueryIntervalMs = (rollout: Rollout): Ms => Math.min(getScrapeIntervalMs(rollout) / 2, 2_000);
 
-export const foldArrivals = (
+export const recordDrainCounters = (
   rollout: Rollout,
   names: readonly string[],
   samples: readonly Sample[],
@@ -54,7 +55,7 @@ export const foldArrivals = (
   metrics: rollout.metrics.map((metric) => {
     if (!names.includes(metric.name)) return metric;
     const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === 'canary');
-    const neededScrapes = emptyScrapes(getScrapeIntervalMs(rollout));
+    const neededScrapes = countIdleScrapesForDrain(getScrapeIntervalMs(rollout));
     const isDrained =
       sample?.kind === 'counters' && haveCountersStopped(sample.requests, getDrainStartTime(rollout), neededScrapes);
     return { ...metric, nextAt: now + getDrainQueryIntervalMs(rollout), quietScrapes: isDrained ? neededScrapes : 0 };

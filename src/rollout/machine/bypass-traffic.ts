@@ -1,6 +1,6 @@
-import { requestSeries } from '../../analysis/new-series.ts';
-import { riseOf } from '../../analysis/stable-failures.ts';
-import { ofUsers } from '../../analysis/user-history.ts';
+import { listRequestSeries } from '../../analysis/new-series.ts';
+import { sumCounterIncreases } from '../../analysis/stable-failures.ts';
+import { withoutProbesInHistory } from '../../analysis/user-history.ts';
 import { formatNumber, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import type { Plan, Target } from '../model/plan.ts';
@@ -9,7 +9,7 @@ import type { Sample } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
 
 /** The measured rate of requests that reach stable without passing through the route. */
-export interface Outside {
+export interface BypassTraffic {
   readonly perSecond: number;
   /** The canary weight at which the rate was measured. */
   readonly at: BasisPoints;
@@ -31,7 +31,7 @@ const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
  * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and
  * the route sends it no traffic.
  */
-export const outsideMetrics = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
+export const listBypassMetrics = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
   const metric = findRequestCountMetric(plan);
   const isStableUnrouted = stage.name === 'stable-ready' && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
   return metric === null || !isStableUnrouted || traffic.wanted.canary !== ALL_TRAFFIC ? [] : [metric.name];
@@ -45,18 +45,19 @@ const getBypassWindowStart = ({ stage, plan }: Rollout, now: Ms): Ms =>
   Math.max(stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs), now - MAX_LOOKBACK_MS);
 
 /** Returns when the bypass query can first be useful: two scrapes after stable should have drained. */
-export const outsideDue = ({ stage, plan }: Rollout): Ms =>
+export const getBypassQueryDueTime = ({ stage, plan }: Rollout): Ms =>
   stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs) + 2 * Math.max(1_000, plan.timings.counterMs);
 
 /** Returns the start of the time range for the bypass query. */
-export const outsideFrom = (rollout: Rollout, now: Ms): Ms => Math.min(now, getBypassWindowStart(rollout, now));
+export const getBypassQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
+  Math.min(now, getBypassWindowStart(rollout, now));
 
 /**
  * Records the requests that still reached stable. The new count replaces the previous one, because each query covers
  * the whole window.
  */
-export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
-  const [name] = outsideMetrics(rollout);
+export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
+  const [name] = listBypassMetrics(rollout);
   const sample = samples.find(({ metric, arm }) => metric === name && arm === 'stable');
   const since = getBypassWindowStart(rollout, now);
   const intervalMs = Math.max(1_000, rollout.plan.timings.counterMs);
@@ -65,14 +66,16 @@ export const foldOutside = (rollout: Rollout, samples: readonly Sample[], now: M
     metrics: rollout.metrics.map((metric) => (metric.name === name ? { ...metric, nextAt: now + intervalMs } : metric)),
   };
   const spec = findRequestCountMetric(rollout.plan);
-  const series = requestSeries(sample && ofUsers(sample, spec?.kind === 'measured' ? undefined : spec?.signals));
+  const series = listRequestSeries(
+    sample && withoutProbesInHistory(sample, spec?.kind === 'measured' ? undefined : spec?.signals),
+  );
   const points = series.map((counter) => counter.points.filter(([at]) => at >= since));
   const instants = points.flatMap((counterPoints) => counterPoints.map(([at]) => at));
   const ms = instants.length === 0 ? 0 : Math.max(...instants) - Math.min(...instants);
   if (ms < intervalMs) return rescheduled;
   return {
     ...rescheduled,
-    outside: { requests: points.reduce((sum, counterPoints) => sum + riseOf(counterPoints), 0), ms },
+    outside: { requests: points.reduce((sum, counterPoints) => sum + sumCounterIncreases(counterPoints), 0), ms },
   };
 };
 
@@ -105,7 +108,7 @@ const estimateBypassRate = (
 };
 
 /** Returns the traffic that bypassed the route, or null if none was seen or no metric counts requests. */
-export const outsideOf = ({ plan, outside, steps }: Rollout): Outside | null => {
+export const findBypassTraffic = ({ plan, outside, steps }: Rollout): BypassTraffic | null => {
   if (plan.abilities.unit === 'pods') return null;
   if (outside !== null)
     return outside.requests < MIN_BYPASS_REQUESTS
@@ -117,8 +120,8 @@ export const outsideOf = ({ plan, outside, steps }: Rollout): Outside | null => 
 };
 
 /** Builds the warning about requests that bypassed the route and reached stable. Returns null if none were seen. */
-export const outsideText = (rollout: Rollout): string | null => {
-  const bypass = outsideOf(rollout);
+export const describeBypassTraffic = (rollout: Rollout): string | null => {
+  const bypass = findBypassTraffic(rollout);
   if (bypass === null) return null;
   const rate = `${formatNumber(Number(bypass.perSecond.toPrecision(2)), '')} requests/s`;
   if (rollout.plan.target.selectors !== undefined)
@@ -137,12 +140,14 @@ const formatAllRouteTrafficPhrase = ({ routes, selectors }: Target): string =>
  * Returns the phrase for a weight of 100% in a plan. It is "all traffic", or "all traffic on the route" if another path
  * reaches stable's pods.
  */
-export const allOfPlan = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>
+export const formatPlanAllTrafficPhrase = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>
   beside.length === 0 ? 'all traffic' : formatAllRouteTrafficPhrase(target);
 
 /**
  * Returns the phrase for a weight of 100% in a running rollout. It is "all traffic on the route" if requests are known
  * to bypass the route.
  */
-export const allTrafficOf = (rollout: Rollout): string =>
-  outsideOf(rollout) === null ? allOfPlan(rollout.plan) : formatAllRouteTrafficPhrase(rollout.plan.target);
+export const formatAllTrafficPhrase = (rollout: Rollout): string =>
+  findBypassTraffic(rollout) === null
+    ? formatPlanAllTrafficPhrase(rollout.plan)
+    : formatAllRouteTrafficPhrase(rollout.plan.target);

@@ -1,26 +1,26 @@
 import { withoutEvidence } from '../../analysis/metric-state.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Command } from '../model/command.ts';
+import type { RolloutCommand } from '../model/command.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { kindOf } from '../model/workload-kind.ts';
-import { untilText } from './gates.ts';
-import { isCleaning } from './phases/cleaning.ts';
-import { currentStep } from './phases/progressing.ts';
-import { isKeeping } from './phases/promoting.ts';
-import { enterNamed, enterPhase } from './stage.ts';
-import { wasAnalysed } from './step-gate.ts';
-import { refreshRecord } from './steps.ts';
-import { fail, onlySent } from './transitions.ts';
-import { approvalOver, holdOver, waitsForApproval } from './waiting.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
+import { formatUntilGate } from './gates.ts';
+import { isCleanupStage } from './phases/cleaning.ts';
+import { getCurrentPlannedStep } from './phases/progressing.ts';
+import { isFallbackToCanaryStage } from './phases/promoting.ts';
+import { enterPhase, enterStageByName } from './stage.ts';
+import { wasCanaryAnalysed } from './step-gate.ts';
+import { updateStepRecord } from './steps.ts';
+import { dropCancellableEffects, rollBackOrHalt } from './transitions.ts';
+import { checkApprovalTimeout, checkHoldExpired, isAwaitingApproval } from './waiting.ts';
 
 /**
  * Applies a command exactly once, whichever run reads it. Every command is recorded, with the reason if it was
  * rejected. The state is saved before the command's annotation is removed.
  */
-export const obey = (rollout: Rollout, command: Command, now: Ms): Rollout => {
+export const handleRolloutCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollout => {
   if (isCommandRecorded(rollout, command)) return rollout;
-  const refused = refusal(rollout, command);
+  const refused = findCommandRejection(rollout, command);
   const recordedRollout: Rollout = {
     ...rollout,
     asked: [...rollout.asked, { ...command, at: now, refused, acknowledged: false }],
@@ -33,11 +33,11 @@ export const obey = (rollout: Rollout, command: Command, now: Ms): Rollout => {
  * True if the command has already been handled. A hand-written command has no id, so the same text counts as a new
  * command once the earlier annotation has been removed.
  */
-const isCommandRecorded = ({ asked }: Rollout, { id, raw }: Command): boolean =>
+const isCommandRecorded = ({ asked }: Rollout, { id, raw }: RolloutCommand): boolean =>
   asked.some((recorded) => (id === null ? recorded.raw === raw && !recorded.acknowledged : recorded.id === id));
 
 /** Returns why a command cannot be applied in the rollout's current state, or null if it can. */
-export const refusal = (rollout: Rollout, command: Command): string | null => {
+export const findCommandRejection = (rollout: Rollout, command: RolloutCommand): string | null => {
   const { rolloutId } = rollout.plan.target;
   if (command.rolloutId !== null && command.rolloutId !== rolloutId)
     return `the command is for rollout ${command.rolloutId}, but the current rollout is ${rolloutId}`;
@@ -47,41 +47,41 @@ export const refusal = (rollout: Rollout, command: Command): string | null => {
       if (rollout.committedAt !== null) return 'stable is already being updated, so pausing would not be safer';
       return rollout.paused === null ? null : `the rollout is already paused (${rollout.paused.by})`;
     case 'resume':
-      if (waitsForApproval(rollout)) return findApproverProblem(rollout, command.by);
-      return rollout.paused === null && !isAtDeploy(rollout)
+      if (isAwaitingApproval(rollout)) return findApproverProblem(rollout, command.by);
+      return rollout.paused === null && !isAtUserDeployStep(rollout)
         ? 'the rollout is neither paused nor waiting for approval'
         : null;
     case 'promote':
       if (rollout.committedAt !== null && !isPromotionStopped(rollout)) return 'the rollout is already being promoted';
       return findApproverProblem(rollout, command.by);
     case 'abort':
-      if (rollout.committedAt === null || isAtDeploy(rollout) || isReopenedHaltUndoable(rollout)) return null;
-      return rollout.haltedBy === undefined || canBeUndone(rollout)
+      if (rollout.committedAt === null || isAtUserDeployStep(rollout) || isReopenedHaltUndoable(rollout)) return null;
+      return rollout.haltedBy === undefined || canUndoPromotion(rollout)
         ? 'stable is already being updated. When the promotion has finished, run `command: rollback` to restore the previous version'
         : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
   }
 };
 
 /** True if the user's own deploy step is about to update stable, or has just done so. */
-export const isAtDeploy = ({ stage }: Rollout): boolean =>
+export const isAtUserDeployStep = ({ stage }: Rollout): boolean =>
   stage.name === 'read-stable' || stage.name === 'await-stable';
 
 /** True if a halted promotion has just been reopened, and can still be undone. */
 const isReopenedHaltUndoable = (rollout: Rollout): boolean =>
-  rollout.haltedBy !== undefined && rollout.observation === null && canBeUndone(rollout);
+  rollout.haltedBy !== undefined && rollout.observation === null && canUndoPromotion(rollout);
 
 /**
  * True if a promotion can still be undone. That is impossible if the canary becomes the next stable, or once the
  * cleanup has begun.
  */
-export const canBeUndone = ({ plan, stage }: Rollout): boolean =>
-  kindOf(plan.target).updatesStable && !isCleaning(stage.name);
+export const canUndoPromotion = ({ plan, stage }: Rollout): boolean =>
+  getWorkloadKind(plan.target).updatesStable && !isCleanupStage(stage.name);
 
 /**
  * True if a promotion is not advancing, because it has just been reopened, or is waiting for a deploy step or a person.
  */
 const isPromotionStopped = (rollout: Rollout): boolean =>
-  rollout.observation === null || isAtDeploy(rollout) || isKeeping(rollout.stage.name);
+  rollout.observation === null || isAtUserDeployStep(rollout) || isFallbackToCanaryStage(rollout.stage.name);
 
 const findApproverProblem = ({ plan }: Rollout, by: string | null): string | null => {
   const { approvers, selfApproval } = plan.conduct.approval;
@@ -94,12 +94,13 @@ const findApproverProblem = ({ plan }: Rollout, by: string | null): string | nul
   return login === plan.run.actor?.toLowerCase() ? `${by} started the rollout, and self-approval is disabled` : null;
 };
 
-const applyCommand = (rollout: Rollout, command: Command, now: Ms): Rollout => {
+const applyCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollout => {
   const by = command.by ?? 'a cluster user';
   // If `hold` or the approval timeout expired while no job was running, any command other than `abort` fails the
   // rollout with that reason.
-  const expiryReason = rollout.committedAt === null ? (holdOver(rollout, now) ?? approvalOver(rollout, now)) : null;
-  if (expiryReason !== null && command.name !== 'abort') return fail(rollout, expiryReason, now);
+  const expiryReason =
+    rollout.committedAt === null ? (checkHoldExpired(rollout, now) ?? checkApprovalTimeout(rollout, now)) : null;
+  if (expiryReason !== null && command.name !== 'abort') return rollBackOrHalt(rollout, expiryReason, now);
   switch (command.name) {
     case 'pause':
       return { ...rollout, paused: { by, since: now } };
@@ -114,12 +115,12 @@ const applyCommand = (rollout: Rollout, command: Command, now: Ms): Rollout => {
 
 const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const approval =
-    waitsForApproval(rollout) && rollout.approval !== null ? { ...rollout.approval, by } : rollout.approval;
+    isAwaitingApproval(rollout) && rollout.approval !== null ? { ...rollout.approval, by } : rollout.approval;
   // After `until: promotion`, an expired `hold` is handled later, once it is known which version stable runs.
-  if (holdOver(rollout, now) !== null) return rollout;
+  if (checkHoldExpired(rollout, now) !== null) return rollout;
   const resumedRollout = { ...rollout, paused: null, approval };
   return rollout.stage.name === 'read-stable'
-    ? enterNamed({ ...resumedRollout, reason: null }, 'await-stable', now)
+    ? enterStageByName({ ...resumedRollout, reason: null }, 'await-stable', now)
     : resumedRollout;
 };
 
@@ -130,22 +131,22 @@ const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
 const promoteRollout = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.committedAt !== null) {
     const resetRollout = { ...rollout, reason: null, metrics: rollout.metrics.map(withoutEvidence) };
-    return enterNamed(onlySent(resetRollout), 'update-stable', now);
+    return enterStageByName(dropCancellableEffects(resetRollout), 'update-stable', now);
   }
-  if (rollout.phase !== 'progressing' || !wasAnalysed(rollout)) return rollout;
-  return skipRest(rollout, now);
+  if (rollout.phase !== 'progressing' || !wasCanaryAnalysed(rollout)) return rollout;
+  return skipRemainingSteps(rollout, now);
 };
 
 /** Marks the current step as skipped, and starts the promotion. */
-export const skipRest = (rollout: Rollout, now: Ms): Rollout =>
-  enterPhase(onlySent(refreshRecord(rollout, now, 'skipped')), 'promoting', now);
+export const skipRemainingSteps = (rollout: Rollout, now: Ms): Rollout =>
+  enterPhase(dropCancellableEffects(updateStepRecord(rollout, now, 'skipped')), 'promoting', now);
 
 const abortRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };
   // Past the point of no return, the possible actions depend on the version that stable runs, so stable is read first.
   return rollout.committedAt !== null
-    ? enterNamed({ ...onlySent(rollout), reason, paused: null }, 'read-stable', now)
-    : fail(rollout, reason, now);
+    ? enterStageByName({ ...dropCancellableEffects(rollout), reason, paused: null }, 'read-stable', now)
+    : rollBackOrHalt(rollout, reason, now);
 };
 
 /** Starts waiting for the approval of the current step, unless the approval has already been requested. */
@@ -158,13 +159,13 @@ export const requestApproval = (rollout: Rollout, now: Ms): Rollout =>
  * Returns the text of the `until` gate, such as `until: 20%`, if the job must end after the current step. That is the
  * first step at or above the gate's weight. Returns null otherwise.
  */
-export const leavesAfterStep = (rollout: Rollout): string | null => {
+export const findReachedUntilGate = (rollout: Rollout): string | null => {
   const { until } = rollout.plan.conduct;
   if (until?.kind !== 'weight' || rollout.untilReached || rollout.skipsSteps) return null;
   // The mirroring step is not one of the user's weights, so `until` does not stop there.
-  if (currentStep(rollout).mirror !== undefined) return null;
-  return currentStep(rollout).asked >= until.weight ? untilText(until) : null;
+  if (getCurrentPlannedStep(rollout).mirror !== undefined) return null;
+  return getCurrentPlannedStep(rollout).asked >= until.weight ? formatUntilGate(until) : null;
 };
 
 /** Formats the `reason` output of a job whose command was rejected. */
-export const refusalText = (why: string): string => `Command rejected: ${why}`;
+export const formatCommandRejection = (why: string): string => `Command rejected: ${why}`;

@@ -1,27 +1,52 @@
-import { refText } from '../../kube/objects/objects.ts';
+import { formatObjectRef } from '../../kube/objects/objects.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
-import type { Event, Observation, Rollout, StageName } from '../model/rollout.ts';
-import { describeStableRequirement, findUnmetRequirement } from '../model/serving.ts';
-import { allTrafficOf, outsideText } from './bypass-traffic.ts';
-import { leavesAfterStep, obey, requestApproval, skipRest } from './commands.ts';
-import { withEffects } from './effects.ts';
-import { failureOf } from './failure.ts';
-import { holdsCanary, withHeldCanary } from './held-canary.ts';
-import { withUnseenCohort } from './phases/cohort.ts';
-import { failoverNow, isFailover } from './phases/failover.ts';
-import { isDeployedByUser, isOldVersion, leavesAtPromotion, needsCapacity } from './phases/in-place.ts';
-import { currentStep, stepReplicas } from './phases/progressing.ts';
-import { isKeeping, isReturning, silentMetric } from './phases/promoting.ts';
-import { freshObservation, splitsRequests } from './phases/rule.ts';
-import { record } from './record.ts';
-import { enterNamed, enterPhase, enterStage, isTerminal, nextRule, ruleOf } from './stage.ts';
-import { bakeWaits, clockStands, isSuspected, isUnmet, polledSince, suspicions } from './step-gate.ts';
-import { refreshRecord } from './steps.ts';
-import { withUncompared } from './tag-drift.ts';
-import { cancel, end, fail, failOver, leave } from './transitions.ts';
-import { holdOver, waitsForApproval } from './waiting.ts';
+import type { Observation, Rollout, RolloutEvent, StageName } from '../model/rollout.ts';
+import { describeStableRequirement, findUnmetStableRequirement } from '../model/serving.ts';
+import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
+import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
+import { withDueEffects } from './effects.ts';
+import { findRolloutFailure } from './failure.ts';
+import { shouldKeepFailedCanary, withFailedCanaryKept } from './held-canary.ts';
+import { withUnusedCohortWarning } from './phases/cohort.ts';
+import { findFailoverDuringStableWait, isFailoverStage } from './phases/failover.ts';
+import {
+  isStableDeployedByUser,
+  isStableOnOldVersion,
+  needsMoreCanaryPods,
+  shouldPauseAtPromotion,
+} from './phases/in-place.ts';
+import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
+import { describeMissingStableData, isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
+import { findFreshObservation, isTrafficSplitByRouter } from './phases/rule.ts';
+import { recordRolloutEvent } from './record.ts';
+import {
+  enterPhase,
+  enterStage,
+  enterStageByName,
+  findNextStageDefinition,
+  findStageDefinition,
+  isTerminalPhase,
+} from './stage.ts';
+import {
+  hasSuspectMetric,
+  isStepClockStopped,
+  isZeroWeightStep,
+  listReasonsStepMustWait,
+  listSuspectMetricWaits,
+  wereAllMetricsQueriedInStage,
+} from './step-gate.ts';
+import { updateStepRecord } from './steps.ts';
+import { withUncomparedDigestWarnings } from './tag-drift.ts';
+import {
+  endJobWithRolloutPaused,
+  enterTerminalPhase,
+  handleCancellation,
+  rollBackOrHalt,
+  startFailover,
+} from './transitions.ts';
+import { checkHoldExpired, isAwaitingApproval } from './waiting.ts';
 
 // The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and opens the effects that
 // this state needs.
@@ -33,26 +58,26 @@ import { holdOver, waitsForApproval } from './waiting.ts';
  * The result's `open` field lists the effects that should be running. The caller starts the new ones, drops the reads
  * and timers that are gone, and feeds each result back as an event with the effect's id.
  */
-export const transition = (rollout: Rollout, event: Event): Rollout => {
-  if (isTerminal(rollout.phase) || isStaleEvent(rollout, event)) return rollout;
-  return decideNextState(record(rollout, event), event);
+export const applyRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollout => {
+  if (isTerminalPhase(rollout.phase) || isStaleEvent(rollout, event)) return rollout;
+  return decideNextState(recordRolloutEvent(rollout, event), event);
 };
 
-const isStaleEvent = (rollout: Rollout, event: Event): boolean =>
+const isStaleEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
   'effect' in event && !rollout.open.some(({ id }) => id === event.effect);
 
-const decideNextState = (recordedRollout: Rollout, event: Event): Rollout => {
+const decideNextState = (recordedRollout: Rollout, event: RolloutEvent): Rollout => {
   const { now } = event;
   if (event.kind === 'lock-lost') {
     const text = `Lost the lock: ${event.how}. This run makes no further changes`;
-    return end(recordedRollout, 'halted', { code: 'lock-lost', text, metric: null }, now);
+    return enterTerminalPhase(recordedRollout, 'halted', { code: 'lock-lost', text, metric: null }, now);
   }
   // The clock advances before a command is applied, so that the time before a `resume` still counts as paused.
   const tickedRollout = advanceStepClock(withStableOutageWarning(recordedRollout), now);
-  let current = refreshRecord(applyCancelOrCommand(tickedRollout, event), now);
+  let current = updateStepRecord(applyCancelOrCommand(tickedRollout, event), now);
   for (let next = makeOneTransition(current, now); next !== current; next = makeOneTransition(current, now))
     current = next;
-  return withEffects({ ...current, waits: listActiveWaits(current, now) }, now);
+  return withDueEffects({ ...current, waits: listActiveWaits(current, now) }, now);
 };
 
 /**
@@ -60,15 +85,15 @@ const decideNextState = (recordedRollout: Rollout, event: Event): Rollout => {
  * otherwise leave no trace in a successful report.
  */
 const withStableOutageWarning = (rollout: Rollout): Rollout => {
-  const requirement = findUnmetRequirement(rollout);
+  const requirement = findUnmetStableRequirement(rollout);
   if (requirement === null) return rollout;
   const warning = `Stable lost all ready pods. ${describeStableRequirement(requirement)}`;
   return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
 };
 
-const applyCancelOrCommand = (rollout: Rollout, event: Event): Rollout => {
-  if (event.kind === 'cancel-requested') return cancel(rollout, event.now);
-  return event.kind === 'commanded' ? obey(rollout, event.command, event.now) : rollout;
+const applyCancelOrCommand = (rollout: Rollout, event: RolloutEvent): Rollout => {
+  if (event.kind === 'cancel-requested') return handleCancellation(rollout, event.now);
+  return event.kind === 'commanded' ? handleRolloutCommand(rollout, event.command, event.now) : rollout;
 };
 
 /**
@@ -79,25 +104,26 @@ const isAwaitingFirstScrapes = ({ stage, plan }: Rollout, now: Ms): boolean =>
   now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
 
 const listActiveWaits = (rollout: Rollout, now: Ms): Rollout['waits'] => {
-  if (isTerminal(rollout.phase)) return [];
+  if (isTerminalPhase(rollout.phase)) return [];
   const { paused, approval, stage } = rollout;
   const metricWaits =
     stage.name === 'bake'
-      ? bakeWaits(rollout).filter(
+      ? listReasonsStepMustWait(rollout).filter(
           ({ kind }) =>
             hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
         )
       : isBlockedBySuspectMetric(rollout)
-        ? suspicions(rollout)
+        ? listSuspectMetricWaits(rollout)
         : [];
   return [
     ...metricWaits,
     ...(paused === null ? [] : [{ kind: 'paused', ...paused } as const]),
-    ...(approval !== null && waitsForApproval(rollout) ? [{ kind: 'approval', since: approval.since } as const] : []),
+    ...(approval !== null && isAwaitingApproval(rollout) ? [{ kind: 'approval', since: approval.since } as const] : []),
   ];
 };
 
-const hasStepIntervalElapsed = (rollout: Rollout): boolean => rollout.stage.heldMs >= currentStep(rollout).intervalMs;
+const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
+  rollout.stage.heldMs >= getCurrentPlannedStep(rollout).intervalMs;
 
 /**
  * Advances the step's clock. It runs only while the weight is held, the rollout is not paused and no metric lacks data.
@@ -107,8 +133,8 @@ const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   if (isBlockedBySuspectMetric(rollout)) return advanceSuspicionClock(rollout, now);
   if (stage.name !== 'bake') return rollout;
   if (hasStepIntervalElapsed(rollout)) return advanceSuspicionClock(rollout, now);
-  const elapsedMs = clockStands(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
-  const heldMs = Math.min(currentStep(rollout).intervalMs, stage.heldMs + elapsedMs);
+  const elapsedMs = isStepClockStopped(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
+  const heldMs = Math.min(getCurrentPlannedStep(rollout).intervalMs, stage.heldMs + elapsedMs);
   return {
     ...rollout,
     suspectedUntil: now,
@@ -123,7 +149,7 @@ const STAGES_BEFORE_MORE_TRAFFIC: readonly StageName[] = ['scale', 'capacity', '
  * rollout does not advance until the suspicion clears.
  */
 const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
-  STAGES_BEFORE_MORE_TRAFFIC.includes(rollout.stage.name) && !rollout.skipsSteps && isSuspected(rollout);
+  STAGES_BEFORE_MORE_TRAFFIC.includes(rollout.stage.name) && !rollout.skipsSteps && hasSuspectMetric(rollout);
 
 /**
  * Adds up the time that a step is extended only because a metric is suspicious. All steps share one budget for this
@@ -132,7 +158,7 @@ const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
 const advanceSuspicionClock = (rollout: Rollout, now: Ms): Rollout => {
   // Time in which no job was running does not count, because no evidence was collected then.
   const since = Math.max(rollout.suspectedUntil, rollout.stage.since);
-  const blockedMs = isSuspected(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;
+  const blockedMs = hasSuspectMetric(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;
   return { ...rollout, suspectedMs: rollout.suspectedMs + blockedMs, suspectedUntil: now };
 };
 
@@ -141,19 +167,21 @@ const advanceSuspicionClock = (rollout: Rollout, now: Ms): Rollout => {
  * nothing changes, which ends the loop in `decideNextState`.
  */
 const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
-  const definition = ruleOf(rollout);
-  if (definition === null || isTerminal(rollout.phase)) return rollout;
-  const failover = failoverNow(rollout);
-  if (failover !== null) return failOver(rollout, failover, rollout.observation, now);
-  const failure = failureOf(rollout, now);
+  const definition = findStageDefinition(rollout);
+  if (definition === null || isTerminalPhase(rollout.phase)) return rollout;
+  const failover = findFailoverDuringStableWait(rollout);
+  if (failover !== null) return startFailover(rollout, failover, rollout.observation, now);
+  const failure = findRolloutFailure(rollout, now);
   if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
   if (isReadStableStage(rollout)) return decideFromStableVersion(rollout, now);
   if (hasCanaryBackendReappeared(rollout)) return restoreRouteAgain(rollout, now);
-  if (isCanaryUndersized(rollout)) return enterNamed(rollout, 'scale', now);
+  if (isCanaryUndersized(rollout)) return enterStageByName(rollout, 'scale', now);
   if (hasSweepSampledMetrics(rollout, now)) return stayPaused(rollout, now);
   if (definition.waitingFor(rollout, now) !== null || isBlockedBySuspectMetric(rollout)) return rollout;
   if (rollout.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
-  return rollout.stage.name === 'all-traffic' && !polledSince(rollout, now) ? rollout : stayPaused(rollout, now);
+  return rollout.stage.name === 'all-traffic' && !wereAllMetricsQueriedInStage(rollout, now)
+    ? rollout
+    : stayPaused(rollout, now);
 };
 
 /**
@@ -162,11 +190,11 @@ const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
  */
 const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
-    return end(rollout, 'halted', rollout.haltedBy, now);
-  if (rollout.undoes) return enterNamed(rollout, 'revert-stable', now);
-  return enterNamed(
+    return enterTerminalPhase(rollout, 'halted', rollout.haltedBy, now);
+  if (rollout.undoes) return enterStageByName(rollout, 'revert-stable', now);
+  return enterStageByName(
     rollout,
-    isDeployedByUser(rollout) || rollout.reason !== null ? 'read-stable' : 'stable-ready',
+    isStableDeployedByUser(rollout) || rollout.reason !== null ? 'read-stable' : 'stable-ready',
     now,
   );
 };
@@ -179,7 +207,7 @@ const handleStageFailure = (
 ): Rollout =>
   onFailure === 'go-on'
     ? enterNextStage({ ...rollout, warnings: [...rollout.warnings, describeIncompleteCleanup(rollout, reason)] }, now)
-    : fail(rollout, reason, now);
+    : rollBackOrHalt(rollout, reason, now);
 
 /**
  * Builds the warning for a cleanup stage that failed. It includes the original values for a manual restore, because the
@@ -198,9 +226,9 @@ const describeIncompleteCleanup = ({ stage, plan: { target } }: Rollout, reason:
 /** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
 const isCanaryUndersized = (rollout: Rollout): boolean =>
   rollout.stage.name === 'bake' &&
-  splitsRequests(rollout) &&
-  freshObservation(rollout)?.canary != null &&
-  (rollout.observation?.canary?.replicas ?? 0) < stepReplicas(rollout);
+  isTrafficSplitByRouter(rollout) &&
+  findFreshObservation(rollout)?.canary != null &&
+  (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout);
 
 /**
  * True if the canary's backend is in the route again after cleanup. A write whose response was lost can land after the
@@ -208,8 +236,8 @@ const isCanaryUndersized = (rollout: Rollout): boolean =>
  */
 const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
   ['remove-canary', 'give-back', 'remove-service'].includes(rollout.stage.name) &&
-  splitsRequests(rollout) &&
-  freshObservation(rollout)?.restored === false &&
+  isTrafficSplitByRouter(rollout) &&
+  findFreshObservation(rollout)?.restored === false &&
   !rollout.restoredAgain;
 
 /**
@@ -219,7 +247,7 @@ const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
 const BACKEND_REAPPEARED_WARNING = 'The canary backend reappeared in the route after cleanup, and was removed again';
 
 const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
-  enterNamed(
+  enterStageByName(
     { ...rollout, restoredAgain: true, warnings: [...rollout.warnings, BACKEND_REAPPEARED_WARNING] },
     'restore-route',
     now,
@@ -231,7 +259,7 @@ const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
  */
 const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
   const { phase, stage, steps, step, traffic } = rollout;
-  if (phase === 'preparing') return nextRule(rollout) === null;
+  if (phase === 'preparing') return findNextStageDefinition(rollout) === null;
   if (stage.name === 'scale' || stage.name === 'end-cohort') return steps[step] === undefined;
   if (stage.name === 'capacity') return traffic.wanted.canary < ALL_TRAFFIC;
   return stage.name === 'bake' || stage.name === 'all-traffic';
@@ -243,12 +271,15 @@ const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
  */
 const stayPaused = (rollout: Rollout, now: Ms): Rollout =>
   rollout.checks && rollout.paused !== null
-    ? leave(rollout, rollout.paused.by, buildStillPausedReason(rollout.paused.by), now)
+    ? endJobWithRolloutPaused(rollout, rollout.paused.by, buildStillPausedReason(rollout.paused.by), now)
     : rollout;
 
 /** True once a sweep has sampled every metric of a paused step, however much of the step's interval is left. */
 const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
-  rollout.checks && rollout.paused !== null && rollout.stage.name === 'bake' && polledSince(rollout, now);
+  rollout.checks &&
+  rollout.paused !== null &&
+  rollout.stage.name === 'bake' &&
+  wereAllMetricsQueriedInStage(rollout, now);
 
 const buildStillPausedReason = (by: string): Reason => ({
   code: 'paused',
@@ -257,26 +288,30 @@ const buildStillPausedReason = (by: string): Reason => ({
 });
 
 const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
-  if (isKeeping(rollout.stage.name)) return continueFallbackToCanary(rollout, now);
-  if (isFailover(rollout.stage.name)) return continueAfterFailover(rollout, now);
-  if (rollout.stage.name === 'hold-canary' && holdsCanary(rollout))
-    return withHeldCanary(end(rollout, 'rolled-back', rollout.reason, now), now);
-  if (leavesAtPromotion(rollout)) return pauseAtUntilGate(rollout, 'until: promotion', now);
-  const definition = nextRule(rollout);
+  if (isFallbackToCanaryStage(rollout.stage.name)) return continueFallbackToCanary(rollout, now);
+  if (isFailoverStage(rollout.stage.name)) return continueAfterFailover(rollout, now);
+  if (rollout.stage.name === 'hold-canary' && shouldKeepFailedCanary(rollout))
+    return withFailedCanaryKept(enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now), now);
+  if (shouldPauseAtPromotion(rollout)) return pauseAtUntilGate(rollout, 'until: promotion', now);
+  const definition = findNextStageDefinition(rollout);
   if (definition !== null)
-    return enterStage(withPromotionWarnings(withUncompared(withUnseenCohort(rollout))), definition, now);
+    return enterStage(
+      withPromotionWarnings(withUncomparedDigestWarnings(withUnusedCohortWarning(rollout))),
+      definition,
+      now,
+    );
   switch (rollout.phase) {
     case 'preparing':
       return enterPhase({ ...rollout, step: 0 }, 'progressing', now);
     case 'progressing':
       return finishStep(rollout, now);
     case 'promoting':
-      if (rollout.undoes) return end(rollout, 'rolled-back', rollout.reason, now);
+      if (rollout.undoes) return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
       return rollout.application?.failure === undefined
-        ? end(rollout, 'promoted', buildCompletedReason(rollout), now)
-        : end(rollout, 'halted', rollout.application.failure, now);
+        ? enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now)
+        : enterTerminalPhase(rollout, 'halted', rollout.application.failure, now);
     default:
-      return end(rollout, 'rolled-back', rollout.reason, now);
+      return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
   }
 };
 
@@ -286,29 +321,36 @@ const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
  */
 const continueFallbackToCanary = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.stage.name === 'keep-capacity' && rollout.traffic.wanted.canary < ALL_TRAFFIC)
-    return enterNamed(rollout, 'keep-canary', now);
-  if (rollout.stage.name === 'keep-canary' && needsCapacity(rollout)) return enterNamed(rollout, 'keep-capacity', now);
-  return end(rollout, 'halted', rollout.reason, now);
+    return enterStageByName(rollout, 'keep-canary', now);
+  if (rollout.stage.name === 'keep-canary' && needsMoreCanaryPods(rollout))
+    return enterStageByName(rollout, 'keep-capacity', now);
+  return enterTerminalPhase(rollout, 'halted', rollout.reason, now);
 };
 
 const buildCompletedReason = (rollout: Rollout): Reason => ({
   code: 'completed',
-  text: `The new version serves ${allTrafficOf(rollout)}`,
+  text: `The new version serves ${formatAllTrafficPhrase(rollout)}`,
   metric: null,
 });
 
 /** Ends the job at the `until` gate and leaves the rollout paused. When it is resumed, it continues past the gate. */
 const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
-  leave({ ...rollout, untilReached: true }, until, { code: 'paused', text: `Reached \`${until}\``, metric: null }, now);
+  endJobWithRolloutPaused(
+    { ...rollout, untilReached: true },
+    until,
+    { code: 'paused', text: `Reached \`${until}\``, metric: null },
+    now,
+  );
 
 /** Adds a warning if traffic bypassed the route, or if the updated stable could not be analysed. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
-  const bypassWarning = rollout.stage.name === 'stable-ready' && !rollout.undoes ? outsideText(rollout) : null;
+  const bypassWarning =
+    rollout.stage.name === 'stable-ready' && !rollout.undoes ? describeBypassTraffic(rollout) : null;
   if (bypassWarning !== null && !rollout.warnings.includes(bypassWarning))
     return { ...rollout, warnings: [...rollout.warnings, bypassWarning] };
   // Without a router, no traffic shifts back to stable, so no metric data is expected.
-  const isAnalysed = isReturning(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
-  const missingData = isAnalysed ? silentMetric(rollout) : null;
+  const isAnalysed = isTrafficReturnStage(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
+  const missingData = isAnalysed ? describeMissingStableData(rollout) : null;
   if (missingData === null) return rollout;
   return {
     ...rollout,
@@ -321,12 +363,13 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {
   // `promote` skips the remaining steps but not the analysis, and a step at weight 0 has no traffic to analyse.
-  if (rollout.skipsSteps && !isUnmet(rollout)) return skipRest(rollout, now);
+  if (rollout.skipsSteps && !isZeroWeightStep(rollout)) return skipRemainingSteps(rollout, now);
   const isApproved = rollout.approval?.step === rollout.step && rollout.approval.by !== null;
-  if (currentStep(rollout).approval && !isApproved && !rollout.skipsSteps) return requestApproval(rollout, now);
-  const until = leavesAfterStep(rollout);
+  if (getCurrentPlannedStep(rollout).approval && !isApproved && !rollout.skipsSteps)
+    return requestApproval(rollout, now);
+  const until = findReachedUntilGate(rollout);
   if (until !== null) return pauseAtUntilGate(rollout, until, now);
-  const passedRollout = refreshRecord(rollout, now, 'passed');
+  const passedRollout = updateStepRecord(rollout, now, 'passed');
   return passedRollout.step + 1 < passedRollout.plan.steps.length
     ? enterPhase({ ...passedRollout, step: passedRollout.step + 1 }, 'progressing', now)
     : enterPhase(passedRollout, 'promoting', now);
@@ -347,7 +390,7 @@ const describePinnedAutoscaler = ({ autoscaler }: Target): string => {
     const originalValue = was === null ? 'absent' : JSON.stringify(was);
     return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(held)} (${originalValue} before the rollout)`;
   });
-  return `${refText(autoscaler.ref)} may still have ${values.join(', and ')}`;
+  return `${formatObjectRef(autoscaler.ref)} may still have ${values.join(', and ')}`;
 };
 
 /**
@@ -366,9 +409,9 @@ const describeOriginalCanaryDeployment = ({ pair, namespace, canaryDeployment }:
 const isReadStableStage = ({ stage }: Rollout): boolean => stage.name === 'read-stable';
 
 const decideFromStableVersion = (rollout: Rollout, now: Ms): Rollout => {
-  const observation = freshObservation(rollout);
+  const observation = findFreshObservation(rollout);
   if (observation === null || observation.progress === null) return rollout;
-  return isDeployedByUser(rollout)
+  return isStableDeployedByUser(rollout)
     ? decideAfterDeployStep(rollout, observation, now)
     : decideAfterHalt(rollout, observation, now);
 };
@@ -407,18 +450,18 @@ const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: 
   const runsOtherVersion = stable !== null && stable.isReleased !== true;
   if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
-  const stopReason = (waitsForSync ? null : reason) ?? holdOver(rollout, now);
+  const stopReason = (waitsForSync ? null : reason) ?? checkHoldExpired(rollout, now);
   if (stopReason === null) return waitForDeployStep(rollout, now);
   // A version that was never analysed gets traffic only after the rollout has halted and a user has repeated the
   // request.
-  if (runsOtherVersion && (isOldVersion(rollout.plan, stable) || haltedBy !== undefined))
+  if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltedBy !== undefined))
     return undoPromotion(rollout, stopReason, now);
   if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks)
     return waitForDeployStep(rollout, now);
   const text = runsOtherVersion
     ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
     : 'Stable cannot take the traffic, so traffic is unchanged. Deploy the old version or a fix to stable, then run `command: abort`';
-  return end(
+  return enterTerminalPhase(
     rollout,
     'halted',
     { ...stopReason, code: 'stable-not-updated', text: `${stopReason.text}. ${text}` },
@@ -427,10 +470,10 @@ const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: 
 };
 
 const finishPromotion = (rollout: Rollout, now: Ms): Rollout =>
-  enterNamed({ ...rollout, paused: null, reason: null }, 'stable-ready', now);
+  enterStageByName({ ...rollout, paused: null, reason: null }, 'stable-ready', now);
 
 const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
-  enterNamed({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
+  enterStageByName({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
 
 /**
  * Waits for the user's deploy step, which may still update stable. A sweep leaves the rollout paused, and any other job
@@ -439,7 +482,7 @@ const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
 const waitForDeployStep = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.paused !== null) {
     const text = 'Waiting for the deploy step after `until: promotion` to update stable';
-    return leave(rollout, rollout.paused.by, { code: 'paused', text, metric: null }, now);
+    return endJobWithRolloutPaused(rollout, rollout.paused.by, { code: 'paused', text, metric: null }, now);
   }
-  return enterNamed({ ...rollout, paused: null, reason: null }, 'await-stable', now);
+  return enterStageByName({ ...rollout, paused: null, reason: null }, 'await-stable', now);
 };

@@ -1,17 +1,19 @@
-import { subjectOf } from '../../analysis/metric-state.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import { formatNumber, formatRate } from '../../util/format.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
-import { loadText } from './phases/load.ts';
+import { describeLoadErrorRates } from './phases/load.ts';
 
 type PlannedMetric = Rollout['plan']['metrics'][number];
 
 /** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
-export const metricsText = (rollout: Rollout, now: Ms): string =>
-  [...rollout.metrics.map((state) => metricText(rollout, state, now)), loadText(rollout)].filter(Boolean).join('; ');
+export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
+  [...rollout.metrics.map((state) => describeMetricState(rollout, state, now)), describeLoadErrorRates(rollout)]
+    .filter(Boolean)
+    .join('; ');
 
 /** Summarises one metric for the log, as in `errors: canary 2.7% (4/150), stable 0% (0/3,238)`. */
-export const metricText = (rollout: Rollout, state: MetricState, now: Ms): string => {
+export const describeMetricState = (rollout: Rollout, state: MetricState, now: Ms): string => {
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
   // A preset's metrics have names such as `http: latency`, so the colon is dropped to avoid printing two.
   return `${state.name.replace(': ', ' ')}: ${spec === undefined ? 'no data' : formatMetricValues(rollout, spec, state, now)}`;
@@ -19,7 +21,8 @@ export const metricText = (rollout: Rollout, state: MetricState, now: Ms): strin
 
 const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: MetricState, now: Ms): string => {
   if (state.noDataSince !== null) return state.noDataWhy ?? 'no data';
-  const versions: readonly Arm[] = subjectOf(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
+  const versions: readonly VersionRole[] =
+    getVersionUnderTest(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
   if (spec.kind === 'measured') {
     const values = versions.flatMap((version) => {
       const value = state.value[version];
@@ -49,5 +52,5 @@ const describeMissingCounts = ({ stage, plan }: Rollout, spec: PlannedMetric, no
   return isEarly ? 'waiting for the next scrape' : 'request counters have not increased';
 };
 
-const isVersionRouted = ({ traffic: { wanted } }: Rollout, version: Arm): boolean =>
+const isVersionRouted = ({ traffic: { wanted } }: Rollout, version: VersionRole): boolean =>
   version === 'stable' ? wanted.canary < ALL_TRAFFIC : wanted.canary > 0 || wanted.mirror > 0 || wanted.cohort !== null;

@@ -1,4 +1,4 @@
-import type { Event, Rollout, StageName } from '../model/rollout.ts';
+import type { Rollout, RolloutEvent, StageName } from '../model/rollout.ts';
 
 /** The stages that wait for canary pods to become ready. */
 const STAGES_AWAITING_CANARY_PODS: readonly StageName[] = ['canary', 'scale', 'capacity'];
@@ -7,15 +7,15 @@ const findCanaryFailureReason = ({ stage, observation }: Rollout): string | null
   STAGES_AWAITING_CANARY_PODS.includes(stage.name) ? (observation?.canary?.failure ?? null) : null;
 
 /** Returns why the canary's pods fail to start, or null while they are starting normally. The text is untrusted. */
-export const startTrouble = (rollout: Rollout): string | null =>
+export const findCanaryStartError = (rollout: Rollout): string | null =>
   findCanaryFailureReason(rollout) === null ? null : (rollout.observation?.canary?.problem ?? null);
 
 /**
  * Returns a log line if the canary has begun to fail for a new reason, and otherwise null. Further restarts or pods
  * with the same reason are not logged.
  */
-export const podTroubleOf = (before: Rollout, event: Event, after: Rollout): string | null => {
-  const problem = startTrouble(after);
+export const describeNewCanaryStartError = (before: Rollout, event: RolloutEvent, after: Rollout): string | null => {
+  const problem = findCanaryStartError(after);
   if (
     event.kind !== 'observed' ||
     problem === null ||

@@ -1,38 +1,38 @@
-import { copiedResourcesOf } from '../../kube/objects/managed.ts';
-import { refText } from '../../kube/objects/objects.ts';
+import { listCopiedResources } from '../../kube/objects/managed.ts';
+import { formatObjectRef } from '../../kube/objects/objects.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import { type AskedWorkflow, isJob, testKind } from '../model/checks.ts';
-import { hasMatch } from '../model/cohort.ts';
-import { cohortText } from '../model/cohort-text.ts';
-import type { Command } from '../model/command.ts';
-import type { Entry } from '../model/journal.ts';
-import { requestText } from '../model/load.ts';
+import { describeCheckKind, isJobCheck, type RequestedCheck } from '../model/checks.ts';
+import { hasMatchCohort } from '../model/cohort.ts';
+import { describeCohort } from '../model/cohort-text.ts';
+import type { RolloutCommand } from '../model/command.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import { formatLoadRequest } from '../model/load.ts';
 import type { Plan } from '../model/plan.ts';
-import type { Event, MetricState, Rollout, StageName } from '../model/rollout.ts';
-import { findStableRequirement } from '../model/serving.ts';
+import type { MetricState, Rollout, RolloutEvent, StageName } from '../model/rollout.ts';
+import { findReadyStableRequirement } from '../model/serving.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
-import { startingText } from '../model/workload-kind.ts';
-import { allTrafficOf } from './bypass-traffic.ts';
-import { metricsText, metricText } from './describe-metrics.ts';
-import { podTroubleOf } from './describe-pods.ts';
-import { drainWasSeen } from './drain.ts';
-import { isCleaning } from './phases/cleaning.ts';
-import { isInPlace, isOldVersion } from './phases/in-place.ts';
-import { loadStageMs, loadText } from './phases/load.ts';
-import { isKeeping } from './phases/promoting.ts';
-import { record } from './record.ts';
-import { isTerminal, ruleOf } from './stage.ts';
-import { passedWithoutData } from './steps.ts';
-import { waitsForApproval } from './waiting.ts';
+import { describeCanaryStart } from '../model/workload-kind.ts';
+import { formatAllTrafficPhrase } from './bypass-traffic.ts';
+import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
+import { describeNewCanaryStartError } from './describe-pods.ts';
+import { isDrainConfirmed } from './drain.ts';
+import { isCleanupStage } from './phases/cleaning.ts';
+import { isStableOnOldVersion, isStableUpdatedInPlace } from './phases/in-place.ts';
+import { describeLoadErrorRates, getLoadStageDurationMs } from './phases/load.ts';
+import { isFallbackToCanaryStage } from './phases/promoting.ts';
+import { recordRolloutEvent } from './record.ts';
+import { findStageDefinition, isTerminalPhase } from './stage.ts';
+import { hasStepPassedWithoutData } from './steps.ts';
+import { isAwaitingApproval } from './waiting.ts';
 
 /**
  * Builds the log lines for one event, without side effects. Changes are logged at `info` or above, and polls and
  * bookkeeping at `debug`.
  */
-export const describe = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => [
+export const buildEventLogEntries = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => [
   // Samples are described from the state right after they were recorded, because a new weight resets the counts.
-  ...describeMetricSamples(before, event, event.kind === 'sampled' ? record(before, event) : after),
+  ...describeMetricSamples(before, event, event.kind === 'sampled' ? recordRolloutEvent(before, event) : after),
   ...describeErrorsAndWarnings(before, event, after),
   ...describeNewDataWaits(before, event, after),
   ...describeCommandsAndChecks(before, event, after, (rollout, text, level) =>
@@ -64,7 +64,12 @@ const getLogGroupTitle = (rollout: Rollout): string => {
   }
 };
 
-const createLogEntry = (rollout: Rollout, at: Ms, text: string, level: Entry['level'] = 'info'): Entry => ({
+const createLogEntry = (
+  rollout: Rollout,
+  at: Ms,
+  text: string,
+  level: JournalEntry['level'] = 'info',
+): JournalEntry => ({
   at,
   group: getLogGroupTitle(rollout),
   level,
@@ -81,21 +86,21 @@ const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod
 const STAGES_WITH_CURRENT_METRICS: readonly StageName[] = ['bake', 'all-traffic', 'return-some', 'return-all'];
 
 /** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
-export const heartbeat = (rollout: Rollout, now: Ms): Entry => {
+export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
   const weight = `Canary at ${formatWeight(rollout.traffic.wanted.canary)}`;
-  const metrics = STAGES_WITH_CURRENT_METRICS.includes(rollout.stage.name) ? metricsText(rollout, now) : '';
+  const metrics = STAGES_WITH_CURRENT_METRICS.includes(rollout.stage.name) ? describeAllMetrics(rollout, now) : '';
   return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
 };
 
 const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
   const { stage, paused, plan, step } = rollout;
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
-  if (waitsForApproval(rollout)) return 'waiting for approval';
+  if (isAwaitingApproval(rollout)) return 'waiting for approval';
   const intervalMs = plan.steps[step]?.intervalMs ?? 0;
   if (stage.name === 'bake' && stage.heldMs < intervalMs)
     return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
   if (rollout.waits.length > 0) return 'waiting for more data';
-  return `waiting for ${ruleOf(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
+  return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
 };
 
 // --- analysis -----------------------------------------------------------------
@@ -103,7 +108,7 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
 /** The stages in which the outcome is already decided, so that a suspicious metric is not logged. */
 const STAGES_IGNORING_SUSPICION: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
 
-const describeMetricSamples = (before: Rollout, event: Event, recorded: Rollout): readonly Entry[] => {
+const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
@@ -113,7 +118,7 @@ const describeMetricSamples = (before: Rollout, event: Event, recorded: Rollout)
       const state = recorded.metrics.find((metric) => metric.name === name);
       return state === undefined
         ? []
-        : [createLogEntry(before, event.now, metricText(recorded, state, event.now), 'debug')];
+        : [createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug')];
     }),
     ...recorded.metrics.flatMap((state) => describeNewSuspectMetric(before, state, event.now)),
   ];
@@ -123,7 +128,7 @@ const describeMetricSamples = (before: Rollout, event: Event, recorded: Rollout)
  * Builds a warning when a metric starts to block the next weight, or when a dry-run metric would first have rolled
  * back.
  */
-const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms): readonly Entry[] => {
+const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms): readonly JournalEntry[] => {
   const previousState = before.metrics.find(({ name }) => name === state.name);
   const { verdict, wouldHave, name } = state;
   if (wouldHave !== null && previousState?.wouldHave === null)
@@ -140,7 +145,7 @@ const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms):
 };
 
 /** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
-const describeNewDataWaits = (before: Rollout, event: Event, after: Rollout): readonly Entry[] =>
+const describeNewDataWaits = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
   after.waits.flatMap((wait) =>
     wait.kind === 'no-data' &&
     !before.waits.some((previousWait) => previousWait.kind === 'no-data' && previousWait.metric === wait.metric)
@@ -148,26 +153,33 @@ const describeNewDataWaits = (before: Rollout, event: Event, after: Rollout): re
       : [],
   );
 
-const describePassedStep = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
-    return [createLogEntry(before, event.now, joinSentences('Load test passed', loadText(after)))];
+    return [createLogEntry(before, event.now, joinSentences('Load test passed', describeLoadErrorRates(after)))];
   const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
   if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
   const step = after.steps[before.step];
-  const outcome = step !== undefined && passedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
+  const outcome =
+    step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
   // The metrics come from the state before the next step, because a new weight resets the counts.
-  return [createLogEntry(before, event.now, joinSentences(outcome, metricsText(record(before, event), event.now)))];
+  return [
+    createLogEntry(
+      before,
+      event.now,
+      joinSentences(outcome, describeAllMetrics(recordRolloutEvent(before, event), event.now)),
+    ),
+  ];
 };
 
 const describeEndOfSteps = (rollout: Rollout): string => {
   if (rollout.skipsSteps) return 'Skipping the remaining steps';
-  const count = rollout.steps.filter((step) => passedWithoutData(rollout, step)).length;
+  const count = rollout.steps.filter((step) => hasStepPassedWithoutData(rollout, step)).length;
   return count === 0 ? 'All steps passed' : `All steps ended, ${count} of ${rollout.steps.length} without analysis`;
 };
 
 // --- errors -------------------------------------------------------------------
 
-const describeErrorsAndWarnings = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (event.kind === 'written' && event.outcome.kind !== 'done') {
     // A failed migration is logged by the rollback that follows.
     if (event.outcome.code === 'migration-failed') return [];
@@ -183,7 +195,7 @@ const describeErrorsAndWarnings = (before: Rollout, event: Event, after: Rollout
   // then.
   if (loadError !== null && loadError !== before.load?.trouble && after.stage.name !== 'shift')
     return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
-  const podError = podTroubleOf(before, event, after);
+  const podError = describeNewCanaryStartError(before, event, after);
   const warnings = [...(podError === null ? [] : [podError]), ...after.warnings.slice(before.warnings.length)];
   return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
 };
@@ -203,7 +215,7 @@ const findPrescaleReplicas = ({ stage, open }: Rollout, id: number): number | nu
 
 // --- transitions --------------------------------------------------------------
 
-const describeStateTransition = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   const isSameStage = before.stage.name === after.stage.name && before.phase === after.phase;
   if (
     event.kind === 'observed' &&
@@ -238,7 +250,7 @@ const describeStateTransition = (before: Rollout, event: Event, after: Rollout):
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
     return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
-  if (!isKeeping(before.stage.name) && after.stage.name === 'keep-canary') {
+  if (!isFallbackToCanaryStage(before.stage.name) && after.stage.name === 'keep-canary') {
     return [
       createLogEntry(
         after,
@@ -255,17 +267,17 @@ const describeStateTransition = (before: Rollout, event: Event, after: Rollout):
   return [];
 };
 
-const describeEnteredStage = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
+const describeEnteredStage = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   const isSameStage =
     before.stage.name === after.stage.name && before.stage.since === after.stage.since && before.phase === after.phase;
-  const lines: Entry[] = [];
+  const lines: JournalEntry[] = [];
   if (hasDrainEnded(before, after)) {
     const stage = before.stage.name === 'drain' ? before.stage : { ...before.stage, since: event.now };
-    const wasDrainConfirmed = [before, after].some((rollout) => drainWasSeen({ ...rollout, stage }, event.now));
+    const wasDrainConfirmed = [before, after].some((rollout) => isDrainConfirmed({ ...rollout, stage }, event.now));
     lines.push(createLogEntry(before, event.now, wasDrainConfirmed ? 'Canary drained' : 'Drain period ended'));
   }
   const text = isSameStage && event.kind !== 'started' ? null : describeStageStart(after);
-  return text === null || isTerminal(after.phase)
+  return text === null || isTerminalPhase(after.phase)
     ? lines
     : [...lines, createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info')];
 };
@@ -286,11 +298,13 @@ const needsCanaryScaleUp = ({ plan, step, observation }: Rollout): boolean =>
 const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
   if (before.stage.name === 'drain') return after.stage.name !== 'drain';
   const isReturned = before.stage.name === 'way-back' || before.stage.name === 'return-all';
-  return isReturned && after.traffic.firstAt !== null && after.stage.name !== 'drain' && isCleaning(after.stage.name);
+  return (
+    isReturned && after.traffic.firstAt !== null && after.stage.name !== 'drain' && isCleanupStage(after.stage.name)
+  );
 };
 
-const describeRolloutEnd = (before: Rollout, event: Event, after: Rollout): readonly Entry[] => {
-  if (isTerminal(before.phase) || !isTerminal(after.phase)) return [];
+const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (isTerminalPhase(before.phase) || !isTerminalPhase(after.phase)) return [];
   const durationText = formatDuration(event.now - after.startedAt);
   const reason = after.reason?.text ?? '';
   switch (after.phase) {
@@ -310,15 +324,15 @@ const describePausedRollout = ({ plan, traffic, reason, paused }: Rollout, now: 
   return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
-type EntryFactory = (rollout: Rollout, text: string, level?: Entry['level']) => Entry;
+type EntryFactory = (rollout: Rollout, text: string, level?: JournalEntry['level']) => JournalEntry;
 
 /** Builds the log lines for commands, approvals and checks. */
 const describeCommandsAndChecks = (
   before: Rollout,
-  event: Event,
+  event: RolloutEvent,
   after: Rollout,
   createEntry: EntryFactory,
-): readonly Entry[] => [
+): readonly JournalEntry[] => [
   ...(event.kind === 'commanded' ? describeCommandResult(before, event.command, after, createEntry) : []),
   ...describeApprovalRequest(before, after, createEntry),
   ...describeCheckUpdates(before, after, createEntry),
@@ -326,10 +340,10 @@ const describeCommandsAndChecks = (
 
 const describeCommandResult = (
   before: Rollout,
-  command: Command,
+  command: RolloutCommand,
   after: Rollout,
   createEntry: EntryFactory,
-): readonly Entry[] => {
+): readonly JournalEntry[] => {
   const recordedCommand = after.asked.at(-1);
   if (after.asked.length === before.asked.length || recordedCommand === undefined) return [];
   const sender = command.by ?? 'a cluster user';
@@ -340,13 +354,13 @@ const describeCommandResult = (
   ];
 };
 
-const describeCommandEffect = (before: Rollout, { name }: Command, after: Rollout): string => {
+const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after: Rollout): string => {
   const weight = formatWeight(after.traffic.wanted.canary);
   switch (name) {
     case 'pause':
       return `. Holding at ${weight} for up to ${formatDuration(after.plan.conduct.holdMs)} while the analysis continues`;
     case 'resume':
-      return waitsForApproval(before) ? '. Step approved' : '';
+      return isAwaitingApproval(before) ? '. Step approved' : '';
     case 'promote':
       return before.phase === 'progressing' ? '. Skipping the remaining steps' : '';
     case 'abort':
@@ -354,8 +368,12 @@ const describeCommandEffect = (before: Rollout, { name }: Command, after: Rollou
   }
 };
 
-const describeApprovalRequest = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly Entry[] => {
-  if (!waitsForApproval(after) || waitsForApproval(before)) return [];
+const describeApprovalRequest = (
+  before: Rollout,
+  after: Rollout,
+  createEntry: EntryFactory,
+): readonly JournalEntry[] => {
+  if (!isAwaitingApproval(after) || isAwaitingApproval(before)) return [];
   const { approvers, timeoutMs } = after.plan.conduct.approval;
   const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
   const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
@@ -373,40 +391,40 @@ const describeApprovalRequest = (before: Rollout, after: Rollout, createEntry: E
  * Builds the log lines for status changes of workflow and Job checks. A failure is logged by the rollback that it
  * causes.
  */
-const describeCheckUpdates = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly Entry[] =>
+const describeCheckUpdates = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly JournalEntry[] =>
   before.workflows === after.workflows
     ? []
     : (after.workflows ?? []).flatMap((check, index) => {
         const update = describeCheckStatusChange(before.workflows?.[index], check);
         return update === null
           ? []
-          : [createEntry(after, `The ${testKind(check)} ${check.file} ${update.text}`, update.level)];
+          : [createEntry(after, `The ${describeCheckKind(check)} ${check.file} ${update.text}`, update.level)];
       });
 
-type CheckUpdate = Pick<Entry, 'text'> & Partial<Pick<Entry, 'level'>>;
+type CheckUpdate = Pick<JournalEntry, 'text'> & Partial<Pick<JournalEntry, 'level'>>;
 
-const describeCheckStatusChange = (previous: AskedWorkflow | undefined, check: AskedWorkflow): CheckUpdate | null => {
+const describeCheckStatusChange = (previous: RequestedCheck | undefined, check: RequestedCheck): CheckUpdate | null => {
   if (previous === undefined) return { text: 'is starting' };
   if (check.endedAt !== null && previous.endedAt === null) return describeCheckEnd(check);
   if (check.endedAt !== null) return null;
   const [runUrl, why] = [check.run?.url ?? null, check.why];
   if (runUrl !== null && previous.run === null)
     return { text: `is running: ${runUrl}${why === null ? '' : ` (${why})`}` };
-  if (isJob(check) && check.state === 'started' && previous.state === 'asked') return { text: 'is running' };
+  if (isJobCheck(check) && check.state === 'started' && previous.state === 'asked') return { text: 'is running' };
   if (why === null || why === previous.why) return null;
   if (check.rateLimitedMs !== previous.rateLimitedMs)
     return {
       text: `is delayed: ${why}. The rollout waits, and this time does not count towards \`within\``,
       level: 'warning',
     };
-  if (isJob(check) && check.state === 'asked') return { text: `has not started yet: ${why}`, level: 'warning' };
-  if (runUrl === null && !isJob(check)) return { text: `has no run yet: ${why}`, level: 'warning' };
+  if (isJobCheck(check) && check.state === 'asked') return { text: `has not started yet: ${why}`, level: 'warning' };
+  if (runUrl === null && !isJobCheck(check)) return { text: `has no run yet: ${why}`, level: 'warning' };
   return check.state === 'unheard'
     ? { text: `has an unknown status: ${why}`, level: 'warning' }
     : { text: `is in progress: ${why}` };
 };
 
-const describeCheckEnd = ({ state, why, askedAt, endedAt }: AskedWorkflow): CheckUpdate | null => {
+const describeCheckEnd = ({ state, why, askedAt, endedAt }: RequestedCheck): CheckUpdate | null => {
   if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
   if (state !== 'dropped') return null;
   return why === null
@@ -431,24 +449,24 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   withdraw: ({ plan }) => `Redeploying the old version to replace ${plan.target.canaryDeployment}`,
   preview: () => 'Starting a preview pod with the new version',
   'preview-ready': () => 'Waiting for the preview pod',
-  canary: ({ plan }) => startingText(plan.target),
+  canary: ({ plan }) => describeCanaryStart(plan.target),
   smoke: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
   load: ({ plan }) =>
-    `Analysing the canary under load for ${formatDuration(loadStageMs(plan))} before it gets traffic: ${plan.load?.requests.map(requestText).join(', ')}`,
+    `Analysing the canary under load for ${formatDuration(getLoadStageDurationMs(plan))} before it gets traffic: ${plan.load?.requests.map(formatLoadRequest).join(', ')}`,
   watchdog: ({ plan }) =>
     `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   'hold-autoscaler': ({ plan }) =>
     usesKedaScaledObject(plan)
       ? `Pausing ${describeAutoscaler(plan)}`
       : `Holding ${describeAutoscaler(plan)} at ${formatPodCount(plan.stableReplicas)} or more`,
-  companions: ({ plan }) => `Copying ${formatCopiedResources(copiedResourcesOf(plan.target, false))} for the canary`,
+  companions: ({ plan }) => `Copying ${formatCopiedResources(listCopiedResources(plan.target, false))} for the canary`,
   'scraped-services': ({ plan }) =>
-    `Copying ${formatCopiedResources(copiedResourcesOf(plan.target, true))} so that the canary is scraped`,
+    `Copying ${formatCopiedResources(listCopiedResources(plan.target, true))} so that the canary is scraped`,
   'read-stable': ({ plan }) => `Checking which version Deployment ${plan.target.deployment} runs`,
   'await-stable': ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
   'route-entry': () => 'Canary is ready. Adding it to the route with weight 0',
   'open-preview': ({ plan: { target } }) =>
-    target.preview === undefined ? '' : `Routing requests with ${cohortText(target.preview.cohort)} to the preview`,
+    target.preview === undefined ? '' : `Routing requests with ${describeCohort(target.preview.cohort)} to the preview`,
   settle: ({ plan }) =>
     `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
   scale: (rollout) => {
@@ -457,8 +475,8 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   },
   'end-cohort': () => 'The `match` step is over. Removing its rule from the route',
   shift: ({ traffic, plan }) =>
-    hasMatch(plan.target) && traffic.wanted.cohort !== null
-      ? `Routing requests with ${cohortText(traffic.wanted.cohort)} to the canary`
+    hasMatchCohort(plan.target) && traffic.wanted.cohort !== null
+      ? `Routing requests with ${describeCohort(traffic.wanted.cohort)} to the canary`
       : traffic.wanted.mirror > 0
         ? `Mirroring ${formatWeight(traffic.wanted.mirror)} of requests to the canary`
         : (describeSelectorSwitch(plan, traffic.wanted.canary) ??
@@ -466,14 +484,14 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
   bake: ({ traffic, plan, step, skipsSteps }) =>
     `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
   capacity: (rollout) => `${describeEndOfSteps(rollout)}. Checking that the canary has enough pods for all traffic`,
-  'all-traffic': (rollout) => `Shifting ${allTrafficOf(rollout)} to the canary`,
+  'all-traffic': (rollout) => `Shifting ${formatAllTrafficPhrase(rollout)} to the canary`,
   commit: () => 'Promoting. Automatic rollback is no longer available',
   'update-stable': ({ plan, traffic }) =>
-    `Updating stable Deployment ${plan.target.deployment}${isInPlace(plan) ? ` in place, with the canary at ${formatWeight(traffic.wanted.canary)}` : ''}`,
+    `Updating stable Deployment ${plan.target.deployment}${isStableUpdatedInPlace(plan) ? ` in place, with the canary at ${formatWeight(traffic.wanted.canary)}` : ''}`,
   'stable-ready': () => 'Waiting for stable to roll out',
   'without-canary': () => 'The canary has no ready pods. Shifting all traffic back to stable',
   'without-stable': ({ plan }) =>
-    findStableRequirement(plan) === null
+    findReadyStableRequirement(plan) === null
       ? 'Stable has no ready pods. Shifting all traffic to the canary'
       : 'Stable has no ready pods. Setting canary weight to 100%, which takes effect once a stable pod is ready',
   'revert-stable': ({ observation, plan }) =>
@@ -481,9 +499,9 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
       ? `Reverting Deployment ${plan.target.deployment} to the old version`
       : `Waiting for Deployment ${plan.target.deployment} to be ready`,
   'return-some': ({ undoes, plan, traffic, observation }) =>
-    isInPlace(plan) && !undoes
+    isStableUpdatedInPlace(plan) && !undoes
       ? `Stable is updated. Analysing it at ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic`
-      : `Stable is ready${undoes && isOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}. Shifting ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic back to it`,
+      : `Stable is ready${undoes && isStableOnOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}. Shifting ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic back to it`,
   'return-all': () => 'Shifting all traffic back to stable',
   'keep-canary': ({ traffic }) =>
     traffic.wanted.canary === ALL_TRAFFIC
@@ -519,10 +537,10 @@ const describeSelectorSwitch = ({ target: { selectors, service } }: Plan, weight
 const usesKedaScaledObject = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
 
 const describeAutoscaler = ({ target }: Plan): string =>
-  target.autoscaler === null ? 'the autoscaler' : refText(target.autoscaler.ref);
+  target.autoscaler === null ? 'the autoscaler' : formatObjectRef(target.autoscaler.ref);
 
 const formatCopiedResources = (companions: Plan['target']['companions']): string =>
-  companions.map(({ ref }) => refText(ref)).join(', ');
+  companions.map(({ ref }) => formatObjectRef(ref)).join(', ');
 
 /** Returns the log line for the start of the current stage, or null if the stage has none. */
 const describeStageStart = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;

@@ -1,44 +1,45 @@
-import { knownPart } from '../../analysis/step-traffic.ts';
+import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { emptyScrapes, readsArrivals } from './arrivals.ts';
+import { countIdleScrapesForDrain, shouldReadDrainCounters } from './arrivals.ts';
 
 /**
  * Returns null once the canary is drained, and otherwise a phrase for the pending wait. A metric that counts requests
  * confirms the drain with one or two scrapes that show none. Without that, the rollout waits for the `drain` period,
  * and at least for the router's settle time.
  */
-export const isDrained = (rollout: Rollout, now: Ms): string | null => {
-  if (now >= drainedAt(rollout)) return null;
+export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
+  if (now >= getDrainDeadline(rollout)) return null;
   if (rollout.plan.abilities.unit === 'pods')
     return rollout.observation?.canary?.ready === 0 ? null : 'the canary pods to terminate';
   const { counterMs, minWindowMs } = rollout.plan.timings;
-  const neededScrapes = emptyScrapes(minWindowMs / 4);
-  if (readsArrivals(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= neededScrapes)) return null;
+  const neededScrapes = countIdleScrapesForDrain(minWindowMs / 4);
+  if (shouldReadDrainCounters(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= neededScrapes))
+    return null;
   const countedMetric = rollout.metrics.find(
     (metric) => isRequestCountMetric(rollout, metric.name) && metric.sampledAt !== null,
   );
   const isQuiet =
     countedMetric !== undefined &&
     countedMetric.noDataSince === null &&
-    countedMetric.quietScrapes >= emptyScrapes(counterMs);
+    countedMetric.quietScrapes >= countIdleScrapesForDrain(counterMs);
   // Every canary pod must appear in the metric. Pods started for the next weight get users at once, but are discovered
   // some scrapes later, and their failures count too.
-  return isQuiet && knownPart(rollout, countedMetric, 'canary') === 1 ? null : 'the canary to drain';
+  return isQuiet && computeScrapedPodShare(rollout, countedMetric, 'canary') === 1 ? null : 'the canary to drain';
 };
 
 /**
  * Returns when the drain period ends, whether or not metrics confirm the drain. The time spent analysing the updated
  * stable counts towards the period.
  */
-export const drainedAt = ({ stage, traffic, plan: { timings } }: Rollout): Ms => {
+export const getDrainDeadline = ({ stage, traffic, plan: { timings } }: Rollout): Ms => {
   const trafficRemovedAt = traffic.wanted.canary === 0 ? stage.verifiedAt : null;
   return (trafficRemovedAt ?? stage.since) + Math.max(timings.drainMs, timings.settleMs);
 };
 
 /** True if metrics or the pod status confirmed the drain before the drain period ran out. */
-export const drainWasSeen = (rollout: Rollout, now: Ms): boolean =>
-  now < drainedAt(rollout) && isDrained(rollout, now) === null && !hasLingeringPodsInRollback(rollout);
+export const isDrainConfirmed = (rollout: Rollout, now: Ms): boolean =>
+  now < getDrainDeadline(rollout) && describeDrainWait(rollout, now) === null && !hasLingeringPodsInRollback(rollout);
 
 /** True if a rollback with `route: replicas` stopped waiting while canary pods were still terminating. */
 const hasLingeringPodsInRollback = ({ phase, plan, observation }: Rollout): boolean =>

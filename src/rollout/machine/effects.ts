@@ -1,24 +1,36 @@
-import { isBaselineStep, usesBaseline } from '../../analysis/baseline.ts';
-import { heldAtLeast, shortestWindow } from '../../analysis/query-windows.ts';
+import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
+import { computeMinStepDuration, getMinRateWindowMs } from '../../analysis/query-windows.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasUsers } from '../model/cohort.ts';
-import { type Effect, type Intent, type MetricState, NEVER, type Rollout, type StageName } from '../model/rollout.ts';
+import { hasCanaryUsers } from '../model/cohort.ts';
+import {
+  type Effect,
+  type MetricState,
+  RETRY_NEVER,
+  type Rollout,
+  type StageName,
+  type WriteIntent,
+} from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
-import { arrivalsDue, arrivalsFrom, readsArrivals } from './arrivals.ts';
-import { outsideDue, outsideFrom, outsideMetrics } from './bypass-traffic.ts';
-import { drainedAt } from './drain.ts';
-import { loadShare, sendsLoad } from './phases/load.ts';
-import { currentStep } from './phases/progressing.ts';
-import { isReturning } from './phases/promoting.ts';
-import { freshObservation, isSettling, splitsRequests } from './phases/rule.ts';
-import { answered } from './phases/smoke.ts';
-import { withRequested, workflowInstants, workflowRequests } from './phases/workflows.ts';
-import { arePodsDue, missesPods } from './pods.ts';
+import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './arrivals.ts';
+import { getBypassQueryDueTime, getBypassQueryRangeStart, listBypassMetrics } from './bypass-traffic.ts';
+import { getDrainDeadline } from './drain.ts';
+import { computeCanaryLoadShare, shouldSendLoad } from './phases/load.ts';
+import { getCurrentPlannedStep } from './phases/progressing.ts';
+import { isTrafficReturnStage } from './phases/promoting.ts';
+import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/rule.ts';
+import { findSmokeTestResult } from './phases/smoke.ts';
+import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksRequested } from './phases/workflows.ts';
+import { isPodPollDue, needsFinalPodPoll } from './pods.ts';
 import { SAVE_RETRY_MS } from './record.ts';
-import { isAlone, pointsDue, pointsFrom, valueDue } from './scrapes.ts';
-import { loadReplicas, resizeDue } from './sizing.ts';
-import { isTerminal, ruleOf } from './stage.ts';
-import { analysableAt, clockStands, missesEnd } from './step-gate.ts';
+import {
+  getMeasurementDueTime,
+  getScrapeTimeQueryDueTime,
+  getScrapeTimeQueryRangeStart,
+  needsCurrentWeightOnlyWindow,
+} from './scrapes.ts';
+import { getAutoscalerResizeDueTime, getReplicasForFullLoad } from './sizing.ts';
+import { findStageDefinition, isTerminalPhase } from './stage.ts';
+import { getEarliestAnalysisTime, isStepClockStopped, lacksEndOfStepSample } from './step-gate.ts';
 
 // Decides which effects a rollout needs at the moment: writes, polls, metric queries, saves and timers.
 
@@ -31,8 +43,8 @@ type NewEffect<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind 
  * Opens the effects that are due. At most one forward write, rollback write, poll, query, save and timer is open at a
  * time.
  */
-export const withEffects = (rollout: Rollout, now: Ms): Rollout => {
-  if (isTerminal(rollout.phase)) return { ...rollout, open: [] };
+export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
+  if (isTerminalPhase(rollout.phase)) return { ...rollout, open: [] };
   const schedulers = [
     scheduleStateSave,
     scheduleStageWrite,
@@ -66,7 +78,8 @@ const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
  * rollback returns traffic, the save has its own retry delay, so that it never delays the rollback.
  */
 const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
-  const retryAt = stage.name === 'way-back' ? savedAt + SAVE_RETRY_MS : stage.retryAt === NEVER ? 0 : stage.retryAt;
+  const retryAt =
+    stage.name === 'way-back' ? savedAt + SAVE_RETRY_MS : stage.retryAt === RETRY_NEVER ? 0 : stage.retryAt;
   return Math.max(retryAt, savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS);
 };
 
@@ -75,10 +88,11 @@ const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
   return addEffect(rollout, { kind: 'save', revision: rollout.revision }, now);
 };
 
-export const isRollbackWrite = (intent: Intent): boolean => intent.kind === 'way-back' || intent.kind === 'last-resort';
+export const isRollbackWrite = (intent: WriteIntent): boolean =>
+  intent.kind === 'way-back' || intent.kind === 'last-resort';
 
 const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
-  const intent = ruleOf(rollout)?.intent(rollout) ?? null;
+  const intent = findStageDefinition(rollout)?.intent(rollout) ?? null;
   const { stage, open } = rollout;
   if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
   const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
@@ -91,18 +105,18 @@ const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout =>
-  now < resizeDue(rollout) || hasOpenEffect(rollout, 'resize')
+  now < getAutoscalerResizeDueTime(rollout) || hasOpenEffect(rollout, 'resize')
     ? rollout
-    : addEffect(rollout, { kind: 'resize', replicas: loadReplicas(rollout.plan) }, now);
+    : addEffect(rollout, { kind: 'resize', replicas: getReplicasForFullLoad(rollout.plan) }, now);
 
 /**
  * Records the timestamps that hold as soon as a write is sent, because the write may take effect whatever its response
  * is.
  */
-const recordWriteSent = (rollout: Rollout, intent: Intent, now: Ms): Rollout => {
+const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollout => {
   const { traffic } = rollout;
   if (intent.kind === 'commit') return { ...rollout, committedAt: rollout.committedAt ?? now };
-  if (intent.kind === 'traffic' && hasUsers(rollout, intent.want))
+  if (intent.kind === 'traffic' && hasCanaryUsers(rollout, intent.want))
     return { ...rollout, traffic: { ...traffic, firstAt: traffic.firstAt ?? now } };
   if (isRollbackWrite(intent))
     return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
@@ -127,32 +141,37 @@ const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
   const depth = selectPollDepth(rollout, now);
   return addEffect(
     rollout,
-    { kind: 'observe', want: rollout.traffic.wanted, stage: ruleOf(rollout)?.watches(rollout) ?? null, depth },
+    {
+      kind: 'observe',
+      want: rollout.traffic.wanted,
+      stage: findStageDefinition(rollout)?.watches(rollout) ?? null,
+      depth,
+    },
     now,
   );
 };
 
 const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout =>
   rollout.stage.name !== 'smoke' ||
-  answered(rollout) !== null ||
+  findSmokeTestResult(rollout) !== null ||
   now < rollout.stage.retryAt ||
   hasOpenEffect(rollout, 'smoke')
     ? rollout
     : addEffect(rollout, { kind: 'smoke' }, now);
 
 const scheduleLoadRound = (rollout: Rollout, now: Ms): Rollout => {
-  if (sendsLoad(rollout))
+  if (shouldSendLoad(rollout))
     return hasOpenEffect(rollout, 'load')
       ? rollout
-      : addEffect(rollout, { kind: 'load', share: loadShare(rollout) }, now);
+      : addEffect(rollout, { kind: 'load', share: computeCanaryLoadShare(rollout) }, now);
   return hasOpenEffect(rollout, 'load')
     ? { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') }
     : rollout;
 };
 
 const scheduleWorkflowChecks = (rollout: Rollout, now: Ms): Rollout => {
-  const updatedRollout = withRequested(rollout, now);
-  return workflowRequests(updatedRollout, now).reduce(
+  const updatedRollout = withDueChecksRequested(rollout, now);
+  return listDueCheckRequests(updatedRollout, now).reduce(
     (current, request) => addEffect(current, request, now),
     updatedRollout,
   );
@@ -180,11 +199,11 @@ const STAGES_WITH_CONSTANT_WEIGHT: readonly StageName[] = ['bake', 'return-some'
 
 const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
   if (spec.kind !== 'measured')
-    return missesEnd(rollout, state) ? Math.min(state.nextAt, rollout.stage.countedUntil) : state.nextAt;
-  if (readsArrivals(rollout)) return Math.max(state.nextAt, arrivalsDue(rollout));
+    return lacksEndOfStepSample(rollout, state) ? Math.min(state.nextAt, rollout.stage.countedUntil) : state.nextAt;
+  if (shouldReadDrainCounters(rollout)) return Math.max(state.nextAt, getDrainQueryDueTime(rollout));
   const { verifiedAt, name } = rollout.stage;
   if (verifiedAt === null || !STAGES_WITH_CONSTANT_WEIGHT.includes(name)) return Number.POSITIVE_INFINITY;
-  return Math.max(state.nextAt, valueDue(rollout, spec, state, verifiedAt));
+  return Math.max(state.nextAt, getMeasurementDueTime(rollout, spec, state, verifiedAt));
 };
 
 /** Returns, for each `query` metric, when to check which pods the provider has scraped at the new weight. */
@@ -199,8 +218,8 @@ const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly (readonly [name
     return [];
   return rollout.plan.metrics.flatMap((spec) => {
     const state = rollout.metrics.find((metric) => metric.name === spec.name);
-    const isMeasured = spec.kind === 'measured' && state !== undefined && outsideMetrics(rollout).length === 0;
-    return isMeasured ? [[spec.name, pointsDue(rollout, spec, state, verifiedAt)] as const] : [];
+    const isMeasured = spec.kind === 'measured' && state !== undefined && listBypassMetrics(rollout).length === 0;
+    return isMeasured ? [[spec.name, getScrapeTimeQueryDueTime(rollout, spec, state, verifiedAt)] as const] : [];
   });
 };
 
@@ -208,14 +227,16 @@ const listMetricDueTimes = (rollout: Rollout): readonly (readonly [name: string,
   // Queries need a poll that lists the pods. Right after a takeover, there has been none.
   const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
   const canQuery = (hasHadRequests || isBaselineStep(rollout)) && rollout.observation !== null;
-  const bypassMetrics = outsideMetrics(rollout);
+  const bypassMetrics = listBypassMetrics(rollout);
   if (!canQuery || (bypassMetrics.length === 0 && !STAGES_WITH_QUERIES.includes(rollout.stage.name))) return [];
   return rollout.plan.metrics.flatMap((spec) => {
     if (bypassMetrics.length > 0 && !bypassMetrics.includes(spec.name)) return [];
     const state = rollout.metrics.find(({ name }) => name === spec.name);
-    if (state === undefined || (isBaselineStep(rollout) && !usesBaseline(rollout, spec))) return [];
+    if (state === undefined || (isBaselineStep(rollout) && !usesStableBaseline(rollout, spec))) return [];
     const due =
-      bypassMetrics.length > 0 ? Math.max(state.nextAt, outsideDue(rollout)) : getMetricDueTime(rollout, spec, state);
+      bypassMetrics.length > 0
+        ? Math.max(state.nextAt, getBypassQueryDueTime(rollout))
+        : getMetricDueTime(rollout, spec, state);
     return [[spec.name, due] as const];
   });
 };
@@ -227,7 +248,13 @@ const scheduleScrapeTimeQuery = (rollout: Rollout, now: Ms): Rollout => {
     ? rollout
     : addEffect(
         rollout,
-        { kind: 'query', metrics, windowMs: minWindowMs, from: pointsFrom(rollout, now), points: true },
+        {
+          kind: 'query',
+          metrics,
+          windowMs: minWindowMs,
+          from: getScrapeTimeQueryRangeStart(rollout, now),
+          points: true,
+        },
         now,
       );
 };
@@ -237,15 +264,25 @@ const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
   if (hasOpenEffect(rollout, 'query')) return rollout;
   const { minWindowMs } = rollout.plan.timings;
   if (metrics.length === 0) return scheduleScrapeTimeQuery(rollout, now);
-  if (outsideMetrics(rollout).length > 0)
-    return addEffect(rollout, { kind: 'query', metrics, windowMs: minWindowMs, from: outsideFrom(rollout, now) }, now);
-  if (readsArrivals(rollout))
-    return addEffect(rollout, { kind: 'query', metrics, windowMs: minWindowMs, from: arrivalsFrom(rollout) }, now);
-  const interval = rollout.step >= 0 ? currentStep(rollout).intervalMs : minWindowMs;
+  if (listBypassMetrics(rollout).length > 0)
+    return addEffect(
+      rollout,
+      { kind: 'query', metrics, windowMs: minWindowMs, from: getBypassQueryRangeStart(rollout, now) },
+      now,
+    );
+  if (shouldReadDrainCounters(rollout))
+    return addEffect(
+      rollout,
+      { kind: 'query', metrics, windowMs: minWindowMs, from: getDrainQueryRangeStart(rollout) },
+      now,
+    );
+  const interval = rollout.step >= 0 ? getCurrentPlannedStep(rollout).intervalMs : minWindowMs;
   const weightAgeMs = now - (rollout.stage.verifiedAt ?? now);
-  const shortestWindowMs = rollout.plan.metrics.some((spec) => metrics.includes(spec.name) && isAlone(rollout, spec))
+  const shortestWindowMs = rollout.plan.metrics.some(
+    (spec) => metrics.includes(spec.name) && needsCurrentWeightOnlyWindow(rollout, spec),
+  )
     ? 0
-    : shortestWindow(rollout.plan);
+    : getMinRateWindowMs(rollout.plan);
   const windowMs = Math.min(Math.max(weightAgeMs, shortestWindowMs), Math.max(interval, minWindowMs));
   const sampleTimes = rollout.metrics
     .filter(({ name }) => metrics.includes(name))
@@ -269,11 +306,12 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     rollout.startedAt + rollout.leftMs + timings.timeoutMs,
     rollout.paused === null ? Number.POSITIVE_INFINITY : rollout.paused.since + plan.conduct.holdMs,
     rollout.approval === null ? Number.POSITIVE_INFINITY : rollout.approval.since + plan.conduct.approval.timeoutMs,
-    stage.since + (ruleOf(rollout)?.deadlineMs(plan) ?? 0),
-    (stage.write.kind === 'done' ? stage.write.at : stage.since) + (ruleOf(rollout)?.deadlineMs(plan) ?? 0),
+    stage.since + (findStageDefinition(rollout)?.deadlineMs(plan) ?? 0),
+    (stage.write.kind === 'done' ? stage.write.at : stage.since) +
+      (findStageDefinition(rollout)?.deadlineMs(plan) ?? 0),
     stage.retryAt,
-    resizeDue(rollout),
-    ...workflowInstants(rollout),
+    getAutoscalerResizeDueTime(rollout),
+    ...listCheckWakeUpTimes(rollout),
     hasOpenEffect(rollout, 'save') ? Number.POSITIVE_INFINITY : getStateSaveDueTime(rollout),
     needsClusterPoll(rollout) && !hasOpenEffect(rollout, 'observe')
       ? getPollDueTime(rollout, now)
@@ -284,8 +322,10 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     ...(stage.name === 'bake'
       ? [
           // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
-          clockStands(rollout) ? Number.POSITIVE_INFINITY : now + currentStep(rollout).intervalMs - stage.heldMs,
-          analysableAt(rollout) + timings.noDataMs,
+          isStepClockStopped(rollout)
+            ? Number.POSITIVE_INFINITY
+            : now + getCurrentPlannedStep(rollout).intervalMs - stage.heldMs,
+          getEarliestAnalysisTime(rollout) + timings.noDataMs,
         ]
       : []),
     ...noDataDeadlines,
@@ -293,9 +333,9 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.since + timings.standMs,
     ...(rollout.checks ? [now + timings.minWindowMs] : []),
     (stage.write.kind === 'done' ? stage.write.at : stage.since) + timings.settleMs,
-    drainedAt(rollout),
+    getDrainDeadline(rollout),
     (stage.verifiedAt ?? stage.since) + timings.returnMs,
-    (stage.verifiedAt ?? stage.since) + heldAtLeast(plan, 'return'),
+    (stage.verifiedAt ?? stage.since) + computeMinStepDuration(plan, 'return'),
   ];
 };
 
@@ -312,7 +352,7 @@ const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
 // The functions below decide when the cluster is polled, and how much of it is read.
 
 const needsClusterPoll = (rollout: Rollout): boolean => {
-  const hasWrite = ruleOf(rollout)?.intent(rollout) !== null;
+  const hasWrite = findStageDefinition(rollout)?.intent(rollout) !== null;
   return !hasWrite || rollout.stage.write.kind === 'done' || rollout.stage.name === 'bake';
 };
 
@@ -347,11 +387,11 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
   const { name, since } = rollout.stage;
   if (needsFullPollForBackend(rollout)) return 200;
   if (hasSuspectedCounterReset(rollout)) return 1_000;
-  if (name === 'settle' || isSettling(rollout, now)) return getSettlingPollIntervalMs(rollout);
-  if (name === 'bake' || name === 'load' || (name === 'drain' && splitsRequests(rollout)))
+  if (name === 'settle' || isRouteChangeSettling(rollout, now)) return getSettlingPollIntervalMs(rollout);
+  if (name === 'bake' || name === 'load' || (name === 'drain' && isTrafficSplitByRouter(rollout)))
     return rollout.plan.timings.observeMs;
   const age = now - since;
-  if (age < 30_000 && isReturning(name) && rollout.stage.verifiedAt !== null) return 500;
+  if (age < 30_000 && isTrafficReturnStage(name) && rollout.stage.verifiedAt !== null) return 500;
   if (age < 1_000 && STAGES_CONFIRMING_WEIGHT.includes(name)) return 100;
   return age < 5_000 ? 200 : age < 30_000 ? 500 : age < 60_000 ? 2_000 : 5_000;
 };
@@ -383,11 +423,11 @@ const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
   const changedAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : rollout.stage.since;
   const isChangeExpected = rollout.stage.name !== 'bake' || rollout.stage.write.kind === 'done';
   const isFirstPollAfterChange =
-    freshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
+    findFreshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
   const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
   // The `settle` stage ends with the first poll after its wait, so that poll is sent at once.
   const isFinalSettlePoll = rollout.stage.name === 'settle' && now >= settledAt && rollout.lookedAt <= settledAt;
-  return isFirstPollAfterChange || isFinalSettlePoll || missesPods(rollout)
+  return isFirstPollAfterChange || isFinalSettlePoll || needsFinalPodPoll(rollout)
     ? now
     : rollout.lookedAt + getPollIntervalMs(rollout, now);
 };
@@ -396,7 +436,7 @@ const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'ob
   const { name } = rollout.stage;
   const needsPods =
     hasSuspectedCounterReset(rollout) ||
-    arePodsDue(rollout, now) ||
+    isPodPollDue(rollout, now) ||
     STAGES_READING_PODS.includes(name) ||
     ((name === 'shift' || name === 'way-back') && rollout.plan.abilities.unit === 'pods');
   return needsPods ? 'pods' : name === 'bake' && !needsFullPollForBackend(rollout) ? 'light' : 'full';

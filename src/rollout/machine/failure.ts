@@ -3,22 +3,27 @@
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasUsers } from '../model/cohort.ts';
+import { hasCanaryUsers } from '../model/cohort.ts';
 import type { Reason, ReasonCode } from '../model/reason.ts';
-import { type ArmStatus, NEVER, type Observation, type Rollout, type StageName } from '../model/rollout.ts';
-import { canaryText, kindOf, stableText } from '../model/workload-kind.ts';
-import { stalledMs } from './phases/application.ts';
-import { canaryGone, isInPlace, isOldVersion, stableGone } from './phases/in-place.ts';
-import { badLoad } from './phases/load.ts';
-import { isReturning } from './phases/promoting.ts';
-import { freshObservation, type StageRule } from './phases/rule.ts';
-import { answered } from './phases/smoke.ts';
-import { badWorkflow } from './phases/workflows.ts';
-import { badPods } from './pods.ts';
-import { ruleOf } from './stage.ts';
-import { badVerdict } from './step-gate.ts';
-import { movedCanary, movedImage } from './tag-drift.ts';
-import { approvalOver, holdOver } from './waiting.ts';
+import { type Observation, RETRY_NEVER, type Rollout, type StageName, type VersionStatus } from '../model/rollout.ts';
+import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../model/workload-kind.ts';
+import { getApplicationStallMs } from './phases/application.ts';
+import {
+  isCanaryDownAndStableUp,
+  isStableDownWithTraffic,
+  isStableOnOldVersion,
+  isStableUpdatedInPlace,
+} from './phases/in-place.ts';
+import { checkLoadFailure } from './phases/load.ts';
+import { isTrafficReturnStage } from './phases/promoting.ts';
+import { findFreshObservation, type StageDefinition } from './phases/rule.ts';
+import { findSmokeTestResult } from './phases/smoke.ts';
+import { findCheckFailureReason } from './phases/workflows.ts';
+import { checkPodAnalysis } from './pods.ts';
+import { findStageDefinition } from './stage.ts';
+import { findMetricFailure } from './step-gate.ts';
+import { findDriftedCanaryImage, findDriftedStableImage } from './tag-drift.ts';
+import { checkApprovalTimeout, checkHoldExpired } from './waiting.ts';
 
 const createFailureReason = (code: ReasonCode, text: string, metric: string | null = null): Reason => ({
   code,
@@ -30,24 +35,24 @@ const createFailureReason = (code: ReasonCode, text: string, metric: string | nu
  * Returns why the rollout cannot continue, or null. Timeouts and changes by other clients are checked first, then
  * health and analysis, and finally the current stage's own errors.
  */
-export const failureOf = (rollout: Rollout, now: Ms): Reason | null => {
-  const definition = ruleOf(rollout);
+export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => {
+  const definition = findStageDefinition(rollout);
   if (definition === null) return null;
   const isForward = rollout.phase !== 'rolling-back' && rollout.committedAt === null;
   return (
     (isForward
       ? (checkRolloutTimeout(rollout, now) ??
-        holdOver(rollout, now) ??
-        approvalOver(rollout, now) ??
+        checkHoldExpired(rollout, now) ??
+        checkApprovalTimeout(rollout, now) ??
         checkExternalChanges(rollout))
       : null) ??
     (rollout.phase === 'rolling-back'
       ? null
       : (checkVersionHealth(rollout) ??
         checkSmokeTestResult(rollout) ??
-        badLoad(rollout, now) ??
+        checkLoadFailure(rollout, now) ??
         checkAnalysisVerdict(rollout, now) ??
-        badWorkflow(rollout, now))) ??
+        findCheckFailureReason(rollout, now))) ??
     checkStageFailure(rollout, definition, now)
   );
 };
@@ -68,14 +73,14 @@ const isAutoscalerPinPending = ({ plan, phase, stage }: Rollout): boolean =>
   plan.target.autoscaler !== null && phase === 'preparing' && ['claim', 'hold-autoscaler'].includes(stage.name);
 
 /** True if the user's own canary Deployment has a different image than the one being released. */
-const hasUnexpectedCanaryImage = ({ plan }: Rollout, canary: ArmStatus): boolean =>
-  kindOf(plan.target).canary === 'borrowed' &&
+const hasUnexpectedCanaryImage = ({ plan }: Rollout, canary: VersionStatus): boolean =>
+  getWorkloadKind(plan.target).canary === 'borrowed' &&
   plan.target.images.some(
     ({ container, image }) =>
       !isSameImage(canary.images.find((candidate) => candidate.container === container)?.image, image),
   );
 
-export const routeChanged = (by: string | null, problem: string | null): string =>
+export const formatRouteChangedMessage = (by: string | null, problem: string | null): string =>
   `The route was changed by ${by ?? 'another client'} during the rollout: ${problem ?? 'its weights differ from the ones this rollout set'}`;
 
 /**
@@ -87,15 +92,15 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   if (observation === null) return null;
   const { target } = rollout.plan;
   if (observation.stable === null)
-    return createFailureReason('stable-changed', `${stableText(target)} was deleted during the rollout`);
-  if (!isOldVersion(rollout.plan, observation.stable)) {
+    return createFailureReason('stable-changed', `${describeStableWorkload(target)} was deleted during the rollout`);
+  if (!isStableOnOldVersion(rollout.plan, observation.stable)) {
     const earlyUpdateHint =
-      observation.stable.isReleased === true && kindOf(target).updatesStable
+      observation.stable.isReleased === true && getWorkloadKind(target).updatesStable
         ? '. Stable now runs the new version, and keeps it. To update stable from a deploy step, use `until: promotion`'
         : '';
     return createFailureReason(
       'stable-changed',
-      `The pod template of ${stableText(target)} was changed during the rollout${earlyUpdateHint}`,
+      `The pod template of ${describeStableWorkload(target)} was changed during the rollout${earlyUpdateHint}`,
     );
   }
   const { stableReplicas } = rollout.plan;
@@ -103,26 +108,32 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
     const scaleText = `from ${stableReplicas} to ${observation.stable.replicas} pods`;
     return createFailureReason(
       'stable-changed',
-      `${stableText(target)} was scaled down ${scaleText} during the rollout`,
+      `${describeStableWorkload(target)} was scaled down ${scaleText} during the rollout`,
     );
   }
   const hasCanary = rollout.phase !== 'preparing' || ['settle', 'load', 'workflows'].includes(rollout.stage.name);
   if (hasCanary && observation.canary === null)
-    return createFailureReason('canary-not-ready', `${canaryText(target)} was deleted during the rollout`);
+    return createFailureReason('canary-not-ready', `${describeCanaryWorkload(target)} was deleted during the rollout`);
   if (hasCanary && observation.canary !== null && hasUnexpectedCanaryImage(rollout, observation.canary))
-    return createFailureReason('canary-not-ready', `The image of ${canaryText(target)} was changed during the rollout`);
-  const driftedImage = movedCanary(rollout, observation);
+    return createFailureReason(
+      'canary-not-ready',
+      `The image of ${describeCanaryWorkload(target)} was changed during the rollout`,
+    );
+  const driftedImage = findDriftedCanaryImage(rollout, observation);
   if (driftedImage !== null)
     return createFailureReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
   const stagesWithFixedRoute: readonly StageName[] = ['settle', 'bake'];
-  if (stagesWithFixedRoute.includes(rollout.stage.name) && freshObservation(rollout)?.asWanted === false) {
-    return createFailureReason('route-changed', routeChanged(observation.changedBy, observation.trafficProblem));
+  if (stagesWithFixedRoute.includes(rollout.stage.name) && findFreshObservation(rollout)?.asWanted === false) {
+    return createFailureReason(
+      'route-changed',
+      formatRouteChangedMessage(observation.changedBy, observation.trafficProblem),
+    );
   }
   return null;
 };
 
 const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
-  const failureText = answered(rollout)?.why ?? null;
+  const failureText = findSmokeTestResult(rollout)?.why ?? null;
   return failureText === null ? null : createFailureReason('check-failed', `Check failed: ${failureText}`);
 };
 
@@ -134,7 +145,7 @@ const STAGES_WITH_CANARY_TRAFFIC: readonly StageName[] = ['scale', 'shift', 'smo
  */
 const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
   committedAt === null &&
-  hasUsers({ plan }, traffic.wanted) &&
+  hasCanaryUsers({ plan }, traffic.wanted) &&
   (stage.name === 'bake' || (plan.abilities.unit === 'requests' && STAGES_WITH_CANARY_TRAFFIC.includes(stage.name)));
 
 /**
@@ -142,7 +153,7 @@ const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): b
  * runs an image that was not analysed.
  */
 const checkVersionHealth = (rollout: Rollout): Reason | null => {
-  const observation = freshObservation(rollout);
+  const observation = findFreshObservation(rollout);
   if (observation === null) return null;
   if (observation.progress?.kind === 'failed')
     return createFailureReason(observation.progress.code, observation.progress.reason);
@@ -156,13 +167,13 @@ const checkVersionHealth = (rollout: Rollout): Reason | null => {
   }
   const endpointsFailure = isCanaryServingUsers(rollout) ? checkServiceEndpoints(rollout, observation) : null;
   if (endpointsFailure !== null) return endpointsFailure;
-  if (isReturning(rollout.stage.name) && observation.stable?.ready === 0) {
+  if (isTrafficReturnStage(rollout.stage.name) && observation.stable?.ready === 0) {
     return createFailureReason('promote-failed', 'The updated stable has no ready pods');
   }
   if (rollout.stage.name === 'stable-ready') {
-    if (isInPlace(rollout.plan) && stableGone(rollout))
+    if (isStableUpdatedInPlace(rollout.plan) && isStableDownWithTraffic(rollout))
       return createFailureReason('promote-failed', 'Stable lost all ready pods during its update');
-    const driftedImage = movedImage(observation, rollout.analysed);
+    const driftedImage = findDriftedStableImage(observation, rollout.analysed);
     if (driftedImage !== null && observation.progress?.kind === 'done') {
       return createFailureReason('image-moved', `Stable runs ${driftedImage}, which is not the analysed image`);
     }
@@ -206,8 +217,8 @@ const STAGES_WITH_ANALYSIS: readonly StageName[] = [
 
 const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
   if (!STAGES_WITH_ANALYSIS.includes(rollout.stage.name) || rollout.undoes) return null;
-  if (rollout.committedAt !== null && canaryGone(rollout)) return null;
-  const verdict = badVerdict(rollout, now) ?? badPods(rollout);
+  if (rollout.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
+  const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
   if (verdict === null || rollout.committedAt === null) return verdict;
   return {
     ...verdict,
@@ -220,7 +231,7 @@ const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
  * Returns the reason code for a stage that timed out. With `route: replicas`, a weight that does not take effect means
  * that the canary is not ready.
  */
-const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageRule): ReasonCode =>
+const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageDefinition): ReasonCode =>
   plan.abilities.unit === 'pods' && stage.name === 'shift' ? 'canary-not-ready' : definition.code;
 
 /**
@@ -238,7 +249,7 @@ const MAX_TASK_STALL_MS: Ms = 60_000;
 const shouldWaitOutApiOutage = ({ phase, committedAt }: Rollout): boolean =>
   phase === 'rolling-back' || committedAt !== null;
 
-const getStageTimeoutMs = (rollout: Rollout, definition: StageRule): Ms => {
+const getStageTimeoutMs = (rollout: Rollout, definition: StageDefinition): Ms => {
   const timeoutMs = definition.deadlineMs(rollout.plan);
   const isClusterUnreachable = rollout.stage.troubleCode === 'cluster-unreachable';
   return isClusterUnreachable && shouldWaitOutApiOutage(rollout) ? Math.max(timeoutMs, MAX_API_OUTAGE_MS) : timeoutMs;
@@ -253,15 +264,15 @@ const getStageTimeoutStart = (rollout: Rollout): Ms => {
   return shouldWaitOutApiOutage(rollout) && write.kind === 'done' ? Math.max(since, write.at) : since;
 };
 
-const checkStageFailure = (rollout: Rollout, definition: StageRule, now: Ms): Reason | null => {
+const checkStageFailure = (rollout: Rollout, definition: StageDefinition, now: Ms): Reason | null => {
   const { stage } = rollout;
-  if (stage.retryAt === NEVER)
+  if (stage.retryAt === RETRY_NEVER)
     return createFailureReason(
       stage.troubleCode ?? definition.code,
       stage.trouble ?? `Stage ${definition.name} was rejected`,
     );
   const stallLimitMs = shouldWaitOutApiOutage(rollout) ? MAX_API_OUTAGE_MS : MAX_TASK_STALL_MS;
-  if (stalledMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
+  if (getApplicationStallMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
     return createFailureReason(
       stage.troubleCode ?? 'cluster-unreachable',
       `No progress for ${formatDuration(stallLimitMs)}: ${stage.trouble ?? stage.name}`,

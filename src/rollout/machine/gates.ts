@@ -3,29 +3,29 @@
 
 import { formatWeight } from '../../util/format.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { updatesUnderTraffic } from '../model/serving.ts';
+import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
 import type { Until } from '../model/spec.ts';
-import { isDeployedByUser, isInPlace } from './phases/in-place.ts';
+import { isStableDeployedByUser, isStableUpdatedInPlace } from './phases/in-place.ts';
 
-export const untilText = (until: Until): string =>
+export const formatUntilGate = (until: Until): string =>
   `until: ${until.kind === 'promotion' ? 'promotion' : formatWeight(until.weight)}`;
 
 /** True if the rollout was paused at an `until` gate, or is waiting for the user's deploy step. */
-export const isAtGate = (rollout: Rollout): boolean =>
+export const isAtUntilGate = (rollout: Rollout): boolean =>
   (rollout.phase === 'left' && rollout.untilReached) ||
-  (isDeployedByUser(rollout) && ['read-stable', 'await-stable'].includes(rollout.stage.name));
+  (isStableDeployedByUser(rollout) && ['read-stable', 'await-stable'].includes(rollout.stage.name));
 
 const joinWithAnd = (names: readonly string[]): string =>
   names.length < 2 ? (names[0] ?? 'nothing') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 
 const findUntilPromotionProblem = (plan: Rollout['plan']): string | null =>
-  isInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
+  isStableUpdatedInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
 
 /** Returns why a resumed rollout cannot stop at the job's `until`. Returns null if it can, or if `until` is not set. */
-export const cannotEndThere = (until: Until | null, { plan, step, committedAt }: Rollout): string | null => {
+export const findUntilGateProblem = (until: Until | null, { plan, step, committedAt }: Rollout): string | null => {
   if (until === null) return null;
   if (committedAt !== null)
-    return `it is too late for \`until\`, because ${updatesUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
+    return `it is too late for \`until\`, because ${isStableUpdatedUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
   if (until.kind === 'promotion') return findUntilPromotionProblem(plan);
   const remainingWeights = plan.steps.slice(step + 1).map(({ asked }) => asked);
   if (remainingWeights.includes(until.weight)) return null;

@@ -16,7 +16,7 @@ const CANARY_FAILURE_CODES: readonly ReasonCode[] = [
 ];
 
 /** True if this rollback stops before deleting the canary, so that it can be debugged. */
-export const holdsCanary = ({ plan, reason, held, observation }: Rollout): boolean =>
+export const shouldKeepFailedCanary = ({ plan, reason, held, observation }: Rollout): boolean =>
   plan.conduct.onFailure === 'hold' &&
   held === undefined &&
   observation?.canary != null &&
@@ -26,16 +26,16 @@ export const holdsCanary = ({ plan, reason, held, observation }: Rollout): boole
  * Marks a rolled-back rollout as keeping its canary. The state is kept, so that `abort`, a sweep or the next release
  * can delete the canary.
  */
-export const withHeldCanary = (rollout: Rollout, now: Ms): Rollout => ({
+export const withFailedCanaryKept = (rollout: Rollout, now: Ms): Rollout => ({
   ...rollout,
   reopensAs: 'rolling-back',
   held: { since: now, until: now + rollout.plan.conduct.holdMs },
 });
 
 /** Keeps a rollback that another job finishes from holding the canary, because that job's purpose is to clean up. */
-export const withoutHold = (saved: Rollout): Pick<Rollout, 'held'> =>
+export const disableKeepingFailedCanary = (saved: Rollout): Pick<Rollout, 'held'> =>
   saved.plan.conduct.onFailure === 'hold' ? { held: saved.held ?? null } : {};
 
 /** Returns the time until which the failed canary's pods are kept, or null if they are not kept. */
-export const heldUntil = ({ phase, reopensAs, held }: Rollout): Ms | null =>
+export const getFailedCanaryExpiry = ({ phase, reopensAs, held }: Rollout): Ms | null =>
   phase === 'rolled-back' && reopensAs !== null ? (held?.until ?? null) : null;

@@ -1,11 +1,18 @@
 // Handles metrics providers whose data arrives late, in time buckets.
-import type { Folded } from '../../analysis/counted.ts';
-import { evidenceSince } from '../../analysis/counted.ts';
-import { type Answers, noData, subjectOf } from '../../analysis/metric-state.ts';
-import { awaitedProvider, lateCounter } from '../../analysis/providers/planned-buckets.ts';
+import type { MetricUpdate } from '../../analysis/counted.ts';
+import { getDelayedProviderEvidenceStart } from '../../analysis/counted.ts';
+import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
+import { findAwaitedMetricsProvider, findDelayedErrorCountProvider } from '../../analysis/providers/planned-buckets.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';
-import type { Arm, Ms } from '../../util/units.ts';
-import { type Buckets, bucketStart, firstWhole, nextBorder, nextTrustedAt, trustedUntil } from '../model/buckets.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
+import {
+  getBucketStart,
+  getFirstFullBucketEnd,
+  getLastCompleteBucketEnd,
+  getNextBucketBoundary,
+  getNextBucketCompleteTime,
+  type TimeBuckets,
+} from '../model/buckets.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Sample, Series } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';
@@ -16,55 +23,55 @@ import type { MetricSpec } from '../model/spec.ts';
 /**
  * Returns how far a provider's newest data may lag beyond its usual delay before the provider counts as having stopped.
  */
-const getStaleDataThresholdMs = ({ bucketMs }: Buckets): Ms => Math.max(60_000, 3 * bucketMs);
+const getStaleDataThresholdMs = ({ bucketMs }: TimeBuckets): Ms => Math.max(60_000, 3 * bucketMs);
 
 /** Returns the end of the first time bucket that contains only traffic at the current weight. */
-const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: Buckets): Ms =>
-  firstWhole(provider, stage.verifiedAt ?? stage.since);
+const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: TimeBuckets): Ms =>
+  getFirstFullBucketEnd(provider, stage.verifiedAt ?? stage.since);
 
 /** Returns the time up to which the metrics provider must have data before the stage may end. */
-const getRequiredMetricDataEndTime = (rollout: Rollout, provider: Buckets): Ms =>
+const getRequiredMetricDataEndTime = (rollout: Rollout, provider: TimeBuckets): Ms =>
   Math.max(
     getFirstBucketEndAtWeight(rollout, provider),
-    rollout.stage.name === 'bake' ? nextBorder(provider, rollout.stage.countedUntil) : 0,
+    rollout.stage.name === 'bake' ? getNextBucketBoundary(provider, rollout.stage.countedUntil) : 0,
   );
 
 const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
-  toldUntil?.[subjectOf(rollout)] ?? 0;
+  toldUntil?.[getVersionUnderTest(rollout)] ?? 0;
 
 /**
  * Returns when the metrics provider should have the data for the end of the step, or 0 if no provider with time buckets
  * is awaited.
  */
-export const settledAt = (rollout: Rollout): Ms => {
-  const provider = awaitedProvider(rollout.plan);
+export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
+  const provider = findAwaitedMetricsProvider(rollout.plan);
   return provider === null ? 0 : getRequiredMetricDataEndTime(rollout, provider) + provider.delayMs;
 };
 
 /** True if a provider with time buckets has not been queried for the end of the step yet. */
-export const isSettlingStill = (rollout: Rollout, { store }: MetricSpec, { nextAt }: MetricState): boolean =>
-  store !== undefined && nextAt <= settledAt(rollout);
+export const isAwaitingDelayedData = (rollout: Rollout, { store }: MetricSpec, { nextAt }: MetricState): boolean =>
+  store !== undefined && nextAt <= getProviderDataReadyTime(rollout);
 
 /**
  * Describes the data that the metrics provider still lacks. Returns null if nothing is missing, or if the metric does
  * not need it.
  */
-export const unreported = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
+export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
   const { store, name, onNoData } = spec;
   if (store === undefined || getLastReportedBucketEnd(rollout, state) >= getRequiredMetricDataEndTime(rollout, store))
     return null;
-  if (isSettlingStill(rollout, spec, state))
-    return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(settledAt(rollout))}`;
+  if (isAwaitingDelayedData(rollout, spec, state))
+    return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
   return onNoData === 'ignore'
     ? null
-    : `${name}: the metrics provider has no ${subjectOf(rollout)} data for the end of this step`;
+    : `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
 };
 
 /**
  * True if the metric can have data for the current weight. A provider with time buckets must have reported one full
  * bucket for that.
  */
-export const hasDataOfWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
+export const hasDataForCurrentWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
   store === undefined || getLastReportedBucketEnd(rollout, state) >= getFirstBucketEndAtWeight(rollout, store);
 
 const getNewestSampleTime = (sample: Sample | undefined): Ms => {
@@ -78,7 +85,7 @@ const getNewestSampleTime = (sample: Sample | undefined): Ms => {
  */
 const mayHoldEarlierCanaryFailures = (
   { startedAt }: Rollout,
-  { bucketMs }: Buckets,
+  { bucketMs }: TimeBuckets,
   canary: Sample | undefined,
   boundary: Ms,
 ): boolean => {
@@ -95,16 +102,16 @@ const mayHoldEarlierCanaryFailures = (
  */
 const dropDataBeforeCanaryStart = (
   rollout: Rollout,
-  provider: Buckets,
-  getSample: Answers,
-  version: Arm,
+  provider: TimeBuckets,
+  getSample: SampleLookup,
+  version: VersionRole,
 ): Sample | undefined => {
   const sample = getSample(version);
-  if (sample?.kind !== 'counters' || subjectOf(rollout) === 'stable') return sample;
+  if (sample?.kind !== 'counters' || getVersionUnderTest(rollout) === 'stable') return sample;
   const { plan, steps, startedAt } = rollout;
-  const boundary = bucketStart(
+  const boundary = getBucketStart(
     provider,
-    plan.target.mirrors ? evidenceSince(rollout, provider) : (steps[0]?.startedAt ?? startedAt),
+    plan.target.mirrors ? getDelayedProviderEvidenceStart(rollout, provider) : (steps[0]?.startedAt ?? startedAt),
   );
   const since = mayHoldEarlierCanaryFailures(rollout, provider, getSample('canary'), boundary)
     ? boundary + provider.bucketMs
@@ -114,24 +121,24 @@ const dropDataBeforeCanaryStart = (
 };
 
 interface DelayedPoll {
-  readonly of: Answers;
+  readonly of: SampleLookup;
   readonly askedAt: Ms;
   readonly now: Ms;
   /** Records the samples in the same way as for any other metrics provider. */
-  readonly fold: (of: Answers) => Folded;
+  readonly fold: (of: SampleLookup) => MetricUpdate;
 }
 
 /** Records one poll of a metric whose provider reports in time buckets. */
-export const foldLate = (
+export const recordDelayedSamples = (
   rollout: Rollout,
   before: MetricState,
-  provider: Buckets,
+  provider: TimeBuckets,
   { of, askedAt, now, fold }: DelayedPoll,
-): Folded => {
+): MetricUpdate => {
   const [subjectSample, firstBucketEnd, completeUntil] = [
-    of(subjectOf(rollout)),
+    of(getVersionUnderTest(rollout)),
     getFirstBucketEndAtWeight(rollout, provider),
-    trustedUntil(provider, askedAt),
+    getLastCompleteBucketEnd(provider, askedAt),
   ];
   const clearedNoData = { noDataSince: null, noDataWhy: null };
   // Each time bucket counts as one measurement, even if several polls return it.
@@ -141,14 +148,15 @@ export const foldLate = (
   const { metric, dropped } = isOld
     ? { metric: before, dropped: [] }
     : fold((version) => dropDataBeforeCanaryStart(rollout, provider, of, version));
-  const getDataEnd = (version: Arm): Ms => Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(of(version)));
+  const getDataEnd = (version: VersionRole): Ms =>
+    Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(of(version)));
   const toldUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };
   const isEarly = completeUntil < firstBucketEnd && of('stable')?.kind !== 'error' && of('canary')?.kind !== 'error';
   const newestDataAt =
     subjectSample?.kind === 'value' ? subjectSample.at : Math.max(toldUntil.stable, toldUntil.canary);
   const isStale = metric.noDataSince === null && completeUntil - newestDataAt >= getStaleDataThresholdMs(provider);
   const markMetricStale = (): MetricState =>
-    noData(
+    markMetricWithoutData(
       rollout,
       { ...metric, noDataSince: before.noDataSince },
       `the metrics provider has no data after ${formatTime(newestDataAt)}`,
@@ -159,15 +167,15 @@ export const foldLate = (
     : isStale
       ? markMetricStale()
       : metric;
-  return { metric: { ...analysedMetric, toldUntil, nextAt: nextTrustedAt(provider, askedAt) }, dropped };
+  return { metric: { ...analysedMetric, toldUntil, nextAt: getNextBucketCompleteTime(provider, askedAt) }, dropped };
 };
 
 /**
  * Warns that the counts of failed requests are too low, because a rollback does not wait for a delayed metrics
  * provider.
  */
-export const withUnreportedHarm = (rollout: Rollout): Rollout => {
-  const provider = lateCounter(rollout.plan);
+export const withProviderLagWarning = (rollout: Rollout): Rollout => {
+  const provider = findDelayedErrorCountProvider(rollout.plan);
   if (provider === null || rollout.phase !== 'rolling-back') return rollout;
   const text = `The metrics provider lags by ${formatDuration(provider.delayMs)}, so these numbers do not include the canary's last requests and errors`;
   return rollout.warnings.includes(text) ? rollout : { ...rollout, warnings: [...rollout.warnings, text] };

@@ -1,8 +1,8 @@
-import { partsOf } from '../../analysis/calibration.ts';
-import { bucketSlack } from '../../analysis/providers/planned-buckets.ts';
-import { heldAtLeast } from '../../analysis/query-windows.ts';
-import { MIN_FAILURES, ODDS } from '../../analysis/verdict.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
+import { computeMetricWeights } from '../../analysis/calibration.ts';
+import { getMaxBucketWaitPerStep } from '../../analysis/providers/planned-buckets.ts';
+import { computeMinStepDuration } from '../../analysis/query-windows.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdict.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type {
@@ -11,21 +11,21 @@ import type {
   PlannedAnalysis,
   PlannedCheck,
   PlannedStep,
-  Run,
+  RunInfo,
   Target,
   Timings,
 } from '../model/plan.ts';
-import { expressibleSteps, POD_WEIGHTS } from '../model/pod-share.ts';
-import { helmOwnsRoute } from '../model/serving.ts';
-import { type AnalysisSpec, isRelative, type MetricSpec, type Spec, type Step } from '../model/spec.ts';
-import type { Capabilities } from '../model/traffic.ts';
-import { loadStageMs } from './phases/load.ts';
+import { DEFAULT_REPLICA_WEIGHTS, toReplicaSteps } from '../model/pod-share.ts';
+import { isRouteOwnedByHelm } from '../model/serving.ts';
+import { type AnalysisSpec, hasRelativeThreshold, type MetricSpec, type Spec, type StepSpec } from '../model/spec.ts';
+import type { RouterCapabilities } from '../model/traffic.ts';
+import { getLoadStageDurationMs } from './phases/load.ts';
 
 /** The facts that pre-flight gathered before the first write, from which the plan is built. */
-export interface Facts {
+export interface PlanInputs {
   readonly target: Target;
-  readonly run: Run;
-  readonly abilities: Capabilities;
+  readonly run: RunInfo;
+  readonly abilities: RouterCapabilities;
   /** True if Helm will overwrite the route or the autoscaler. */
   readonly yieldsToHelm?: boolean;
   readonly settleMs: Ms;
@@ -70,7 +70,7 @@ const MIN_POLL_INTERVAL_MS: Ms = 5_000;
 /** The weights that apply if the user configures none. */
 export const DEFAULT_WEIGHTS = [500, 1_000, 2_000, 5_000, 8_000] as const;
 
-export interface Planned {
+export interface PlanWithFindings {
   readonly plan: Plan;
   readonly findings: readonly Finding[];
 }
@@ -79,7 +79,7 @@ export interface Planned {
  * Builds the plan for the whole rollout. Returns a finding instead if the weights or the timeout cannot work, for
  * example because there are too few pods.
  */
-export const makePlan = (spec: Spec, inputs: Facts): Result<Planned, Finding> => {
+export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWithFindings, Finding> => {
   const steps =
     inputs.abilities.unit === 'pods'
       ? planReplicaSteps(spec, inputs)
@@ -128,11 +128,11 @@ export const makePlan = (spec: Spec, inputs: Facts): Result<Planned, Finding> =>
  * Returns a finding if a good release could exceed `timeout` because each step waits for a delayed metrics provider.
  */
 const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
-  const slackMs = bucketSlack(plan);
-  const neededMs = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index) + slackMs, 0);
+  const slackMs = getMaxBucketWaitPerStep(plan);
+  const neededMs = plan.steps.reduce((total, _, index) => total + computeMinStepDuration(plan, index) + slackMs, 0);
   if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
   const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;
-  return finding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
+  return createFinding('timeout-too-short-for-provider', 'timeout', message, 'Raise `timeout`, or use fewer weights');
 };
 
 /**
@@ -140,13 +140,15 @@ const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
  * neither a relative threshold nor counts that start there can be analysed.
  */
 const checkStableHasTrafficToCompare = (
-  steps: readonly Step[],
+  steps: readonly StepSpec[],
   metrics: readonly MetricSpec[],
   hasBaseline: boolean,
 ): Finding | null => {
   const buildNoBaselineFinding = (message: string, advice: string): Finding =>
-    finding('weights-without-baseline', 'weights', message, advice);
-  const relativeMetric = metrics.find((metric) => metric.kind === 'measured' && isRelative(metric) && !metric.dryRun);
+    createFinding('weights-without-baseline', 'weights', message, advice);
+  const relativeMetric = metrics.find(
+    (metric) => metric.kind === 'measured' && hasRelativeThreshold(metric) && !metric.dryRun,
+  );
   if (relativeMetric !== undefined && steps.some(({ weight }) => weight === ALL_TRAFFIC)) {
     return buildNoBaselineFinding(
       `Metric ${relativeMetric.name} has a threshold relative to stable, but stable gets no traffic at 100%`,
@@ -165,20 +167,20 @@ const checkStableHasTrafficToCompare = (
 };
 
 /** Rounds a weight to the nearest one that the router supports. It never rounds to 0% or 100%. */
-export const writableWeight = (weight: BasisPoints, granularity: BasisPoints): BasisPoints => {
+export const roundToRouterWeight = (weight: BasisPoints, granularity: BasisPoints): BasisPoints => {
   if (weight === 0) return 0;
   const nearest = Math.round(weight / granularity) * granularity;
   return weight >= ALL_TRAFFIC ? ALL_TRAFFIC : Math.min(Math.max(nearest, granularity), ALL_TRAFFIC - granularity);
 };
 
-const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: Facts): readonly PlannedStep[] => {
+const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs): readonly PlannedStep[] => {
   const countPodsForShare = (share: BasisPoints): number =>
     Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
   const hasCohort = spec.match !== undefined;
   // The size of a `match` cohort is unknown, so the canary starts with as many pods as the rollout will need anyway.
   const maxWeight = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
   const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
-    const weight = writableWeight(configuredWeight, abilities.granularity);
+    const weight = roundToRouterWeight(configuredWeight, abilities.granularity);
     const step = {
       asked: configuredWeight,
       weight,
@@ -219,7 +221,7 @@ const checkFixedCanarySize = ({ steps, stableReplicas }: Plan): readonly Finding
   const neededPods = Math.ceil(((lastFixedStep?.weight ?? 0) / ALL_TRAFFIC) * stableReplicas);
   if (lastFixedStep === undefined || neededPods <= lastFixedStep.canaryReplicas) return [];
   const message = `At ${formatWeight(lastFixedStep.weight)} the canary needs ${neededPods} pods to match the load on stable's pods, and \`canary-replicas\` is ${lastFixedStep.canaryReplicas}`;
-  return [finding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
+  return [createFinding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
 };
 
 type ReplicaPlan = { readonly steps: readonly PlannedStep[]; readonly findings: readonly Finding[] };
@@ -228,19 +230,19 @@ type ReplicaPlan = { readonly steps: readonly PlannedStep[]; readonly findings: 
  * Plans the steps for `route: replicas`. Steps that need the same number of pods are merged, and default weights above
  * 50% are left out.
  */
-const planReplicaSteps = (spec: Spec, { stableReplicas }: Facts): Result<ReplicaPlan, Finding> => {
+const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<ReplicaPlan, Finding> => {
   const isDefault = JSON.stringify(spec.steps.map(({ weight }) => weight)) === JSON.stringify(DEFAULT_WEIGHTS);
-  const configuredSteps: readonly Step[] = isDefault
-    ? spec.steps.filter(({ weight }) => POD_WEIGHTS.includes(weight))
+  const configuredSteps: readonly StepSpec[] = isDefault
+    ? spec.steps.filter(({ weight }) => DEFAULT_REPLICA_WEIGHTS.includes(weight))
     : spec.steps;
-  const replicaSteps = expressibleSteps(
+  const replicaSteps = toReplicaSteps(
     configuredSteps.map(({ weight }) => weight),
     stableReplicas,
   );
   if (!replicaSteps.ok) {
     const advice =
       'Choose weights that fit the stable replica count, run more stable pods, or use a router that splits requests';
-    return problem(finding('weights-need-more-replicas', 'weights', replicaSteps.problem, advice));
+    return problem(createFinding('weights-need-more-replicas', 'weights', replicaSteps.problem, advice));
   }
   const steps = replicaSteps.value.map(({ asked: configuredWeight, weight, canaryReplicas, merged }) => {
     const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
@@ -255,29 +257,29 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: Facts): Result<Replica
     .filter(({ merged }) => merged.length > 0)
     .map((step) => {
       const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
-      return finding('weights-merged', 'weights', message);
+      return createFinding('weights-merged', 'weights', message);
     });
   return ok({ steps, findings: mergeFindings });
 };
 
-const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: Facts): readonly Finding[] => {
+const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs): readonly Finding[] => {
   // The interval is rounded, because scrapes come a few milliseconds late.
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
   if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return [];
   const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
-  return [finding('scrape-interval-slow', 'metrics', message, 'Use a scrape interval of 15s or less')];
+  return [createFinding('scrape-interval-slow', 'metrics', message, 'Use a scrape interval of 15s or less')];
 };
 
-const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Facts): PlannedAnalysis => {
+const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: PlanInputs): PlannedAnalysis => {
   const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = spec;
-  const parts = partsOf(metrics);
+  const parts = computeMetricWeights(metrics);
   const byName = Object.entries(calibrations).map(([name, calibration]) => [
     name,
     { ...calibration, part: parts[name] ?? 0 },
   ]);
   return {
-    ...ODDS[odds],
-    minFailures: MIN_FAILURES,
+    ...ODDS_THRESHOLDS[odds],
+    minFailures: MIN_FAILURES_FOR_ROLLBACK,
     minRequests,
     ...(spec.isPerStep !== true && { carriesOver: true }),
     requireEvidence,
@@ -288,7 +290,7 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Fac
   };
 };
 
-const computePlanTimings = (spec: Spec, inputs: Facts): Timings => {
+const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
   const scrapeMs = inputs.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
   const counterMs = inputs.counterIntervalMs ?? scrapeMs;
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
@@ -311,8 +313,11 @@ const computePlanTimings = (spec: Spec, inputs: Facts): Timings => {
 };
 
 /** Returns the shortest time that a successful rollout takes: the steps' intervals plus the known waits. */
-export const shortestDuration = (plan: Plan): Ms => {
-  const stepsMs = plan.steps.reduce((total, _, index) => total + heldAtLeast(plan, index), loadStageMs(plan));
-  const returnsTraffic = plan.abilities.allTraffic && !helmOwnsRoute(plan);
-  return stepsMs + plan.timings.standMs + (returnsTraffic ? 2 * heldAtLeast(plan, 'return') : 0);
+export const estimateMinRolloutDuration = (plan: Plan): Ms => {
+  const stepsMs = plan.steps.reduce(
+    (total, _, index) => total + computeMinStepDuration(plan, index),
+    getLoadStageDurationMs(plan),
+  );
+  const returnsTraffic = plan.abilities.allTraffic && !isRouteOwnedByHelm(plan);
+  return stepsMs + plan.timings.standMs + (returnsTraffic ? 2 * computeMinStepDuration(plan, 'return') : 0);
 };

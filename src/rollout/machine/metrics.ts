@@ -1,56 +1,71 @@
 import { isBaselineStep, withBaselineVerdict } from '../../analysis/baseline.ts';
 import { analyseCohort } from '../../analysis/cohort.ts';
-import { evidenceStep, stepsOf } from '../../analysis/comparing.ts';
-import { type Folded, foldCounted, isQuietStep } from '../../analysis/counted.ts';
-import { countedPods, withLives } from '../../analysis/counting.ts';
-import { aheadPace } from '../../analysis/direct-scrape.ts';
-import { excludeEarlierCanary } from '../../analysis/earlier-canary.ts';
-import { inForce } from '../../analysis/learning.ts';
-import { type Answers, noData, other, subjectOf, unusable } from '../../analysis/metric-state.ts';
-import { ofOwnPods } from '../../analysis/pod-filter.ts';
-import { withSignals } from '../../analysis/preset-verdicts.ts';
-import { makesUpMin, withoutEarlier } from '../../analysis/query-range.ts';
-import { analyseMeasured, inherited, measure } from '../../analysis/threshold.ts';
-import { withUncounted, withUncountedVerdict } from '../../analysis/uncounted-errors.ts';
-import { type Case, calibrationOf, judge } from '../../analysis/verdict.ts';
-import { POD_NAME } from '../../analysis/verdict-text.ts';
+import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparing.ts';
+import { isLowTrafficStep, type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
+import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting.ts';
+import { getDirectScrapeInterval } from '../../analysis/direct-scrape.ts';
+import { excludeEarlierCanarySamples } from '../../analysis/earlier-canary.ts';
+import { withLearnedDispersion } from '../../analysis/learning.ts';
+import {
+  describeUnusableSample,
+  getOtherVersion,
+  getVersionUnderTest,
+  markMetricWithoutData,
+  type SampleLookup,
+} from '../../analysis/metric-state.ts';
+import { withoutOtherVersionPods } from '../../analysis/pod-filter.ts';
+import { applyPresetSignals } from '../../analysis/preset-verdicts.ts';
+import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/query-range.ts';
+import {
+  analyseThresholdMetric,
+  checkValueAgainstThresholds,
+  explainInheritedBreach,
+} from '../../analysis/threshold.ts';
+import { applyUncountedErrorsToVerdict, trackUncountedServerErrors } from '../../analysis/uncounted-errors.ts';
+import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/verdict.ts';
+import { POD_NAME_PATTERN } from '../../analysis/verdict-text.ts';
 import { formatCount } from '../../util/format.ts';
-import type { Arm, Ms } from '../../util/units.ts';
-import { countsCohort } from '../model/cohort.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
-import { foldLate, withUnreportedHarm } from './lateness.ts';
+import { recordDelayedSamples, withProviderLagWarning } from './lateness.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */
-export const foldSamples = (
+export const recordMetricSamples = (
   rollout: Rollout,
   names: readonly string[],
   samples: readonly Sample[],
   now: Ms,
   queriedAt: Ms = now,
 ): Rollout => {
-  const ownPodSamples = samples.map((sample) => ofOwnPods(sample, rollout.plan.target));
-  const results = rollout.metrics.map((metric): Folded => {
+  const ownPodSamples = samples.map((sample) => withoutOtherVersionPods(sample, rollout.plan.target));
+  const results = rollout.metrics.map((metric): MetricUpdate => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
     if (spec === undefined || !names.includes(metric.name)) return { metric, dropped: [] };
-    const { metric: current, answers: getSample } = excludeEarlierCanary(rollout, metric, spec, (version) =>
+    const { metric: current, answers: getSample } = excludeEarlierCanarySamples(rollout, metric, spec, (version) =>
       ownPodSamples.find((sample) => sample.metric === metric.name && sample.arm === version),
     );
     const rescheduledMetric: MetricState = {
       ...current,
       nextAt: computeNextQueryTime(getQueryIntervalMs(rollout, spec, now), queriedAt, now),
     };
-    const fold = (getSample: Answers): Folded =>
+    const fold = (getSample: SampleLookup): MetricUpdate =>
       spec.kind === 'measured'
         ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), dropped: [] }
-        : foldCounted(rollout, rescheduledMetric, spec, getSample, now);
+        : updateCounterMetric(rollout, rescheduledMetric, spec, getSample, now);
     if (spec.store !== undefined)
-      return foldLate(rollout, rescheduledMetric, spec.store, { of: getSample, askedAt: queriedAt, now, fold });
+      return recordDelayedSamples(rollout, rescheduledMetric, spec.store, {
+        of: getSample,
+        askedAt: queriedAt,
+        now,
+        fold,
+      });
     const { metric: next, dropped } = fold(getSample);
     return {
       metric: {
-        ...withUncounted(rollout, next, spec, getSample),
+        ...trackUncountedServerErrors(rollout, next, spec, getSample),
         nextAt: Math.max(next.nextAt, now + getRetryAfterMs(samples)),
       },
       dropped,
@@ -59,7 +74,7 @@ export const foldSamples = (
   const updatedRollout = withCounterDecreaseWarning(
     withFasterDirectScrapes(
       {
-        ...withAssumptionWarnings(withUnreportedHarm(rollout), samples, now),
+        ...withAssumptionWarnings(withProviderLagWarning(rollout), samples, now),
         metrics: results.map(({ metric }) => metric),
       },
       samples,
@@ -86,7 +101,7 @@ const warnOfLargeBursts = (rollout: Rollout): Rollout => {
   for (const { name, streams } of rollout.metrics) {
     const errors = streams.find(({ bound }) => bound === null);
     if (errors === undefined) continue;
-    const { phi } = inForce(calibrationOf(rollout.plan.judgement, name), errors);
+    const { phi } = withLearnedDispersion(getMetricCalibration(rollout.plan.judgement, name), errors);
     const subject = `Metric "${name}": stable's failures come in bursts`;
     if (phi < MIN_LARGE_BURST_SIZE || rollout.warnings.some((text) => text.startsWith(subject))) continue;
     newWarnings.push(
@@ -100,7 +115,7 @@ const SHORTENED_RANGE_NOTE =
   'its range overlaps an earlier canary, so only data since the start of this rollout is used';
 
 const listSampleAssumptions = (sample: Sample): readonly string[] => {
-  const usedSample = sample.arm === 'canary' ? withoutEarlier(sample) : sample;
+  const usedSample = sample.arm === 'canary' ? preferShortenedRangeSample(sample) : sample;
   if (usedSample?.kind !== 'value') return [];
   return [
     ...(usedSample === sample ? [] : [SHORTENED_RANGE_NOTE]),
@@ -112,9 +127,9 @@ const PRORATED_MIN_NOTE = 'the canary has had traffic for only part of the `rate
 
 const describeProratedMin = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
   const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
-  const usedSample = withoutEarlier(sample);
+  const usedSample = preferShortenedRangeSample(sample);
   if (sample.arm !== 'canary' || spec?.kind !== 'measured' || usedSample?.kind !== 'value') return [];
-  return makesUpMin(rollout, spec, usedSample.value, usedSample !== sample, now) ? [PRORATED_MIN_NOTE] : [];
+  return meetsProratedMinimum(rollout, spec, usedSample.value, usedSample !== sample, now) ? [PRORATED_MIN_NOTE] : [];
 };
 
 /**
@@ -122,7 +137,7 @@ const describeProratedMin = (rollout: Rollout, sample: Sample, now: Ms): readonl
  */
 const withAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const texts = samples
-    .filter(({ arm }) => arm === subjectOf(rollout))
+    .filter(({ arm }) => arm === getVersionUnderTest(rollout))
     .flatMap((sample) =>
       [...listSampleAssumptions(sample), ...describeProratedMin(rollout, sample, now)].map(
         (text) => `Metric "${sample.metric}": ${text}`,
@@ -138,15 +153,22 @@ const withAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], no
  */
 const withCounterDecreaseWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
   if (pod === undefined || rollout.countersFell) return rollout;
-  const sourceText = POD_NAME.test(pod) ? `pod ${pod}` : 'series without a known pod';
+  const sourceText = POD_NAME_PATTERN.test(pod) ? `pod ${pod}` : 'series without a known pod';
   const text = `Counters decreased without a container restart (${sourceText}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
   return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
 };
 
 /** Uses a poll of the pods to detect which of them restarted and so reset their counters. */
-export const foldLives = (metrics: readonly MetricState[], { stable, canary }: Observation): readonly MetricState[] =>
+export const recordPodRestarts = (
+  metrics: readonly MetricState[],
+  { stable, canary }: Observation,
+): readonly MetricState[] =>
   metrics.map((metric) =>
-    withLives(withLives(metric, 'stable', stable?.lives ?? null), 'canary', canary?.lives ?? null),
+    recordObservedContainerInstances(
+      recordObservedContainerInstances(metric, 'stable', stable?.lives ?? null),
+      'canary',
+      canary?.lives ?? null,
+    ),
   );
 
 /**
@@ -185,7 +207,11 @@ const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => 
 const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
   const names = samples.flatMap(({ metric, isAhead }) => (isAhead === true ? [metric] : []));
   if (names.length === 0 || getRetryAfterMs(samples) > 0) return rollout;
-  const nextQueryAt = computeNextQueryTime(aheadPace(rollout, isWeightRecentlySet(rollout, now)), queriedAt, now);
+  const nextQueryAt = computeNextQueryTime(
+    getDirectScrapeInterval(rollout, isWeightRecentlySet(rollout, now)),
+    queriedAt,
+    now,
+  );
   const metrics = rollout.metrics.map((metric) =>
     names.includes(metric.name) ? { ...metric, nextAt: Math.min(metric.nextAt, nextQueryAt) } : metric,
   );
@@ -204,30 +230,30 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, metrics, suspectedMs, step } = rollout;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
-  if (countsCohort(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
+  if (isCountingCohortTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
-  const subject = subjectOf(rollout);
-  const inputs = metrics.flatMap((state): readonly Case[] => {
+  const subject = getVersionUnderTest(rollout);
+  const inputs = metrics.flatMap((state): readonly MetricInput[] => {
     const spec = findMetricSpec(state);
     return spec === undefined || spec.kind === 'measured' || state.subject !== subject
       ? []
-      : [{ spec, state, isQuiet: isQuietStep(rollout, state) }];
+      : [{ spec, state, isQuiet: isLowTrafficStep(rollout, state) }];
   });
-  const verdicts = judge(inputs, {
+  const verdicts = analyseMetrics(inputs, {
     judgement: plan.judgement,
     subject,
-    steps: stepsOf(rollout, subject),
-    step: evidenceStep(rollout, subject),
+    steps: countAnalysedSteps(rollout, subject),
+    step: getEvidenceStepIndex(rollout, subject),
     isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
     isLast: step === plan.steps.length - 1,
-    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countedPods))),
+    canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
   });
   const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
   return metrics.map((metric) => {
     const [spec, verdict] = [findMetricSpec(metric), byName.get(metric.name)];
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
-    const withErrors = withUncountedVerdict(rollout, spec, metric, verdict);
-    return { ...metric, verdict: withSignals(rollout, spec, metric, withErrors) };
+    const withErrors = applyUncountedErrorsToVerdict(rollout, spec, metric, verdict);
+    return { ...metric, verdict: applyPresetSignals(rollout, spec, metric, withErrors) };
   });
 };
 
@@ -249,48 +275,56 @@ const selectSampleToAnalyse = (
   sample: Sample | undefined,
   reference: number | null,
 ): Sample | undefined =>
-  sample?.arm === 'stable' && sample.kind === 'value' && measure(spec, sample.value, reference).kind !== 'failed'
+  sample?.arm === 'stable' &&
+  sample.kind === 'value' &&
+  checkValueAgainstThresholds(spec, sample.value, reference).kind !== 'failed'
     ? sample
-    : withoutEarlier(sample);
+    : preferShortenedRangeSample(sample);
 
 const recordQueryMeasurement = (
   rollout: Rollout,
   metric: MetricState,
   spec: MeasuredSpec,
-  getSample: Answers,
+  getSample: SampleLookup,
   now: Ms,
 ): MetricState => {
-  const subject = subjectOf(rollout);
-  const reference = withoutEarlier(getSample(other(subject)));
+  const subject = getVersionUnderTest(rollout);
+  const reference = preferShortenedRangeSample(getSample(getOtherVersion(subject)));
   const referenceValue = reference?.kind === 'value' ? reference.value : null;
   const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
-  const noDataReason = unusable(sample, subject);
+  const noDataReason = describeUnusableSample(sample, subject);
   if (noDataReason !== null || sample?.kind !== 'value')
-    return noData(rollout, metric, noDataReason ?? `no value for ${subject}`, now);
+    return markMetricWithoutData(rollout, metric, noDataReason ?? `no value for ${subject}`, now);
   const isRangeShortened = sample !== getSample(subject);
-  const limits = makesUpMin(rollout, spec, sample.value, isRangeShortened, now) ? { ...spec, min: null } : spec;
-  const result = measure(limits, sample.value, referenceValue, subject);
-  const value = { [subject]: sample.value, [other(subject)]: referenceValue } as Record<Arm, number | null>;
+  const limits = meetsProratedMinimum(rollout, spec, sample.value, isRangeShortened, now)
+    ? { ...spec, min: null }
+    : spec;
+  const result = checkValueAgainstThresholds(limits, sample.value, referenceValue, subject);
+  const value = { [subject]: sample.value, [getOtherVersion(subject)]: referenceValue } as Record<
+    VersionRole,
+    number | null
+  >;
   // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
   if (result.kind === 'unknown' && subject === 'canary')
-    return noData(
+    return markMetricWithoutData(
       rollout,
       { ...metric, value },
       spec.maxDecrease === undefined
-        ? `\`max-increase\` needs a value above zero for ${other(subject)}; add \`max\``
-        : `\`max-decrease\` needs a value above zero for ${other(subject)}`,
+        ? `\`max-increase\` needs a value above zero for ${getOtherVersion(subject)}; add \`max\``
+        : `\`max-decrease\` needs a value above zero for ${getOtherVersion(subject)}`,
       now,
     );
   const isFailed = result.kind === 'failed';
-  const inheritedFailure = isFailed && subject === 'stable' && !isRangeShortened ? inherited(rollout, spec, now) : null;
-  if (inheritedFailure !== null) return noData(rollout, { ...metric, value }, inheritedFailure, now);
+  const inheritedFailure =
+    isFailed && subject === 'stable' && !isRangeShortened ? explainInheritedBreach(rollout, spec, now) : null;
+  if (inheritedFailure !== null) return markMetricWithoutData(rollout, { ...metric, value }, inheritedFailure, now);
   const newFailures = Number(isFailed);
   const [measurements, failed, failedInAll] = [
     metric.measurements + 1,
     metric.failed + newFailures,
     metric.failedInAll + newFailures,
   ];
-  const verdict = analyseMeasured(spec, {
+  const verdict = analyseThresholdMetric(spec, {
     measurements,
     failed,
     failedInAll,

@@ -1,9 +1,9 @@
-import { foldPods, NO_PODS, podsVerdict } from '../../analysis/pods.ts';
+import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import { PODS } from '../model/pod-health.ts';
+import { PODS_METRIC_NAME } from '../model/pod-health.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Observation, Rollout } from '../model/rollout.ts';
-import { updatesUnderTraffic } from '../model/serving.ts';
+import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
 
 /**
  * How often pods are read during a step. Restart counts are cumulative, so no restart is missed between two polls. Most
@@ -14,46 +14,51 @@ const POD_POLL_INTERVAL_MS = { calm: 60_000, troubled: 10_000 } as const;
 const isPodAnalysisActive = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.judgement.pods !== undefined && phase !== 'rolling-back' && committedAt === null;
 
-export const withPodsDue = (rollout: Rollout): Rollout =>
+export const withPodPollDue = (rollout: Rollout): Rollout =>
   rollout.pods === undefined ? rollout : { ...rollout, pods: { ...rollout.pods, isDue: true } };
 
 /** Stores a poll's result, and adds its pods' restarts and readiness failures to the counts. */
-export const withObservation = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
+export const recordObservedPods = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
   const updatedRollout = { ...rollout, observation };
   if (!isPodAnalysisActive(rollout)) return updatedRollout;
   if (health === undefined)
     return observation.canary?.ready === rollout.observation?.canary?.ready
       ? updatedRollout
-      : withPodsDue(updatedRollout);
+      : withPodPollDue(updatedRollout);
   const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  return { ...updatedRollout, pods: foldPods(rollout.pods ?? NO_PODS, health, share, observation.at) };
+  return {
+    ...updatedRollout,
+    pods: updatePodHealthEvidence(rollout.pods ?? INITIAL_PODS_STATE, health, share, observation.at),
+  };
 };
 
 /**
  * True if the pods must be read once more at the end of the last step. Without a scale-up after that step, nothing else
  * reads them before the point of no return.
  */
-export const missesPods = (rollout: Rollout): boolean => {
+export const needsFinalPodPoll = (rollout: Rollout): boolean => {
   const { pods, plan, step, stage } = rollout;
   if (pods === undefined || stage.name !== 'bake' || stage.trouble !== null || !isPodAnalysisActive(rollout))
     return false;
   const isLastStepOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
-  return isLastStepOver && pods.at < stage.countedUntil && updatesUnderTraffic(plan);
+  return isLastStepOver && pods.at < stage.countedUntil && isStableUpdatedUnderTraffic(plan);
 };
 
 /** True if the next poll during a step must also read the pods. */
-export const arePodsDue = (rollout: Rollout, now: Ms): boolean => {
+export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
   const { pods, stage } = rollout;
   if (pods === undefined || stage.name !== 'bake' || !isPodAnalysisActive(rollout)) return false;
   const hasUnreadyPod = pods.canary.pods.some(({ isReady }) => !isReady);
   return (
-    pods.isDue || missesPods(rollout) || now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'troubled' : 'calm']
+    pods.isDue ||
+    needsFinalPodPoll(rollout) ||
+    now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'troubled' : 'calm']
   );
 };
 
-export const badPods = (rollout: Rollout): Reason | null => {
+export const checkPodAnalysis = (rollout: Rollout): Reason | null => {
   const { pods, plan } = rollout;
   const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.judgement.pods === 'decide';
-  const why = canFailRollout ? podsVerdict(pods, plan.judgement) : null;
-  return why === null ? null : { code: 'metric-failed', metric: PODS, text: `${PODS}: ${why}` };
+  const why = canFailRollout ? findPodHealthRollbackReason(pods, plan.judgement) : null;
+  return why === null ? null : { code: 'metric-failed', metric: PODS_METRIC_NAME, text: `${PODS_METRIC_NAME}: ${why}` };
 };

@@ -2,31 +2,31 @@
 
 import type { Ms } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
-import { hasUsers } from '../model/cohort.ts';
+import { hasCanaryUsers } from '../model/cohort.ts';
 import {
   type Effect,
-  type Event,
-  NEVER,
+  RETRY_NEVER,
   type Rollout,
+  type RolloutEvent,
   type Stage,
   type StageName,
   type WriteOutcome,
 } from '../model/rollout.ts';
-import { recordAdvance } from './application.ts';
-import { foldArrivals, readsArrivals } from './arrivals.ts';
-import { foldOutside, outsideMetrics } from './bypass-traffic.ts';
-import { foldLives, foldSamples } from './metrics.ts';
-import { fullReplicas } from './phases/in-place.ts';
-import { recordLoad } from './phases/load.ts';
-import { stepReplicas } from './phases/progressing.ts';
-import { outlastingPods, usesLastResort } from './phases/rolling-back.ts';
-import { freshObservation, splitsRequests, unverified } from './phases/rule.ts';
-import { recordWorkflow } from './phases/workflows.ts';
-import { withObservation, withPodsDue } from './pods.ts';
-import { foldPoints } from './scrapes.ts';
-import { recordResize, withLoad } from './sizing.ts';
-import { ruleOf, supersede } from './stage.ts';
-import { withAnalysed } from './tag-drift.ts';
+import { recordApplicationProgress } from './application.ts';
+import { recordDrainCounters, shouldReadDrainCounters } from './arrivals.ts';
+import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
+import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
+import { getFullCanaryReplicas } from './phases/in-place.ts';
+import { recordLoadRounds } from './phases/load.ts';
+import { getCurrentStepReplicas } from './phases/progressing.ts';
+import { describeLingeringPodsWarning, needsLastResortRollback } from './phases/rolling-back.ts';
+import { describeWeightVerificationWait, findFreshObservation, isTrafficSplitByRouter } from './phases/rule.ts';
+import { recordCheckOutcome } from './phases/workflows.ts';
+import { recordObservedPods, withPodPollDue } from './pods.ts';
+import { recordScrapeTimes } from './scrapes.ts';
+import { recordAutoscalerResize, withMinReplicasForLoad } from './sizing.ts';
+import { findStageDefinition, markWriteSuperseded } from './stage.ts';
+import { recordAnalysedDigests } from './tag-drift.ts';
 
 /** The delays between attempts of a rejected or failed write. */
 const WRITE_RETRY_DELAYS_MS: readonly Ms[] = [200, 500, 1_000, 2_000, 5_000];
@@ -37,12 +37,12 @@ export const SAVE_RETRY_MS: Ms = 1_000;
 /** The delay before smoke tests that could not be sent are retried. */
 const SMOKE_RETRY_MS: Ms = 1_000;
 
-type EffectResultEvent = Extract<Event, { effect: number }>;
+type EffectResultEvent = Extract<RolloutEvent, { effect: number }>;
 
 /** Records an event in the rollout's state. The result of an effect that is not open any more is ignored. */
-export const record = (rollout: Rollout, event: Event): Rollout => {
+export const recordRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollout => {
   if (event.kind === 'cancel-requested') return event.wayBackSent ? recordRollbackSent(rollout, event.now) : rollout;
-  if (event.kind === 'pods-lost') return forceImmediatePoll(withPodsDue(rollout));
+  if (event.kind === 'pods-lost') return forceImmediatePoll(withPodPollDue(rollout));
   if (!('effect' in event)) return rollout;
   const effect = rollout.open.find(({ id }) => id === event.effect);
   if (effect === undefined) return rollout;
@@ -55,7 +55,7 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
     case 'observed':
       return withLingeringPodsWarning(
         repeatWriteIfUndone(
-          clearPollError(withLoad(recordClusterPoll(rollout, event.observation, event.now), event.now)),
+          clearPollError(withMinReplicasForLoad(recordClusterPoll(rollout, event.observation, event.now), event.now)),
           event.now,
         ),
       );
@@ -66,7 +66,7 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
         stage: { ...rollout.stage, trouble: event.reason, troubleCode: event.code },
       };
     case 'written':
-      if (effect.kind === 'resize') return recordResize(rollout, effect.replicas, event.outcome, event.now);
+      if (effect.kind === 'resize') return recordAutoscalerResize(rollout, effect.replicas, event.outcome, event.now);
       return effect.kind === 'write' ? recordWriteOutcome(rollout, effect, event.outcome, event.now) : rollout;
     case 'acknowledged':
       return effect.kind === 'acknowledge' && event.done
@@ -87,18 +87,18 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
         },
       };
     case 'sampled':
-      if (outsideMetrics(rollout).length > 0) return foldOutside(rollout, event.samples, event.now);
+      if (listBypassMetrics(rollout).length > 0) return recordBypassTraffic(rollout, event.samples, event.now);
       if (effect.kind !== 'query') return rollout;
-      if (effect.points === true) return foldPoints(rollout, effect.metrics, event.samples, event.now);
-      return readsArrivals(rollout)
-        ? foldArrivals(rollout, effect.metrics, event.samples, event.now)
-        : foldSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
+      if (effect.points === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
+      return shouldReadDrainCounters(rollout)
+        ? recordDrainCounters(rollout, effect.metrics, event.samples, event.now)
+        : recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
     case 'smoked':
       return recordSmokeTestOutcome(rollout, event.outcome, event.now);
     case 'loaded':
-      return recordLoad(rollout, event.rounds);
+      return recordLoadRounds(rollout, event.rounds);
     case 'workflow-seen':
-      return effect.kind === 'workflow' ? recordWorkflow(rollout, effect, event.outcome, event.now) : rollout;
+      return effect.kind === 'workflow' ? recordCheckOutcome(rollout, effect, event.outcome, event.now) : rollout;
     case 'woke':
       return rollout;
   }
@@ -117,19 +117,19 @@ const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms
  * before the canary's pods changed.
  */
 const forceImmediatePoll = (rollout: Rollout): Rollout =>
-  !hasUsers(rollout, rollout.traffic.wanted)
+  !hasCanaryUsers(rollout, rollout.traffic.wanted)
     ? rollout
     : { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
 
 const recordClusterPoll = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
-  ...withObservation(withAnalysed(rollout, observation), observation),
+  ...recordObservedPods(recordAnalysedDigests(rollout, observation), observation),
   stage: { ...rollout.stage, isSeen: true },
   lookedAt: now,
-  metrics: foldLives(rollout.metrics, observation),
+  metrics: recordPodRestarts(rollout.metrics, observation),
 });
 
 const withLingeringPodsWarning = (rollout: Rollout): Rollout => {
-  const text = outlastingPods(rollout);
+  const text = describeLingeringPodsWarning(rollout);
   return text === null || rollout.warnings.includes(text)
     ? rollout
     : { ...rollout, warnings: [...rollout.warnings, text] };
@@ -146,7 +146,7 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
   // A forward write was in flight when the rollback started. Whatever its result, the rollback must be sent again.
   if (effect.superseded) return repeatRollbackWrite(rollout, now);
   if (outcome.kind === 'done' && outcome.advanced !== undefined)
-    return recordAdvance(rollout, outcome.advanced, outcome.notes, now);
+    return recordApplicationProgress(rollout, outcome.advanced, outcome.notes, now);
   const { stage } = rollout;
   if (outcome.kind === 'done') {
     const write = { kind: 'done', at: now } as const;
@@ -169,7 +169,7 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
       trouble: outcome.reason,
       troubleCode: outcome.code,
       attempts: stage.attempts + 1,
-      retryAt: isPermanentRejection(rollout, outcome) ? NEVER : now + getWriteRetryDelayMs(stage),
+      retryAt: isPermanentRejection(rollout, outcome) ? RETRY_NEVER : now + getWriteRetryDelayMs(stage),
     },
     traffic: { ...rollout.traffic, wayBackRefusals: rollout.traffic.wayBackRefusals + refusals },
   };
@@ -194,14 +194,14 @@ const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout =>
     ? {
         ...rollout,
         stage: { ...rollout.stage, write: { kind: 'none' }, verifiedAt: null, retryAt: now },
-        open: rollout.open.map(supersede),
+        open: rollout.open.map(markWriteSuperseded),
       }
     : rollout;
 
 /** Clears a read error after a successful poll. The error of a write that is still pending stays. */
 const clearPollError = (rollout: Rollout): Rollout => {
   const { stage } = rollout;
-  const isWritePending = stage.write.kind === 'none' && ruleOf(rollout)?.intent(rollout) !== null;
+  const isWritePending = stage.write.kind === 'none' && findStageDefinition(rollout)?.intent(rollout) !== null;
   return isWritePending ? rollout : { ...rollout, stage: { ...stage, trouble: null, troubleCode: null } };
 };
 
@@ -214,8 +214,8 @@ const STAGES_REAPPLYING_TRAFFIC: readonly StageName[] = ['way-back', 'keep-canar
  */
 const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
-  const observation = freshObservation(rollout);
-  if (stage.write.kind === 'none' || observation === null || usesLastResort(rollout)) return rollout;
+  const observation = findFreshObservation(rollout);
+  if (stage.write.kind === 'none' || observation === null || needsLastResortRollback(rollout)) return rollout;
   const isHealthy = stage.name === 'way-back' || (observation.canary?.ready ?? 0) > 0;
   const isUndone = STAGES_REAPPLYING_TRAFFIC.includes(stage.name) && !observation.asWanted && isHealthy;
   const isRouteUnrestored = stage.name === 'restore-route' && !observation.restored;
@@ -234,7 +234,7 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
 const getStageCanaryReplicas = (rollout: Rollout): number => {
   const { name } = rollout.stage;
   const isFull = name === 'capacity' || name === 'keep-capacity';
-  return isFull ? fullReplicas(rollout) : name === 'scale' ? stepReplicas(rollout) : 0;
+  return isFull ? getFullCanaryReplicas(rollout) : name === 'scale' ? getCurrentStepReplicas(rollout) : 0;
 };
 
 const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
@@ -244,13 +244,14 @@ const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
 
 /** Marks the desired traffic split as verified, the first time that it is confirmed. */
 const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
-  const definition = ruleOf(rollout);
+  const definition = findStageDefinition(rollout);
   const shiftsTraffic = definition !== null && definition.wants(rollout) !== null;
-  if (!shiftsTraffic || rollout.stage.verifiedAt !== null || unverified(rollout, now) !== null) return rollout;
+  if (!shiftsTraffic || rollout.stage.verifiedAt !== null || describeWeightVerificationWait(rollout, now) !== null)
+    return rollout;
   const verification = rollout.observation?.verification;
   const rung = verification?.kind === 'reached' ? verification.rung : rollout.traffic.rung;
   // With `route: replicas`, traffic is back on stable when the canary's pods are gone, not when the write was accepted.
-  const isRollbackDone = rollout.stage.name === 'way-back' && !splitsRequests(rollout);
+  const isRollbackDone = rollout.stage.name === 'way-back' && !isTrafficSplitByRouter(rollout);
   const wayBackDoneAt = isRollbackDone ? now : rollout.traffic.wayBackDoneAt;
   return {
     ...rollout,

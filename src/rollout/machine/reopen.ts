@@ -1,17 +1,17 @@
-import { withoutReadings } from '../../analysis/comparing.ts';
+import { withoutRecentReadings } from '../../analysis/comparing.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasUsers } from '../model/cohort.ts';
+import { hasCanaryUsers } from '../model/cohort.ts';
 import type { Reason } from '../model/reason.ts';
-import type { OpenPhase, Rollout, StageName, Unwatched } from '../model/rollout.ts';
-import { canBeUndone } from './commands.ts';
-import { withoutHold } from './held-canary.ts';
-import { isFailover } from './phases/failover.ts';
-import { isDeployedByUser } from './phases/in-place.ts';
-import { isKeeping, isReturning } from './phases/promoting.ts';
-import { splitsRequests } from './phases/rule.ts';
-import { takenUp } from './phases/workflows.ts';
-import { enterNamed, enterPhase, isTerminal, newStage } from './stage.ts';
-import { savedDigests } from './tag-drift.ts';
+import type { OpenPhase, Rollout, StageName, UnanalysedPeriod } from '../model/rollout.ts';
+import { canUndoPromotion } from './commands.ts';
+import { disableKeepingFailedCanary } from './held-canary.ts';
+import { isFailoverStage } from './phases/failover.ts';
+import { isStableDeployedByUser } from './phases/in-place.ts';
+import { isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
+import { isTrafficSplitByRouter } from './phases/rule.ts';
+import { extendCheckDeadlines } from './phases/workflows.ts';
+import { createStageState, enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
+import { restoreAnalysedDigests } from './tag-drift.ts';
 
 /**
  * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.
@@ -20,31 +20,31 @@ import { savedDigests } from './tag-drift.ts';
  * `stopReason` is set if the rollout must not continue. Before the point of no return, it is then rolled back. After
  * that point it is finished, or undone if it had halted.
  */
-export const reopen = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
+export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   const phase = findPhaseToResume(saved);
   if (phase === null) return saved;
   const rollout: Rollout = {
     ...withHaltReason(saved),
-    ...savedDigests(saved),
-    ...(phase === 'rolling-back' && withoutHold(saved)),
+    ...restoreAnalysedDigests(saved),
+    ...(phase === 'rolling-back' && disableKeepingFailedCanary(saved)),
     phase,
     reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,
     reopensAs: null,
     finishedAt: null,
     leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
     unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
-    stage: newStage(saved.stage.name, now),
-    metrics: saved.metrics.map((metric) => ({ ...withoutReadings(metric), cursors: {}, nextAt: now })),
+    stage: createStageState(saved.stage.name, now),
+    metrics: saved.metrics.map((metric) => ({ ...withoutRecentReadings(metric), cursors: {}, nextAt: now })),
     // The state is saved before a weight is written, so it may not record yet that the canary has had traffic.
     traffic: {
       ...saved.traffic,
-      firstAt: saved.traffic.firstAt ?? (hasUsers(saved, saved.traffic.wanted) ? now : null),
+      firstAt: saved.traffic.firstAt ?? (hasCanaryUsers(saved, saved.traffic.wanted) ? now : null),
     },
     observation: null,
     lookedAt: 0,
     waits: [],
     open: [],
-    ...takenUp(saved, Math.max(0, now - saved.savedAt), now),
+    ...extendCheckDeadlines(saved, Math.max(0, now - saved.savedAt), now),
     savedRevision: saved.revision - 1,
     savedAt: now,
   };
@@ -64,12 +64,13 @@ const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
  * applies. A rollout that moves forward again starts without a reason.
  */
 const shouldKeepSavedReason = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
-  phase === 'rolling-back' || undoes || isKeeping(stage.name);
+  phase === 'rolling-back' || undoes || isFallbackToCanaryStage(stage.name);
 
-const findPhaseToResume = ({ phase, reopensAs }: Rollout): OpenPhase | null => (isTerminal(phase) ? reopensAs : phase);
+const findPhaseToResume = ({ phase, reopensAs }: Rollout): OpenPhase | null =>
+  isTerminalPhase(phase) ? reopensAs : phase;
 
 /** Returns the period since the last save, in which no job analysed the metrics, so that the report can show it. */
-const findUnanalysedPeriod = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly Unwatched[] => {
+const findUnanalysedPeriod = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly UnanalysedPeriod[] => {
   if (held != null) return [];
   const from = Math.max(savedAt, finishedAt ?? 0);
   return steps.length > 0 && now - from > MAX_IGNORED_GAP_MS ? [{ from, to: now }] : [];
@@ -85,8 +86,8 @@ const MAX_IGNORED_GAP_MS: Ms = 20_000;
 const resumeBeforeCommit = (rollout: Rollout, now: Ms): Rollout => {
   const resumeStage = rollout.phase === 'preparing' ? undefined : RESUME_FROM_STAGE[rollout.stage.name];
   if (resumeStage === undefined) return rollout;
-  const name = resumeStage === 'scale' && !splitsRequests(rollout) ? 'shift' : resumeStage;
-  return { ...rollout, stage: newStage(name, now) };
+  const name = resumeStage === 'scale' && !isTrafficSplitByRouter(rollout) ? 'shift' : resumeStage;
+  return { ...rollout, stage: createStageState(name, now) };
 };
 
 const RESUME_FROM_STAGE: Readonly<Partial<Record<StageName, StageName>>> = {
@@ -102,25 +103,26 @@ const RESUME_FROM_STAGE: Readonly<Partial<Record<StageName, StageName>>> = {
  * stable runs.
  */
 const isAwaitingUserDeploy = (rollout: Rollout): boolean =>
-  isDeployedByUser(rollout) && ['commit', 'read-stable', 'await-stable'].includes(rollout.stage.name);
+  isStableDeployedByUser(rollout) && ['commit', 'read-stable', 'await-stable'].includes(rollout.stage.name);
 
 const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   if (rollout.phase === 'rolling-back') return rollout;
   // The failover stage runs again, because its saved weight may not have been written yet.
-  if (isFailover(rollout.stage.name)) {
-    const willReadStable = isDeployedByUser(rollout) || rollout.haltedBy !== undefined;
+  if (isFailoverStage(rollout.stage.name)) {
+    const willReadStable = isStableDeployedByUser(rollout) || rollout.haltedBy !== undefined;
     return { ...rollout, reason: rollout.reason ?? (willReadStable ? stopReason : null) };
   }
-  if (rollout.undoes && canBeUndone(rollout)) return enterNamed(rollout, 'revert-stable', now);
-  const mayUndo = rollout.haltedBy !== undefined && stopReason !== null && canBeUndone(rollout);
+  if (rollout.undoes && canUndoPromotion(rollout)) return enterStageByName(rollout, 'revert-stable', now);
+  const mayUndo = rollout.haltedBy !== undefined && stopReason !== null && canUndoPromotion(rollout);
   if (mayUndo || (rollout.committedAt !== null && isAwaitingUserDeploy(rollout)))
-    return enterNamed({ ...rollout, reason: stopReason }, 'read-stable', now);
+    return enterStageByName({ ...rollout, reason: stopReason }, 'read-stable', now);
   // Stable's readiness is checked again before it gets more traffic.
-  if (rollout.committedAt !== null && isReturning(rollout.stage.name)) return enterNamed(rollout, 'stable-ready', now);
+  if (rollout.committedAt !== null && isTrafficReturnStage(rollout.stage.name))
+    return enterStageByName(rollout, 'stable-ready', now);
   // No metric failed, so the return of traffic was stopped only by a cancellation or a rejected write, and can be tried
   // again.
-  if (isKeeping(rollout.stage.name) && rollout.reason !== null && rollout.reason.metric === null)
-    return enterNamed({ ...rollout, reason: null }, 'stable-ready', now);
+  if (isFallbackToCanaryStage(rollout.stage.name) && rollout.reason !== null && rollout.reason.metric === null)
+    return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
   // A run that died during the `commit` stage may already have passed the point of no return.
   return rollout.stage.name === 'commit' ? { ...rollout, committedAt: rollout.committedAt ?? now } : rollout;
 };

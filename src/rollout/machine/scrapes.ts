@@ -1,12 +1,17 @@
-import { other, subjectOf } from '../../analysis/metric-state.ts';
-import { firstAsked, type Hold, type Needed, neededOf } from '../../analysis/query-windows.ts';
-import { ALL_TRAFFIC, type Arm, type Ms } from '../../util/units.ts';
-import { firstWhole } from '../model/buckets.ts';
+import { getOtherVersion, getVersionUnderTest } from '../../analysis/metric-state.ts';
+import {
+  computeFirstQueryDelay,
+  findScrapeRequirement,
+  type HoldStep,
+  type ScrapeRequirement,
+} from '../../analysis/query-windows.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
+import { getFirstFullBucketEnd } from '../model/buckets.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
-import { currentStep, stepReplicas } from './phases/progressing.ts';
-import { isReturning } from './phases/promoting.ts';
+import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
+import { isTrafficReturnStage } from './phases/promoting.ts';
 
 // A query reflects a new weight only once every pod has been scraped under it. By the clock alone, that is certain only
 // after more than one scrape interval. The timestamps of the provider's samples show it as soon as it happens.
@@ -22,7 +27,8 @@ const DISCOVERY_RETRY_MS: Ms = 3_000;
 
 const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
-const getStepIndexOrReturnStage = ({ stage, step }: Rollout): Hold => (isReturning(stage.name) ? 'return' : step);
+const getStepIndexOrReturnStage = ({ stage, step }: Rollout): HoldStep =>
+  isTrafficReturnStage(stage.name) ? 'return' : step;
 
 /** The timestamps of a pod's two newest samples, newest first. A `query` metric stores them in its `cursors`. */
 type ScrapeTimes = readonly [last: Ms, before: Ms];
@@ -30,7 +36,7 @@ type ScrapeTimes = readonly [last: Ms, before: Ms];
 const SCRAPE_CURSOR_PREFIX = 'read|';
 const LAST_QUERY_CURSOR = 'asked';
 
-const listPodScrapeTimes = ({ cursors }: MetricState, version: Arm): readonly ScrapeTimes[] =>
+const listPodScrapeTimes = ({ cursors }: MetricState, version: VersionRole): readonly ScrapeTimes[] =>
   Object.entries(cursors).flatMap(([key, scrapeTimes]) =>
     key.startsWith(`${SCRAPE_CURSOR_PREFIX}${version}|`) ? [scrapeTimes] : [],
   );
@@ -54,7 +60,7 @@ const readScrapeTimesByPod = (sample: Sample | undefined, scrapeIntervalMs: Ms):
 };
 
 /** Records when the pods were last scraped, from the response to a scrape time query. */
-export const foldPoints = (
+export const recordScrapeTimes = (
   rollout: Rollout,
   names: readonly string[],
   samples: readonly Sample[],
@@ -74,46 +80,52 @@ export const foldPoints = (
 });
 
 /** Returns how many pods of a version must have been scraped: those that had traffic when the weight was set. */
-const countPodsToAwait = (rollout: Rollout, version: Arm): number => {
+const countPodsToAwait = (rollout: Rollout, version: VersionRole): number => {
   const { observation, phase } = rollout;
   if (version === 'stable') return Math.max(1, observation?.stable?.ready ?? 1);
-  return phase === 'progressing' ? stepReplicas(rollout) : Math.max(1, observation?.canary?.ready ?? 1);
+  return phase === 'progressing' ? getCurrentStepReplicas(rollout) : Math.max(1, observation?.canary?.ready ?? 1);
 };
 
-const hasNonZeroWeight = ({ traffic }: Rollout, version: Arm): boolean =>
+const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): boolean =>
   version === 'canary' ? traffic.wanted.canary > 0 : traffic.wanted.canary < ALL_TRAFFIC;
 
-interface ScrapeRequirement {
-  readonly needed: Needed;
+interface StepScrapeRequirement {
+  readonly needed: ScrapeRequirement;
   readonly since: Ms;
-  readonly arms: readonly Arm[];
+  readonly arms: readonly VersionRole[];
 }
 
 /**
  * Returns how long after a weight change a scrape must be to count. A single sample needs time to reflect the weight.
  * Of two samples, the first only has to be later than the change.
  */
-const getScrapeMarginMs = ({ points }: Needed): Ms => (points === 1 ? 1_000 : 200);
+const getScrapeMarginMs = ({ points }: ScrapeRequirement): Ms => (points === 1 ? 1_000 : 200);
 
 /**
  * Returns the scrapes that a `query` metric needs at the weight set at `verifiedAt`. Returns null if scrape times
  * cannot decide that, or if the interval is long enough anyway.
  */
-const findScrapeRequirement = (rollout: Rollout, spec: MeasuredSpec, verifiedAt: Ms): ScrapeRequirement | null => {
+const findStepScrapeRequirement = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  verifiedAt: Ms,
+): StepScrapeRequirement | null => {
   const { plan } = rollout;
   const hold = getStepIndexOrReturnStage(rollout);
-  const intervalMs = hold === 'return' ? plan.timings.returnMs : currentStep(rollout).intervalMs;
-  const needed = firstAsked(plan, hold, spec.query) > intervalMs ? neededOf(plan, hold, spec.query) : null;
+  const intervalMs = hold === 'return' ? plan.timings.returnMs : getCurrentPlannedStep(rollout).intervalMs;
+  const needed =
+    computeFirstQueryDelay(plan, hold, spec.query) > intervalMs ? findScrapeRequirement(plan, hold, spec.query) : null;
   if (needed === null) return null;
-  const subject = subjectOf(rollout);
-  const comparedVersions = needed.isAlone && hasNonZeroWeight(rollout, other(subject)) ? [other(subject)] : [];
+  const subject = getVersionUnderTest(rollout);
+  const comparedVersions =
+    needed.isAlone && hasNonZeroWeight(rollout, getOtherVersion(subject)) ? [getOtherVersion(subject)] : [];
   return { needed, since: verifiedAt + getScrapeMarginMs(needed), arms: [subject, ...comparedVersions] };
 };
 
-const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: ScrapeRequirement): boolean =>
+const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: StepScrapeRequirement): boolean =>
   (needed.points === 1 ? last : before) >= since;
 
-const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: ScrapeRequirement): boolean =>
+const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: StepScrapeRequirement): boolean =>
   requirement.arms.every(
     (version) =>
       listPodScrapeTimes(metric, version).filter((scrapeTimes) => wasPodScrapedEnough(scrapeTimes, requirement))
@@ -127,7 +139,7 @@ const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: 
 const estimateLastScrapeTime = (
   rollout: Rollout,
   metric: MetricState,
-  { needed, since, arms }: ScrapeRequirement,
+  { needed, since, arms }: StepScrapeRequirement,
 ): Ms | null => {
   const scrapeIntervalMs = getScrapeIntervalMs(rollout);
   const times = arms.map((version) => {
@@ -144,22 +156,33 @@ const estimateLastScrapeTime = (
 };
 
 /** Returns the start of the time range for the scrape time query. The range covers two scrapes of each pod. */
-export const pointsFrom = (rollout: Rollout, now: Ms): Ms => now - 2 * getScrapeIntervalMs(rollout) - SCRAPE_RETRY_MS;
+export const getScrapeTimeQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
+  now - 2 * getScrapeIntervalMs(rollout) - SCRAPE_RETRY_MS;
 
 /** Returns when a `query` metric may first be measured at the weight that was set at `verifiedAt`. */
-export const valueDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
-  if (spec.store !== undefined) return firstWhole(spec.store, verifiedAt) + spec.store.delayMs;
+export const getMeasurementDueTime = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  metric: MetricState,
+  verifiedAt: Ms,
+): Ms => {
+  if (spec.store !== undefined) return getFirstFullBucketEnd(spec.store, verifiedAt) + spec.store.delayMs;
   if (metric.measurements > 0) return verifiedAt;
-  const latest = verifiedAt + firstAsked(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query);
-  const requirement = findScrapeRequirement(rollout, spec, verifiedAt);
+  const latest = verifiedAt + computeFirstQueryDelay(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query);
+  const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || !wereAllPodsScraped(rollout, metric, requirement)) return latest;
   return Math.min(latest, verifiedAt + requirement.needed.leastMs);
 };
 
 /** Returns when to query the provider for the pods' scrape times, or Infinity if the metric is not waiting for them. */
-export const pointsDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
+export const getScrapeTimeQueryDueTime = (
+  rollout: Rollout,
+  spec: MeasuredSpec,
+  metric: MetricState,
+  verifiedAt: Ms,
+): Ms => {
   const requirement =
-    metric.measurements > 0 || spec.store !== undefined ? null : findScrapeRequirement(rollout, spec, verifiedAt);
+    metric.measurements > 0 || spec.store !== undefined ? null : findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;
   const expectedAt = estimateLastScrapeTime(rollout, metric, requirement);
   const queriedAt = metric.cursors[LAST_QUERY_CURSOR]?.[0] ?? 0;
@@ -168,5 +191,6 @@ export const pointsDue = (rollout: Rollout, spec: MeasuredSpec, metric: MetricSt
 };
 
 /** True if the metric's query window must contain no data from before the current weight. */
-export const isAlone = (rollout: Rollout, spec: MetricSpec): boolean =>
-  spec.kind === 'measured' && neededOf(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query)?.isAlone === true;
+export const needsCurrentWeightOnlyWindow = (rollout: Rollout, spec: MetricSpec): boolean =>
+  spec.kind === 'measured' &&
+  findScrapeRequirement(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query)?.isAlone === true;

@@ -1,70 +1,71 @@
 // Autoscalers size each version for its own share of the traffic. Before a version gets all traffic, it needs enough
 // pods for the whole load. Stable's HorizontalPodAutoscaler is therefore pinned at that size, and the canary's full
 // size follows it.
-import { refText } from '../../kube/objects/objects.ts';
-import { countOf, type Fields, fieldsOf, listOf } from '../../util/shape.ts';
+import { formatObjectRef } from '../../kube/objects/objects.ts';
+import { asArray, asCount, asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import type { Autoscaler, Plan, Target } from '../model/plan.ts';
+import type { PinnedAutoscaler, Plan, Target } from '../model/plan.ts';
 import type { Rollout, WriteOutcome } from '../model/rollout.ts';
-import { isCleaning } from './phases/cleaning.ts';
+import { isCleanupStage } from './phases/cleaning.ts';
 
-export const MIN_REPLICAS = '/spec/minReplicas';
+export const MIN_REPLICAS_PATH = '/spec/minReplicas';
 
 /** Returns the spec of the canary's copy of the HorizontalPodAutoscaler, or null if the canary has none. */
-const findCanaryAutoscalerSpec = ({ companions }: Target): Fields | null => {
+const findCanaryAutoscalerSpec = ({ companions }: Target): UnknownRecord | null => {
   const copy = companions.find(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
-  return copy === undefined ? null : fieldsOf(fieldsOf(copy.body)['spec']);
+  return copy === undefined ? null : asRecord(asRecord(copy.body)['spec']);
 };
 
 /**
  * False if the autoscaler uses `Object` or `External` metrics. These show the total load to both versions, so their pod
  * counts must not be added up.
  */
-const usesOnlyPerPodMetrics = (spec: Fields): boolean =>
-  listOf(spec['metrics']).every((metric) => !['Object', 'External'].includes(String(fieldsOf(metric)['type'])));
+const usesOnlyPerPodMetrics = (spec: UnknownRecord): boolean =>
+  asArray(spec['metrics']).every((metric) => !['Object', 'External'].includes(String(asRecord(metric)['type'])));
 
-const findPinnedMinReplicas = ({ autoscaler }: Target): Autoscaler['fields'][number] | undefined =>
-  autoscaler?.fields.find(({ path }) => path === MIN_REPLICAS);
+const findPinnedMinReplicas = ({ autoscaler }: Target): PinnedAutoscaler['fields'][number] | undefined =>
+  autoscaler?.fields.find(({ path }) => path === MIN_REPLICAS_PATH);
 
 /** Returns the most pods that the whole load has needed during this rollout. */
-export const loadReplicas = ({ target, stableReplicas }: Plan): number =>
-  Math.max(stableReplicas, countOf(findPinnedMinReplicas(target)?.held) ?? 0);
+export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number =>
+  Math.max(stableReplicas, asCount(findPinnedMinReplicas(target)?.held) ?? 0);
 
 /**
  * Estimates from the last poll how many pods the whole load needs. Stable's pod count reflects the load only once its
  * autoscaler has added pods.
  */
-const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: Fields): number => {
+const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: UnknownRecord): number => {
   const [stable, canary] = [observation?.stable?.replicas ?? 0, observation?.canary?.replicas ?? 0];
   const weight = traffic.wanted.canary;
-  const hasGrown = stable > Math.max(loadReplicas(plan), plan.target.hpa?.minimum ?? 0);
+  const hasGrown = stable > Math.max(getReplicasForFullLoad(plan), plan.target.hpa?.minimum ?? 0);
   if (!hasGrown || weight === ALL_TRAFFIC || !usesOnlyPerPodMetrics(spec)) return canary;
   return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
 };
 
 const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
-  (phase === 'progressing' || phase === 'promoting') && !isCleaning(stage.name);
+  (phase === 'progressing' || phase === 'promoting') && !isCleanupStage(stage.name);
 
-const pinAutoscalerMinimum = (target: Target, replicas: number): Autoscaler | null => {
+const pinAutoscalerMinimum = (target: Target, replicas: number): PinnedAutoscaler | null => {
   const field = findPinnedMinReplicas(target);
   if (target.autoscaler !== null && field !== undefined) {
     const earlier = [...(field.earlier ?? []), Number(field.held)];
     return { ref: target.autoscaler.ref, fields: [{ ...field, held: replicas, earlier }] };
   }
   if (target.hpa === undefined || (target.hpa.minimum ?? 1) >= replicas) return null;
-  return { ref: target.hpa.ref, fields: [{ path: MIN_REPLICAS, was: target.hpa.minimum, held: replicas }] };
+  return { ref: target.hpa.ref, fields: [{ path: MIN_REPLICAS_PATH, was: target.hpa.minimum, held: replicas }] };
 };
 
 /**
  * Raises the planned `minReplicas` of stable's autoscaler if the load has grown. It is never lowered, because a
  * rollback has no time to scale up.
  */
-export const withLoad = (rollout: Rollout, now: Ms): Rollout => {
+export const withMinReplicasForLoad = (rollout: Rollout, now: Ms): Rollout => {
   const { plan } = rollout;
   const spec = findCanaryAutoscalerSpec(plan.target);
   if (spec === null || !canRaiseMinReplicas(rollout)) return rollout;
-  const neededReplicas = Math.min(estimateReplicasForCurrentLoad(rollout, spec), countOf(spec['maxReplicas']) ?? 0);
-  const autoscaler = neededReplicas > loadReplicas(plan) ? pinAutoscalerMinimum(plan.target, neededReplicas) : null;
+  const neededReplicas = Math.min(estimateReplicasForCurrentLoad(rollout, spec), asCount(spec['maxReplicas']) ?? 0);
+  const autoscaler =
+    neededReplicas > getReplicasForFullLoad(plan) ? pinAutoscalerMinimum(plan.target, neededReplicas) : null;
   if (autoscaler === null) return rollout;
   const target = { ...plan.target, autoscaler };
   return { ...rollout, plan: { ...plan, target }, resizeAt: now, revision: rollout.revision + 1 };
@@ -74,7 +75,7 @@ export const withLoad = (rollout: Rollout, now: Ms): Rollout => {
  * Returns when to write the raised `minReplicas`. That happens only after the state is saved, so that any run can
  * restore the original value.
  */
-export const resizeDue = (rollout: Rollout): Ms =>
+export const getAutoscalerResizeDueTime = (rollout: Rollout): Ms =>
   rollout.resizeAt !== undefined && canRaiseMinReplicas(rollout) && rollout.savedRevision >= rollout.revision
     ? rollout.resizeAt
     : Number.POSITIVE_INFINITY;
@@ -85,13 +86,13 @@ const RESIZE_RETRY_MS: Ms = 5_000;
  * Records the result of raising `minReplicas`. A permanent failure is only a warning, because the release is no less
  * safe than before.
  */
-export const recordResize = (rollout: Rollout, replicas: number, outcome: WriteOutcome, now: Ms): Rollout => {
-  if (replicas < loadReplicas(rollout.plan)) return rollout;
+export const recordAutoscalerResize = (rollout: Rollout, replicas: number, outcome: WriteOutcome, now: Ms): Rollout => {
+  if (replicas < getReplicasForFullLoad(rollout.plan)) return rollout;
   const { resizeAt: _due, ...updatedRollout } = rollout;
   if (outcome.kind === 'done') return updatedRollout;
   if (outcome.kind === 'failed' || !outcome.final) return { ...rollout, resizeAt: now + RESIZE_RETRY_MS };
   const ref = rollout.plan.target.autoscaler?.ref;
-  const warning = `The load needs ${replicas} pods, but minReplicas of ${ref === undefined ? 'the autoscaler' : refText(ref)} could not be raised: ${outcome.reason}`;
+  const warning = `The load needs ${replicas} pods, but minReplicas of ${ref === undefined ? 'the autoscaler' : formatObjectRef(ref)} could not be raised: ${outcome.reason}`;
   return { ...updatedRollout, warnings: [...rollout.warnings, warning] };
 };
 
@@ -105,8 +106,8 @@ const MAX_AUTOSCALER_WAIT_MS: Ms = 60_000;
  * Describes the wait for the autoscaler to scale stable up for the whole load. Returns null once stable has enough
  * pods, or once the wait has timed out.
  */
-export const stableTooSmall = ({ plan, observation, stage }: Rollout, now: Ms): string | null => {
-  const [replicas, neededReplicas] = [observation?.stable?.replicas ?? 0, loadReplicas(plan)];
+export const describeStableAutoscalerWait = ({ plan, observation, stage }: Rollout, now: Ms): string | null => {
+  const [replicas, neededReplicas] = [observation?.stable?.replicas ?? 0, getReplicasForFullLoad(plan)];
   const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyMs / 2);
   const isRaised = neededReplicas > plan.stableReplicas;
   return isRaised && replicas < neededReplicas && isWithinTimeout

@@ -1,31 +1,37 @@
-import { boundsOf, NOT_COMPARED, newMetric, newStep, newStream } from '../../analysis/metric-state.ts';
+import {
+  createEvidenceStream,
+  createMetricState,
+  listAnalysedBounds,
+  NO_COMPARISON_STATE,
+  resetMetricForNewStep,
+} from '../../analysis/metric-state.ts';
 import type { Ms } from '../../util/units.ts';
-import { countsCohort } from '../model/cohort.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
 import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../model/rollout.ts';
-import { readsArrivals } from './arrivals.ts';
-import { preparing } from './phases/preparing.ts';
-import { currentStep, progressing } from './phases/progressing.ts';
-import { keeping, promoting } from './phases/promoting.ts';
-import { rollingBack } from './phases/rolling-back.ts';
-import type { StageRule } from './phases/rule.ts';
+import { shouldReadDrainCounters } from './arrivals.ts';
+import { preparingStages } from './phases/preparing.ts';
+import { getCurrentPlannedStep, progressingStages } from './phases/progressing.ts';
+import { fallbackToCanaryStages, promotingStages } from './phases/promoting.ts';
+import { rollbackStages } from './phases/rolling-back.ts';
+import type { StageDefinition } from './phases/rule.ts';
 
-const NO_STAGES: readonly StageRule[] = [];
+const NO_STAGES: readonly StageDefinition[] = [];
 
 /** The stages of each phase, in order. */
-const STAGES_BY_PHASE: Readonly<Record<Phase, readonly StageRule[]>> = {
-  preparing: preparing,
-  progressing: progressing,
-  promoting: [...promoting, ...keeping],
-  'rolling-back': rollingBack,
+const STAGES_BY_PHASE: Readonly<Record<Phase, readonly StageDefinition[]>> = {
+  preparing: preparingStages,
+  progressing: progressingStages,
+  promoting: [...promotingStages, ...fallbackToCanaryStages],
+  'rolling-back': rollbackStages,
   promoted: NO_STAGES,
   'rolled-back': NO_STAGES,
   halted: NO_STAGES,
   left: NO_STAGES,
 };
 
-export const isTerminal = (phase: Phase): phase is TerminalPhase => STAGES_BY_PHASE[phase] === NO_STAGES;
+export const isTerminalPhase = (phase: Phase): phase is TerminalPhase => STAGES_BY_PHASE[phase] === NO_STAGES;
 
-export const ruleOf = (rollout: Rollout): StageRule | null =>
+export const findStageDefinition = (rollout: Rollout): StageDefinition | null =>
   STAGES_BY_PHASE[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;
 
 /** The stages that set a new weight. The counts from the previous weight do not carry over to them. */
@@ -39,7 +45,7 @@ const STAGES_WITH_NEW_WEIGHT: readonly StageName[] = [
   'way-back',
 ];
 
-export const newStage = (name: StageName, now: Ms, verifiedAt: Ms | null = null): Stage => ({
+export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null = null): Stage => ({
   name,
   since: now,
   write: { kind: 'none' },
@@ -57,19 +63,19 @@ export const newStage = (name: StageName, now: Ms, verifiedAt: Ms | null = null)
  * Marks an open write as superseded, because a write that was sent cannot be cancelled. Its response is then not
  * mistaken for that of the next stage's write, which waits for it.
  */
-export const supersede = (effect: Effect): Effect =>
+export const markWriteSuperseded = (effect: Effect): Effect =>
   effect.kind === 'write' && !effect.superseded ? { ...effect, superseded: true } : effect;
 
 /**
  * Starts a stage and makes its traffic split the desired one. The revision increases, so that the state is saved before
  * the stage writes.
  */
-export const enterStage = (rollout: Rollout, definition: StageRule, now: Ms): Rollout => {
+export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
   const desiredTraffic = definition.wants(rollout) ?? rollout.traffic.wanted;
   const keepsVerified = ['drain', 'smoke', 'bake'].includes(definition.name);
   const runningRecord =
     definition.name === 'shift' || definition.name === 'bake' ? findRunningStepRecord(rollout) : null;
-  const stage = newStage(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
+  const stage = createStageState(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
   const resetsMetrics = STAGES_WITH_NEW_WEIGHT.includes(definition.name) && runningRecord === null;
   const updatedRollout: Rollout = {
     ...rollout,
@@ -80,9 +86,9 @@ export const enterStage = (rollout: Rollout, definition: StageRule, now: Ms): Ro
     revision: rollout.revision + 1,
     // A poll that started before this stage is dropped, because its result would be stale and it would delay the next
     // poll.
-    open: rollout.open.filter(({ kind }) => kind !== 'observe').map(supersede),
+    open: rollout.open.filter(({ kind }) => kind !== 'observe').map(markWriteSuperseded),
   };
-  if (readsArrivals(updatedRollout))
+  if (shouldReadDrainCounters(updatedRollout))
     return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
   return definition.name === 'shift' && runningRecord === null
     ? { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] }
@@ -94,16 +100,19 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
   // Responses to mirrored requests are neither evidence nor harm to users. Such requests may fail just because they are
   // duplicates.
   if (traffic.wanted.mirror > 0)
-    return plan.metrics.map((spec) => ({ ...newMetric(spec.name, boundsOf(spec, plan.judgement)), nextAt: now }));
-  const resetMetrics = metrics.map((metric) => newStep(metric, now));
+    return plan.metrics.map((spec) => ({
+      ...createMetricState(spec.name, listAnalysedBounds(spec, plan.judgement)),
+      nextAt: now,
+    }));
+  const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
   // The cohort's failed requests count as harm to users, but not as evidence.
-  return countsCohort(rollout)
+  return isCountingCohortTraffic(rollout)
     ? resetMetrics.map((metric) => ({
         ...metric,
-        ...NOT_COMPARED,
+        ...NO_COMPARISON_STATE,
         failedInAll: 0,
         failuresByPod: {},
-        streams: metric.streams.map(({ bound }) => newStream(bound)),
+        streams: metric.streams.map(({ bound }) => createEvidenceStream(bound)),
       }))
     : resetMetrics;
 };
@@ -115,8 +124,8 @@ const findRunningStepRecord = ({ steps, step }: Rollout): StepRecord | null => {
 };
 
 const createStepRecord = (rollout: Rollout, now: Ms): StepRecord => ({
-  weight: currentStep(rollout).weight,
-  intervalMs: currentStep(rollout).intervalMs,
+  weight: getCurrentPlannedStep(rollout).weight,
+  intervalMs: getCurrentPlannedStep(rollout).intervalMs,
   startedAt: now,
   verifiedAt: null,
   endedAt: null,
@@ -148,7 +157,7 @@ const OUT_OF_SEQUENCE_STAGES: readonly StageName[] = [
 ];
 
 /** Returns the next stage of the current phase that applies, or null if there is none. */
-export const nextRule = (rollout: Rollout): StageRule | null => {
+export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
   const definitions = STAGES_BY_PHASE[rollout.phase];
   const index = definitions.findIndex(({ name }) => name === rollout.stage.name);
   return (
@@ -158,7 +167,7 @@ export const nextRule = (rollout: Rollout): StageRule | null => {
   );
 };
 
-export const enterNamed = (rollout: Rollout, name: StageName, now: Ms): Rollout => {
+export const enterStageByName = (rollout: Rollout, name: StageName, now: Ms): Rollout => {
   const definition = STAGES_BY_PHASE[rollout.phase].find((candidate) => candidate.name === name);
   if (definition === undefined) throw new Error(`${rollout.phase} has no stage ${name}`);
   return enterStage(rollout, definition, now);

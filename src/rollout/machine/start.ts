@@ -1,22 +1,22 @@
-import { boundsOf, newMetric } from '../../analysis/metric-state.ts';
+import { createMetricState, listAnalysedBounds } from '../../analysis/metric-state.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { weightOnly } from '../model/traffic.ts';
-import { preparing } from './phases/preparing.ts';
-import { enterStage, newStage } from './stage.ts';
+import { toWeightOnlyTraffic } from '../model/traffic.ts';
+import { preparingStages } from './phases/preparing.ts';
+import { createStageState, enterStage } from './stage.ts';
 
 /** Creates the state of a rollout that has not done anything yet. Its first event is `started`. */
-export const startRollout = (plan: Plan, now: Ms): Rollout => {
-  const firstStage = preparing[0];
+export const createInitialRollout = (plan: Plan, now: Ms): Rollout => {
+  const firstStage = preparingStages[0];
   const rollout: Rollout = {
     schemaVersion: 1,
     plan,
     phase: 'preparing',
-    stage: newStage('claim', now),
+    stage: createStageState('claim', now),
     step: -1,
     traffic: {
-      wanted: weightOnly(0),
+      wanted: toWeightOnlyTraffic(0),
       verified: null,
       rung: null,
       firstAt: null,
@@ -24,7 +24,7 @@ export const startRollout = (plan: Plan, now: Ms): Rollout => {
       wayBackDoneAt: null,
       wayBackRefusals: 0,
     },
-    metrics: plan.metrics.map((spec) => newMetric(spec.name, boundsOf(spec, plan.judgement))),
+    metrics: plan.metrics.map((spec) => createMetricState(spec.name, listAnalysedBounds(spec, plan.judgement))),
     steps: [],
     waits: [],
     suspectedMs: 0,

@@ -1,14 +1,19 @@
-import { knownPart } from '../../analysis/step-traffic.ts';
+import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
 import { formatCount, formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
-import { countsCohort, hasMatch } from '../model/cohort.ts';
+import { hasMatchCohort, isCountingCohortTraffic } from '../model/cohort.ts';
 import type { PlannedStep } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
-import { hasDataOfWeight, isSettlingStill, settledAt, unreported } from './lateness.ts';
-import { loadUnanalysed } from './phases/load.ts';
-import { baselineWaits, silentCanary } from './switch-gate.ts';
+import {
+  describeMissingProviderData,
+  getProviderDataReadyTime,
+  hasDataForCurrentWeight,
+  isAwaitingDelayedData,
+} from './lateness.ts';
+import { describeFirstLoadAnalysisWait } from './phases/load.ts';
+import { checkCanaryIdleAfterSwitch, listBaselineWaits } from './switch-gate.ts';
 
 // Decides whether the metrics allow the next step, and lists the reasons why a step must wait.
 
@@ -18,12 +23,12 @@ const isMirroringStep = (step: PlannedStep | undefined): boolean => (step?.mirro
 /**
  * True for a step at weight 0 without mirroring. The weight sends it no traffic, so there is no evidence to wait for.
  */
-export const isUnmet = ({ phase, plan, step }: Rollout): boolean =>
+export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
 const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] =>
-  rollout.plan.judgement.mode === 'dry-run' || (isUnmet(rollout) && !countsCohort(rollout))
+  rollout.plan.judgement.mode === 'dry-run' || (isZeroWeightStep(rollout) && !isCountingCohortTraffic(rollout))
     ? []
     : rollout.plan.metrics.flatMap((spec) => {
         const state = rollout.metrics.find(({ name }) => name === spec.name);
@@ -34,7 +39,7 @@ const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, 
  * Describes a metric that has counted no stable requests although some were expected, or returns null. A provider takes
  * a few scrapes to discover new pods, and a count of zero does not show that they are healthy.
  */
-export const uncountedStable = (rollout: Rollout): string | null => {
+export const describeMissingStableRequests = (rollout: Rollout): string | null => {
   const expectedShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
   const uncountedMetric = listDecidingMetrics(rollout).find(
     ([
@@ -61,20 +66,20 @@ type MetricWait = Extract<Wait, { metric: string }>;
  * Returns the reasons why the weight cannot rise when the step's interval is over. Sampling continues during these
  * waits.
  */
-export const bakeWaits = (rollout: Rollout): readonly MetricWait[] => [
-  ...baselineWaits(rollout),
+export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => [
+  ...listBaselineWaits(rollout),
   ...listMetricsDelayingStep(rollout),
 ];
 
 const listMetricsDelayingStep = (rollout: Rollout): readonly MetricWait[] =>
   listDecidingMetrics(rollout).flatMap(([spec, state]): readonly MetricWait[] => {
-    if (countsCohort(rollout)) return [];
+    if (isCountingCohortTraffic(rollout)) return [];
     if (state.noDataSince !== null) {
       if (spec.onNoData === 'ignore') return [];
       const why = `${spec.name}: ${state.noDataWhy ?? 'no data'}`;
       return [{ kind: 'no-data', metric: spec.name, since: state.noDataSince, why }];
     }
-    const missingData = state.verdict.kind === 'held' ? null : unreported(rollout, spec, state);
+    const missingData = state.verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
     if (missingData !== null) return [{ kind: 'evidence', metric: spec.name, why: missingData }];
     if (state.verdict.kind === 'pass' || state.verdict.kind === 'ignored') return [];
     // `on-no-data: ignore` covers insufficient data, but never a suspicious metric.
@@ -97,26 +102,28 @@ const wasSampledAtCurrentWeight = ({ stage }: Rollout, { sampledAt }: MetricStat
  * True if a metric was last sampled before the step's interval ran out. The end of an interval must be analysed with
  * its own step, and not with the next one.
  */
-export const missesEnd = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
+export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
   rollout.stage.name === 'bake' &&
   isStepIntervalOver(rollout) &&
   noDataSince === null &&
   (sampledAt ?? 0) < rollout.stage.countedUntil;
 
-export const endUnseen = (rollout: Rollout): boolean =>
+export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
   listDecidingMetrics(rollout).some(
-    ([spec, state]) => (spec.kind !== 'measured' && missesEnd(rollout, state)) || isSettlingStill(rollout, spec, state),
+    ([spec, state]) =>
+      (spec.kind !== 'measured' && lacksEndOfStepSample(rollout, state)) || isAwaitingDelayedData(rollout, spec, state),
   );
 
 /** Describes the data for this stage that a provider with time buckets still lacks, or returns null. */
-export const unreportedByProvider = (rollout: Rollout): string | null =>
-  listDecidingMetrics(rollout).flatMap(([spec, state]) => unreported(rollout, spec, state) ?? [])[0] ?? null;
+export const describeProviderDataWait = (rollout: Rollout): string | null =>
+  listDecidingMetrics(rollout).flatMap(([spec, state]) => describeMissingProviderData(rollout, spec, state) ?? [])[0] ??
+  null;
 
 /** A metric without data is queried again within this time. */
 const MAX_REQUERY_DELAY_MS: Ms = 5_000;
 
 /** True if every deciding metric has been queried since this stage began, whether or not it returned data. */
-export const polledSince = (rollout: Rollout, now: Ms): boolean =>
+export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean =>
   listDecidingMetrics(rollout).every(
     ([, { sampledAt, noDataSince }]) =>
       (sampledAt ?? 0) > rollout.stage.since ||
@@ -127,14 +134,14 @@ export const polledSince = (rollout: Rollout, now: Ms): boolean =>
  * True if the canary has been analysed under traffic, on enough requests or, at low traffic, for a whole interval. An
  * early `promote` skips steps but not this analysis, because at 100% there is no stable traffic to compare with.
  */
-export const wasAnalysed = (rollout: Rollout): boolean => {
+export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
-  if (isUnmet(rollout) || loadUnanalysed(rollout) !== null) return false;
-  if (stage.name !== 'bake' || isSuspected(rollout)) return false;
+  if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
+  if (stage.name !== 'bake' || hasSuspectMetric(rollout)) return false;
   if (
     listDecidingMetrics(rollout).some(
-      ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataOfWeight(rollout, spec, state),
+      ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataForCurrentWeight(rollout, spec, state),
     )
   )
     return false;
@@ -152,11 +159,13 @@ const isMetricSuspect = ({ metrics }: Rollout, metric: string): boolean =>
   metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
 
 /** Returns the waits caused by suspicious metrics. They block every stage that would raise the weight. */
-export const suspicions = (rollout: Rollout): readonly MetricWait[] =>
-  bakeWaits(rollout).filter(({ kind, metric }) => kind === 'evidence' && isMetricSuspect(rollout, metric));
+export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] =>
+  listReasonsStepMustWait(rollout).filter(
+    ({ kind, metric }) => kind === 'evidence' && isMetricSuspect(rollout, metric),
+  );
 
 /** True if a deciding metric looks worse on the canary, and so keeps the weight from rising. */
-export const isSuspected = (rollout: Rollout): boolean =>
+export const hasSuspectMetric = (rollout: Rollout): boolean =>
   listDecidingMetrics(rollout).some(([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null);
 
 /**
@@ -164,14 +173,14 @@ export const isSuspected = (rollout: Rollout): boolean =>
  * too few requests matter only once the interval is over. Most suspicions fade before then, so they do not delay a good
  * release (bench/judgement).
  */
-export const clockStands = (rollout: Rollout): boolean =>
-  rollout.paused !== null || bakeWaits(rollout).some(({ kind }) => kind === 'no-data');
+export const isStepClockStopped = (rollout: Rollout): boolean =>
+  rollout.paused !== null || listReasonsStepMustWait(rollout).some(({ kind }) => kind === 'no-data');
 
 /**
  * Returns why the metrics fail the release, or null. The causes are a failed metric, data that is missing for too long,
  * and a traffic share that does not match the weight.
  */
-export const badVerdict = (rollout: Rollout, now: Ms): Reason | null => {
+export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
   for (const [spec, state] of listDecidingMetrics(rollout)) {
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
@@ -181,7 +190,7 @@ export const badVerdict = (rollout: Rollout, now: Ms): Reason | null => {
   }
   if (rollout.phase !== 'progressing' || rollout.stage.name !== 'bake') return null;
   return (
-    silentCanary(rollout) ??
+    checkCanaryIdleAfterSwitch(rollout) ??
     checkNoDataTimeout(rollout, now) ??
     (isStepIntervalOver(rollout) ? checkObservedShare(rollout) : null)
   );
@@ -196,14 +205,18 @@ const isStepIntervalOver = (rollout: Rollout): boolean => {
  * Returns the earliest time at which the step could have been analysed: its interval is over, and the first query that
  * it waits for was due.
  */
-export const analysableAt = (rollout: Rollout): Ms => {
+export const getEarliestAnalysisTime = (rollout: Rollout): Ms => {
   const { stage, plan } = rollout;
-  return Math.max(stage.countedUntil, (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs, settledAt(rollout));
+  return Math.max(
+    stage.countedUntil,
+    (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs,
+    getProviderDataReadyTime(rollout),
+  );
 };
 
 const checkNoDataTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   const { noDataMs } = rollout.plan.timings;
-  for (const wait of bakeWaits(rollout)) {
+  for (const wait of listReasonsStepMustWait(rollout)) {
     if (wait.kind === 'no-data') {
       const spec = rollout.plan.metrics.find(({ name }) => name === wait.metric);
       const timeoutMs = spec?.onNoData === 'fail' ? rollout.plan.timings.minWindowMs : noDataMs;
@@ -212,7 +225,7 @@ const checkNoDataTimeout = (rollout: Rollout, now: Ms): Reason | null => {
     }
     // If the interval is over and there is still too little data, `no-data-timeout` counts from then. A suspicious
     // metric is not a lack of data, and has its own time limit.
-    const since = analysableAt(rollout);
+    const since = getEarliestAnalysisTime(rollout);
     if (
       wait.kind === 'evidence' &&
       !isMetricSuspect(rollout, wait.metric) &&
@@ -274,7 +287,7 @@ const computeCanaryRateShare = ({ share, shareMs }: MetricState): number | null 
   return canary / (canary + stable);
 };
 
-export const observedShare = (
+export const computeObservedShare = (
   rollout: Rollout,
 ): {
   readonly share: BasisPoints;
@@ -300,7 +313,7 @@ export const observedShare = (
 const computeShareLowerBound = (rollout: Rollout, state: MetricState): number => {
   const { canary, stable } = state.share;
   const share = Math.min(canary / (canary + stable), computeCanaryRateShare(state) ?? 1);
-  return share / (share + (1 - share) / knownPart(rollout, state, 'stable'));
+  return share / (share + (1 - share) / computeScrapedPodShare(rollout, state, 'stable'));
 };
 
 /**
@@ -324,11 +337,11 @@ const estimateStickyClientShare = (state: MetricState): number =>
  * being one and a half scrapes apart.
  */
 const checkObservedShare = (rollout: Rollout): Reason | null => {
-  const [observed, state] = [observedShare(rollout), findTrafficShareMetric(rollout)];
+  const [observed, state] = [computeObservedShare(rollout), findTrafficShareMetric(rollout)];
   const { steps, abilities, target } = rollout.plan;
-  if ((steps[rollout.step]?.mirror ?? 0) > 0 || countsCohort(rollout) || state === undefined) return null;
+  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingCohortTraffic(rollout) || state === undefined) return null;
   // If the canary's own pods serve the preview, the testers' requests add to its share, so the share cannot be checked.
-  if (observed === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatch(target)))
+  if (observed === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatchCohort(target)))
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
   const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;

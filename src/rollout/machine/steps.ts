@@ -1,15 +1,15 @@
-import { subjectOf } from '../../analysis/metric-state.ts';
-import type { Arm, Ms } from '../../util/units.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
 import type { MetricState, Rollout, StepMetric, StepRecord } from '../model/rollout.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
-import { observedShare } from './step-gate.ts';
+import { computeObservedShare } from './step-gate.ts';
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
-export const refreshRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
+export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
   const record = rollout.steps.at(-1);
-  if (record === undefined || record.endedAt !== null || subjectOf(rollout) === 'stable') return rollout;
+  if (record === undefined || record.endedAt !== null || getVersionUnderTest(rollout) === 'stable') return rollout;
   // Mirrored requests are not a share of the users' traffic.
-  const share = rollout.traffic.wanted.mirror > 0 ? null : observedShare(rollout);
+  const share = rollout.traffic.wanted.mirror > 0 ? null : computeObservedShare(rollout);
   const updatedRecord: StepRecord = {
     ...record,
     verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
@@ -28,7 +28,7 @@ export const refreshRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['ve
  * saved verdict is `passed`, because the rollout continued, but no report may show it as passed. A step with `load`
  * counts as analysed.
  */
-export const passedWithoutData = ({ load }: Rollout, { verdict, metrics }: StepRecord): boolean =>
+export const hasStepPassedWithoutData = ({ load }: Rollout, { verdict, metrics }: StepRecord): boolean =>
   verdict === 'passed' && load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasConclusiveVerdict);
 
 const hasConclusiveVerdict = ({ verdict, requests }: StepMetric): boolean =>
@@ -56,7 +56,7 @@ const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric => {
     };
   }
   const { canary, stable } = metric.step;
-  const computeFailureRatio = (version: Arm): number | null =>
+  const computeFailureRatio = (version: VersionRole): number | null =>
     metric.step[version].requests === 0 ? null : metric.step[version].failures / metric.step[version].requests;
   return {
     ...common,

@@ -1,6 +1,6 @@
 // `route: selector` exposes all users to the canary at once. Missing data therefore blocks the switch, and after the
 // switch it fails the rollout without a long wait.
-import { isBaselineStep, usesBaseline } from '../../analysis/baseline.ts';
+import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
@@ -11,11 +11,11 @@ const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] =>
   rollout.plan.judgement.mode === 'dry-run'
     ? []
     : rollout.plan.metrics
-        .filter((spec) => usesBaseline(rollout, spec) && !spec.dryRun && spec.onNoData !== 'ignore')
+        .filter((spec) => usesStableBaseline(rollout, spec) && !spec.dryRun && spec.onNoData !== 'ignore')
         .flatMap((spec) => rollout.metrics.filter(({ name, streams }) => name === spec.name && streams.length > 0));
 
 /** Returns a wait for each metric whose baseline still has too few stable requests. */
-export const baselineWaits = (rollout: Rollout): readonly Extract<Wait, { kind: 'evidence' }>[] => {
+export const listBaselineWaits = (rollout: Rollout): readonly Extract<Wait, { kind: 'evidence' }>[] => {
   if (!isBaselineStep(rollout)) return [];
   const { minRequests } = rollout.plan.judgement;
   return listMetricsNeedingBaseline(rollout).flatMap(({ name, streams, noDataWhy }) => {
@@ -40,7 +40,7 @@ const MAX_STRAY_REQUEST_RATIO = 0.03;
  * Returns a failure if the canary has served almost no requests since the selector switch. A canary that hangs counts
  * no requests, and would otherwise keep all users for `keep-stable` plus `no-data-timeout`.
  */
-export const silentCanary = (rollout: Rollout): Reason | null => {
+export const checkCanaryIdleAfterSwitch = (rollout: Rollout): Reason | null => {
   const { plan, steps, stage } = rollout;
   const [baselineStep] = steps;
   if (baselineStep?.weight !== 0 || baselineStep.endedAt === null || stage.verifiedAt === null) return null;

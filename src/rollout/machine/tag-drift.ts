@@ -1,11 +1,11 @@
 // Detects an image tag that is pushed again during a rollout. The digests that the analysis began with are pinned, and
 // every later pod of either version is compared with them.
-import { isSameId, isSameKindOfId } from '../../kube/objects/image-id.ts';
-import type { ArmStatus, Digests, Observation } from '../model/observation.ts';
+import { isSameDigestType, isSameImageId } from '../../kube/objects/image-id.ts';
+import type { ImageDigests, Observation, VersionStatus } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
 
 /** Returns the platforms on which an image ran. The list is empty if they are unknown. */
-const listImagePlatforms = ({ platforms = [] }: Digests, id: string): readonly string[] =>
+const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): readonly string[] =>
   platforms.filter((entry) => entry.id === id).map(({ platform }) => platform);
 
 type IncomparableReason = 'platform' | 'kind';
@@ -15,8 +15,12 @@ type IncomparableReason = 'platform' | 'kind';
  * container runtime may report a platform's own digest instead of the multi-platform one, so only ids from the same
  * platform are comparable. An unknown platform matches any.
  */
-const findWhyDigestIsIncomparable = (stable: Digests, canary: Digests, id: string): IncomparableReason | null => {
-  const sameKindIds = canary.imageIds.filter((imageId) => isSameKindOfId(imageId, id));
+const findWhyDigestIsIncomparable = (
+  stable: ImageDigests,
+  canary: ImageDigests,
+  id: string,
+): IncomparableReason | null => {
+  const sameKindIds = canary.imageIds.filter((imageId) => isSameDigestType(imageId, id));
   if (sameKindIds.length === 0) return 'kind';
   const platforms = listImagePlatforms(stable, id);
   const canaryPlatforms = sameKindIds.map((imageId) => listImagePlatforms(canary, imageId));
@@ -35,8 +39,8 @@ interface UnanalysedImage {
 }
 
 /** Extends the pinned digests with the aliases and platforms that the nodes currently report for them. */
-const withDigestAliases = (pinned: Digests, { stable, canary }: Observation): Digests => {
-  const isPinned = (id: string): boolean => pinned.imageIds.some((imageId) => isSameId(imageId, id));
+const withDigestAliases = (pinned: ImageDigests, { stable, canary }: Observation): ImageDigests => {
+  const isPinned = (id: string): boolean => pinned.imageIds.some((imageId) => isSameImageId(imageId, id));
   const aliases = [...(stable?.aliases ?? []), ...(canary?.aliases ?? [])].filter((ids) => ids.some(isPinned)).flat();
   return {
     imageIds: [...new Set([...pinned.imageIds, ...aliases])],
@@ -49,14 +53,14 @@ const withDigestAliases = (pinned: Digests, { stable, canary }: Observation): Di
  * nodes use.
  */
 const listUnanalysedImages = (
-  version: ArmStatus | null,
+  version: VersionStatus | null,
   observation: Observation,
-  pinned: Digests | undefined,
+  pinned: ImageDigests | undefined,
 ): readonly UnanalysedImage[] => {
   const analysed = pinned === undefined ? observation.canary : withDigestAliases(pinned, observation);
   if (version === null || analysed === null || analysed.imageIds.length === 0) return [];
   return version.imageIds
-    .filter((id) => !analysed.imageIds.some((imageId) => isSameId(imageId, id)))
+    .filter((id) => !analysed.imageIds.some((imageId) => isSameImageId(imageId, id)))
     .map((id) => ({ id, doubt: findWhyDigestIsIncomparable(version, analysed, id) }));
 };
 
@@ -67,22 +71,28 @@ const findFirstDriftedImage = (images: readonly UnanalysedImage[]): string | nul
  * Returns the id of an image that stable runs and that was not analysed. Returns null if the digests match or cannot be
  * compared.
  */
-export const movedImage = (observation: Observation, pinned?: Digests): string | null =>
+export const findDriftedStableImage = (observation: Observation, pinned?: ImageDigests): string | null =>
   findFirstDriftedImage(listUnanalysedImages(observation.stable, observation, pinned));
 
 /** Returns the id of an image that a later canary pod runs and that differs from the pinned digests, or null. */
-export const movedCanary = ({ analysed }: Pick<Rollout, 'analysed'>, observation: Observation): string | null =>
+export const findDriftedCanaryImage = (
+  { analysed }: Pick<Rollout, 'analysed'>,
+  observation: Observation,
+): string | null =>
   analysed === undefined
     ? null
     : findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, analysed));
 
-const pickImageDigests = ({ imageIds, platforms }: Digests): Digests => ({ imageIds, ...(platforms && { platforms }) });
+const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests => ({
+  imageIds,
+  ...(platforms && { platforms }),
+});
 
 /**
  * Returns the pinned digests of a saved rollout. A state saved by the action at commit 8f64e29 has none, so the
  * canary's digests from its last poll are used.
  */
-export const savedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
+export const restoreAnalysedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
   const canary = phase === 'preparing' || (observation?.canary?.ready ?? 0) === 0 ? null : observation?.canary;
   const pinned = analysed ?? (canary == null || canary.imageIds.length === 0 ? undefined : pickImageDigests(canary));
   return pinned === undefined ? {} : { analysed: pinned };
@@ -92,7 +102,7 @@ export const savedDigests = ({ analysed, observation, phase }: Rollout): Pick<Ro
  * Pins the digests of the first ready canary pods. Later digests are added if they are the same build or cannot be
  * compared, so that the nodes need not be read again.
  */
-export const withAnalysed = (rollout: Rollout, observation: Observation): Rollout => {
+export const recordAnalysedDigests = (rollout: Rollout, observation: Observation): Rollout => {
   const { analysed, phase, stage, committedAt } = rollout;
   const { canary, health, progress } = observation;
   // The user's own canary Deployment has pods of its old version until this stage is done.
@@ -102,7 +112,7 @@ export const withAnalysed = (rollout: Rollout, observation: Observation): Rollou
     return rollout;
   if (analysed === undefined) return { ...rollout, analysed: pickImageDigests(canary) };
   const isKnown = canary.imageIds.every((id) => analysed.imageIds.includes(id));
-  if (isKnown || movedCanary(rollout, observation) !== null) return rollout;
+  if (isKnown || findDriftedCanaryImage(rollout, observation) !== null) return rollout;
   const imageIds = [...new Set([...analysed.imageIds, ...canary.imageIds])];
   return { ...rollout, analysed: pickImageDigests({ imageIds, platforms: canary.platforms ?? analysed.platforms }) };
 };
@@ -125,7 +135,7 @@ const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
  * Warns about stable's images whose digests could not be compared with the canary's. There is one warning for each
  * reason.
  */
-export const withUncompared = (rollout: Rollout): Rollout => {
+export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
   const { stage, observation, warnings } = rollout;
   if (stage.name !== 'stable-ready' || observation === null) return rollout;
   const images = listUnanalysedImages(observation.stable, observation, rollout.analysed);

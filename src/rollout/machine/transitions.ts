@@ -1,14 +1,14 @@
 import type { Ms } from '../../util/units.ts';
 import type { Reason } from '../model/reason.ts';
 import type { Effect, Observation, Rollout, TerminalPhase } from '../model/rollout.ts';
-import { findStableRequirement } from '../model/serving.ts';
-import { isIncomplete, isUpgrading } from './phases/application.ts';
-import { isCleaning } from './phases/cleaning.ts';
-import { type Failover, failoverWarning, isFailover } from './phases/failover.ts';
-import { canaryGone, isInPlace, speaksAgainstStable } from './phases/in-place.ts';
-import { isKeeping, isReturning } from './phases/promoting.ts';
-import { enterNamed, enterPhase, isTerminal } from './stage.ts';
-import { refreshRecord } from './steps.ts';
+import { findReadyStableRequirement } from '../model/serving.ts';
+import { isApplicationReleaseIncomplete, isHelmUpgradeInProgress } from './phases/application.ts';
+import { isCleanupStage } from './phases/cleaning.ts';
+import { type Failover, formatFailoverWarning, isFailoverStage } from './phases/failover.ts';
+import { isCanaryDownAndStableUp, isStableUpdatedInPlace, isUpdatedStableAtFault } from './phases/in-place.ts';
+import { isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
+import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
+import { updateStepRecord } from './steps.ts';
 
 /**
  * True for an effect whose result must be awaited. Reads and timers can be dropped. A save must finish before the next
@@ -18,27 +18,34 @@ const mustAwaitEffect = ({ kind }: Effect): boolean =>
   ['write', 'resize', 'save', 'acknowledge', 'workflow'].includes(kind);
 
 /** Drops the reads and timers of a stage that is being abandoned. */
-export const onlySent = (rollout: Rollout): Rollout => ({ ...rollout, open: rollout.open.filter(mustAwaitEffect) });
+export const dropCancellableEffects = (rollout: Rollout): Rollout => ({
+  ...rollout,
+  open: rollout.open.filter(mustAwaitEffect),
+});
 
 /**
  * Handles a failure. Before the point of no return, the rollout is rolled back. After that point, or during a rollback,
  * it halts with traffic on the healthy version.
  */
-export const fail = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
+export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
   rollout.phase !== 'rolling-back' && rollout.committedAt === null
-    ? rollBack(rollout, reason, now)
-    : halt(rollout, reason, now);
+    ? startRollback(rollout, reason, now)
+    : haltRollout(rollout, reason, now);
 
 /**
  * Starts the rollback. A forward write in flight cannot be cancelled, so it stays open as superseded, and the rollback
  * patch is sent again after it.
  */
-export const rollBack = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
+export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const isAbort = ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
-  if (isStableGone(rollout, rollout.observation))
-    return end(rollout, 'halted', withCanaryKeepsServingNote(rollout, reason), now);
-  const withClosedStep = refreshRecord(rollout, now, isAbort ? 'aborted' : 'failed');
-  return enterPhase(onlySent({ ...withClosedStep, reason, paused: null, approval: null }), 'rolling-back', now);
+  if (isStableUnableToTakeTraffic(rollout, rollout.observation))
+    return enterTerminalPhase(rollout, 'halted', withCanaryKeepsServingNote(rollout, reason), now);
+  const withClosedStep = updateStepRecord(rollout, now, isAbort ? 'aborted' : 'failed');
+  return enterPhase(
+    dropCancellableEffects({ ...withClosedStep, reason, paused: null, approval: null }),
+    'rolling-back',
+    now,
+  );
 };
 
 /**
@@ -46,12 +53,12 @@ export const rollBack = (rollout: Rollout, reason: Reason, now: Ms): Rollout => 
  * working pods. It is false behind a router that needs a ready stable. There the canary serves no users either, and
  * must not keep its weight for when stable returns.
  */
-export const isStableGone = (
+export const isStableUnableToTakeTraffic = (
   { plan, traffic }: Rollout,
   observation: Pick<Observation, 'stable' | 'canary'> | null,
 ): boolean =>
   observation !== null &&
-  findStableRequirement(plan) === null &&
+  findReadyStableRequirement(plan) === null &&
   ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
   traffic.wanted.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
@@ -64,14 +71,14 @@ const withCanaryKeepsServingNote = ({ plan }: Rollout, reason: Reason): Reason =
 /**
  * Moves all traffic to the version that has pods. `versions` is the poll result which shows that the other has none.
  */
-export const failOver = (
+export const startFailover = (
   rollout: Rollout,
   failover: Failover,
   versions: Pick<Observation, 'stable' | 'canary'> | null,
   now: Ms,
 ): Rollout =>
-  enterNamed(
-    { ...rollout, warnings: [...rollout.warnings, failoverWarning(rollout, failover, versions)] },
+  enterStageByName(
+    { ...rollout, warnings: [...rollout.warnings, formatFailoverWarning(rollout, failover, versions)] },
     failover,
     now,
   );
@@ -80,7 +87,7 @@ export const failOver = (
  * Halts the rollout past the point of no return, or when a rollback cannot continue. Traffic stays on the healthy
  * version until a person intervenes.
  */
-export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
+export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const haltingRollout = { ...rollout, reason: appendFollowUpFailure(rollout.reason, reason) };
   const { plan, phase, stage, observation } = rollout;
   // Traffic falls back to the canary only if it is known to have a ready pod.
@@ -88,10 +95,10 @@ export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   if (
     phase === 'promoting' &&
     canFallBackToCanary &&
-    (isReturning(stage.name) || hasInPlaceUpdateBrokenStable(haltingRollout))
+    (isTrafficReturnStage(stage.name) || hasInPlaceUpdateBrokenStable(haltingRollout))
   )
-    return enterNamed(onlySent(haltingRollout), 'keep-canary', now);
-  return end(haltingRollout, 'halted', haltingRollout.reason, now);
+    return enterStageByName(dropCancellableEffects(haltingRollout), 'keep-canary', now);
+  return enterTerminalPhase(haltingRollout, 'halted', haltingRollout.reason, now);
 };
 
 /**
@@ -99,7 +106,9 @@ export const halt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
  * the update keeps its users, as in any rolling update.
  */
 const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
-  isInPlace(rollout.plan) && rollout.stage.name === 'stable-ready' && speaksAgainstStable(rollout, rollout.reason);
+  isStableUpdatedInPlace(rollout.plan) &&
+  rollout.stage.name === 'stable-ready' &&
+  isUpdatedStableAtFault(rollout, rollout.reason);
 
 /** Appends a later failure to the text of the original reason, which keeps its code. */
 const appendFollowUpFailure = (originalReason: Reason | null, laterFailure: Reason): Reason =>
@@ -113,30 +122,30 @@ const appendFollowUpFailure = (originalReason: Reason | null, laterFailure: Reas
  */
 const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
-  if (phase === 'rolling-back' || isKeeping(stage.name) || rollout.undoes) return true;
+  if (phase === 'rolling-back' || isFallbackToCanaryStage(stage.name) || rollout.undoes) return true;
   if (phase !== 'promoting' || rollout.committedAt === null) return false;
-  if (isFailover(stage.name) || isUpgrading(rollout)) return true;
-  return isReturning(stage.name) ? canaryGone(rollout) : isCleaning(stage.name);
+  if (isFailoverStage(stage.name) || isHelmUpgradeInProgress(rollout)) return true;
+  return isTrafficReturnStage(stage.name) ? isCanaryDownAndStableUp(rollout) : isCleanupStage(stage.name);
 };
 
 /**
  * Handles the cancellation of the workflow run. Before the point of no return, all traffic returns to stable at once,
  * or the rollout is paused with `on-cancel: keep`. After that point, the rollout halts unless finishing is safer.
  */
-export const cancel = (rollout: Rollout, now: Ms): Rollout => {
+export const handleCancellation = (rollout: Rollout, now: Ms): Rollout => {
   if (shouldIgnoreCancellation(rollout)) return rollout;
   const reason: Reason = { code: 'cancelled', text: 'The workflow run was cancelled', metric: null };
   if (rollout.plan.conduct.onCancel === 'keep' && rollout.committedAt === null)
-    return leave(rollout, 'the cancelled run', reason, now);
-  return fail(rollout, reason, now);
+    return endJobWithRolloutPaused(rollout, 'the cancelled run', reason, now);
+  return rollBackOrHalt(rollout, reason, now);
 };
 
 /**
  * Ends the job on purpose and leaves the rollout paused at its weight. The `hold` period starts, unless the rollout was
  * already paused.
  */
-export const leave = (rollout: Rollout, by: string, reason: Reason, now: Ms): Rollout =>
-  end({ ...rollout, paused: rollout.paused ?? { by, since: now } }, 'left', reason, now);
+export const endJobWithRolloutPaused = (rollout: Rollout, by: string, reason: Reason, now: Ms): Rollout =>
+  enterTerminalPhase({ ...rollout, paused: rollout.paused ?? { by, since: now } }, 'left', reason, now);
 
 const STEP_VERDICT_BY_PHASE = {
   promoted: 'passed',
@@ -145,12 +154,20 @@ const STEP_VERDICT_BY_PHASE = {
   halted: 'failed',
 } as const;
 
-export const end = (rollout: Rollout, phase: TerminalPhase, reason: Reason | null, now: Ms): Rollout => ({
-  ...refreshRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
+export const enterTerminalPhase = (
+  rollout: Rollout,
+  phase: TerminalPhase,
+  reason: Reason | null,
+  now: Ms,
+): Rollout => ({
+  ...updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
   phase,
   reason,
   reopensAs:
-    isTerminal(rollout.phase) || isIncomplete({ ...rollout, phase }) || phase === 'promoted' || phase === 'rolled-back'
+    isTerminalPhase(rollout.phase) ||
+    isApplicationReleaseIncomplete({ ...rollout, phase }) ||
+    phase === 'promoted' ||
+    phase === 'rolled-back'
       ? null
       : rollout.phase,
   checks: false,

@@ -2,7 +2,16 @@
 // application's objects by name, and never holds their content.
 import { z } from 'zod';
 import { reasonSchema } from './reason.ts';
-import { count, duration, flag, type Infer, image, instant, name, text } from './schema.ts';
+import {
+  containerImageSchema,
+  countSchema,
+  durationSchema,
+  flagSchema,
+  type Infer,
+  instantSchema,
+  objectNameSchema,
+  textSchema,
+} from './schema.ts';
 
 /** The application inputs as the user wrote them. They are parsed later, once the files and the cluster can be read. */
 export interface ApplicationSpec {
@@ -28,22 +37,22 @@ export interface ApplicationSpec {
   readonly isNamespaceGiven?: true;
 }
 
-export const MOST_CHANGES = 2_000;
+export const MAX_APPLICATION_CHANGES = 2_000;
 
 /**
  * A reference to one of the application's objects. A cluster-scoped object has the namespace ''. The name pattern is
  * loose because RBAC objects may have almost any name.
  */
-export const applicationRef = z.object({
-  apiVersion: text,
-  kind: text,
-  plural: text,
-  namespace: z.union([name, z.literal('')]),
+export const applicationRefSchema = z.object({
+  apiVersion: textSchema,
+  kind: textSchema,
+  plural: textSchema,
+  namespace: z.union([objectNameSchema, z.literal('')]),
   name: z.string().regex(/^(?!\.\.?$)[^/%]{1,253}$/),
 });
 
 const changeSchema = z.object({
-  ref: applicationRef,
+  ref: applicationRefSchema,
   action: z.enum(['create', 'update', 'restart', 'delete']),
   /**
    * When the change is applied: `before` the canary starts, as part of what the `canary` tests, `after` stable is
@@ -51,76 +60,80 @@ const changeSchema = z.object({
    */
   when: z.enum(['before', 'canary', 'after', 'last']),
   /** The images to set on a workload that is listed in `followers`. */
-  images: z.array(image).max(100).exactOptional(),
+  images: z.array(containerImageSchema).max(100).exactOptional(),
 });
-export type Change = Infer<typeof changeSchema>;
+export type ApplicationChange = Infer<typeof changeSchema>;
 
-const configCopySchema = z.object({ kind: z.enum(['ConfigMap', 'Secret']), name, copy: name });
+const configCopySchema = z.object({
+  kind: z.enum(['ConfigMap', 'Secret']),
+  name: objectNameSchema,
+  copy: objectNameSchema,
+});
 /**
  * A copy of a ConfigMap or Secret. The canary's pods read the object called `copy` instead of the one called `name`.
  */
 export type ConfigCopy = Infer<typeof configCopySchema>;
 
 const migrationSchema = z.object({
-  ref: applicationRef,
+  ref: applicationRefSchema,
   /**
    * The migration's position among those in the release's files. The position identifies it, because its name may be
    * random.
    */
-  index: count,
-  isHook: flag,
+  index: countSchema,
+  isHook: flagSchema,
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
   /**
    * Identifies this execution of the migration. If an object with this value already exists, the migration is not run
    * again.
    */
-  mark: text,
+  mark: textSchema,
   /** True if an object left behind by an earlier release is deleted before the migration is created. */
   replaces: z.boolean(),
   deleteOn: z.array(z.enum(['succeeded', 'failed'])).max(2),
   /** The Job's `ttlSecondsAfterFinished`. It is set on the Job only after the Job's result has been saved. */
-  ttl: count.exactOptional(),
-  timeoutMs: duration.exactOptional(),
+  ttl: countSchema.exactOptional(),
+  timeoutMs: durationSchema.exactOptional(),
 });
 /** A Job that the user lists as a migration, or a Helm hook of any kind. */
-export type Migration = Infer<typeof migrationSchema>;
+export type PlannedMigration = Infer<typeof migrationSchema>;
 
 export const applicationSchema = z.object({
   via: z.enum(['helm', 'apply', 'followers']),
   /** The digest that identifies the release. A workflow job whose files have a different digest does not apply them. */
-  digest: text,
+  digest: textSchema,
   /** With `command: rollback`, the digest of the release that is being undone. */
-  undoes: text.exactOptional(),
-  changes: z.array(changeSchema).max(MOST_CHANGES),
+  undoes: textSchema.exactOptional(),
+  changes: z.array(changeSchema).max(MAX_APPLICATION_CHANGES),
   copies: z.array(configCopySchema).max(200),
   migrations: z.array(migrationSchema).max(200),
   /**
    * True if only stable's ConfigMaps or Secrets change. Stable is then restarted through an annotation on its pod
    * template.
    */
-  restartsStable: flag,
+  restartsStable: flagSchema,
   /** True if this release creates stable, which has never been ready before. */
-  isFirst: flag,
+  isFirst: flagSchema,
   helm: z
     .object({
-      release: name,
+      release: objectNameSchema,
       /** The latest Helm revision when the plan was made, or 0 if there was none. */
-      revision: count,
-      rollbackTo: count.exactOptional(),
+      revision: countSchema,
+      rollbackTo: countSchema.exactOptional(),
       /** True if the chart contains the route or the autoscaler. Both are then restored before Helm runs. */
-      ownsRoute: flag,
+      ownsRoute: flagSchema,
       /** True if Helm uses server-side apply for this release. */
-      isServerSide: flag,
+      isServerSide: flagSchema,
       /**
        * True if the chart generates values, such as a password. The rollout then keeps the values from the first
        * rendering.
        */
-      hasGenerated: flag,
+      hasGenerated: flagSchema,
       /** True if a Helm hook may hold data. Helm then gets `--no-hooks`, and the action runs the hooks itself. */
-      guardsHooks: flag,
+      guardsHooks: flagSchema,
       /** Helm's `--timeout`. A later job needs it to wait for the Helm process of a job that was killed. */
-      timeoutMs: duration.exactOptional(),
+      timeoutMs: durationSchema.exactOptional(),
     })
     .exactOptional(),
 });
@@ -128,14 +141,14 @@ export type PlannedApplication = Infer<typeof applicationSchema>;
 
 export const applicationProgressSchema = z.object({
   /** The start time of each task, by task key. Only tasks that the next run must know about are recorded. */
-  started: z.record(text, instant),
-  done: z.array(text).max(6 * MOST_CHANGES),
+  started: z.record(textSchema, instantSchema),
+  done: z.array(textSchema).max(6 * MAX_APPLICATION_CHANGES),
   /** Set if stable has the new version, but the rest of the release failed or has not been applied yet. */
   failure: reasonSchema.exactOptional(),
 });
 export type ApplicationProgress = Infer<typeof applicationProgressSchema>;
 
-export const NO_PROGRESS: ApplicationProgress = { started: {}, done: [] };
+export const NO_APPLICATION_PROGRESS: ApplicationProgress = { started: {}, done: [] };
 
 /** The steps of an application's release. `promote` and `revert` run before stable's pod template is written. */
 export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
@@ -158,11 +171,11 @@ export type GeneratedDocument = Infer<typeof generatedDocumentsSchema>[number];
 export const releaseRecordSchema = z.object({
   ...applicationSchema.pick({ via: true, digest: true, isFirst: true }).shape,
   /** The digest of stable's pod template. Unset while stable is still being created. */
-  template: text.exactOptional(),
-  changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MOST_CHANGES),
-  migrations: z.array(text).max(200),
+  template: textSchema.exactOptional(),
+  changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),
+  migrations: z.array(textSchema).max(200),
   /** True if all followers became ready. */
-  isComplete: flag,
+  isComplete: flagSchema,
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
 
@@ -170,12 +183,12 @@ export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
  * Describes the application's changes for the user, with one line for each point of the rollout at which changes are
  * applied.
  */
-export const changeLines = ({ changes, migrations, copies }: PlannedApplication): readonly string[] => {
-  const describeChanges = (phases: readonly Change['when'][]): readonly string[] =>
+export const describeApplicationChanges = ({ changes, migrations, copies }: PlannedApplication): readonly string[] => {
+  const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] =>
     changes
       .filter((change) => phases.includes(change.when))
       .map(({ ref, action }) => `${action} ${ref.kind} ${ref.name}`);
-  const describeMigrations = (when: Migration['when']): readonly string[] =>
+  const describeMigrations = (when: PlannedMigration['when']): readonly string[] =>
     migrations.filter((migration) => migration.when === when).map(({ ref }) => `run ${ref.kind} ${ref.name}`);
   const isTested = changes.some(({ when }) => when === 'canary');
   const groups = [

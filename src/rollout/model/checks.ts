@@ -1,19 +1,19 @@
 import { z } from 'zod';
 import type { Json, Ms } from '../../util/units.ts';
 import type { ReasonCode } from './reason.ts';
-import { count, duration, type Infer, instant, text } from './schema.ts';
+import { countSchema, durationSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 export const plannedCheckSchema = z.object({
   /** The URL path, including the query string. */
-  path: text,
+  path: textSchema,
   /** A port number, or the name of a container port. */
-  port: text,
+  port: textSchema,
   scheme: z.enum(['http', 'https']),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
-  status: count.nullable(),
+  status: countSchema.nullable(),
   /** Text that the response body must contain. */
-  body: text.nullable(),
-  withinMs: duration,
+  body: textSchema.nullable(),
+  withinMs: durationSchema,
 });
 
 /**
@@ -41,13 +41,13 @@ const workflowFileSchema = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\
 export const plannedWorkflowSchema = z.object({
   file: workflowFileSchema,
   /** The time limit from requesting the check until it ends, including any time that it spends waiting. */
-  withinMs: duration,
+  withinMs: durationSchema,
   /**
    * When the check runs. `start` runs it once before the canary gets users, and `weights` runs it again at each weight.
    */
   at: z.enum(['start', 'weights']),
   /** The branch or tag that the workflow runs on. It is '' for a Job. */
-  ref: text,
+  ref: textSchema,
 });
 export type PlannedWorkflow = Infer<typeof plannedWorkflowSchema>;
 
@@ -63,25 +63,34 @@ export interface JobCheck extends WorkflowCheck {
   readonly manifest: Json;
 }
 
-export const isJob = ({ file }: Pick<WorkflowCheck, 'file'>): boolean => file.includes('/');
+export const isJobCheck = ({ file }: Pick<WorkflowCheck, 'file'>): boolean => file.includes('/');
 
-export const testKind = (check: Pick<WorkflowCheck, 'file'>): string => (isJob(check) ? 'Job' : 'workflow');
+export const describeCheckKind = (check: Pick<WorkflowCheck, 'file'>): string =>
+  isJobCheck(check) ? 'Job' : 'workflow';
 
 /** The names of the inputs that are passed to a workflow check. */
-export const INPUT_NAMES = ['check-id', 'rollout', 'namespace', 'deployment', 'service', 'weight', 'preview'] as const;
-export const JOB_PLACEHOLDERS = [...INPUT_NAMES, 'image'] as const;
+export const WORKFLOW_INPUT_NAMES = [
+  'check-id',
+  'rollout',
+  'namespace',
+  'deployment',
+  'service',
+  'weight',
+  'preview',
+] as const;
+export const JOB_PLACEHOLDERS = [...WORKFLOW_INPUT_NAMES, 'image'] as const;
 export type JobPlaceholder = (typeof JOB_PLACEHOLDERS)[number];
 
-const workflowRunSchema = z.object({ id: z.number().int().positive(), url: text });
+const workflowRunSchema = z.object({ id: z.number().int().positive(), url: textSchema });
 /** A run of a GitHub Actions workflow. `url` is the address of the run's web page. */
 export type WorkflowRun = Infer<typeof workflowRunSchema>;
 
-export const askedWorkflowSchema = z.object({
+export const requestedCheckSchema = z.object({
   file: workflowFileSchema,
   /** The index of the step that the check tests, or -1 for a check that must pass before the canary gets users. */
   step: z.number().int().min(-1),
-  askedAt: instant,
-  endedAt: instant.nullable(),
+  askedAt: instantSchema,
+  endedAt: instantSchema.nullable(),
   /**
    * The state of a workflow or Job check:
    * - `asked`: requested, but not known to be running.
@@ -97,9 +106,9 @@ export const askedWorkflowSchema = z.object({
    * The reason why a workflow or Job check is waiting, has ended or could not start. It is null if there is nothing to
    * report.
    */
-  why: text.nullable(),
+  why: textSchema.nullable(),
   /** The earliest time at which the check is polled again. */
-  nextAt: instant,
+  nextAt: instantSchema,
   /**
    * The time for which GitHub's rate limit kept the check from being started or polled. It does not count towards the
    * check's `within` limit.
@@ -107,7 +116,7 @@ export const askedWorkflowSchema = z.object({
   rateLimitedMs: z.number().min(0).exactOptional(),
 });
 /** One requested execution of a workflow or Job check, with its result so far. */
-export type AskedWorkflow = Infer<typeof askedWorkflowSchema>;
+export type RequestedCheck = Infer<typeof requestedCheckSchema>;
 
 /** The result of polling a Job check. The state `asked` means that none of the Job's pods is running yet. */
 export interface JobOutcome {

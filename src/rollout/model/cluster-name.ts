@@ -12,4 +12,4 @@ export const isClusterName = (text: string): boolean =>
 export const CLUSTER_NAME_RULE = `at most ${MAX_CLUSTER_NAME_LENGTH} letters, digits, \`-\`, \`_\`, \`.\` and \`/\`, starting and ending with a letter or digit`;
 
 /** The maximum number of clusters in one release. It equals the job limit of a GitHub Actions matrix. */
-export const MOST_CLUSTERS = 256;
+export const MAX_CLUSTERS = 256;

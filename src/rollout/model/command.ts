@@ -6,7 +6,7 @@ export const ROLLOUT_COMMANDS = ['pause', 'resume', 'promote', 'abort'] as const
 export type CommandName = (typeof ROLLOUT_COMMANDS)[number];
 
 /** A command that a user sent to a rollout, as it was read from the cluster. */
-export interface Command {
+export interface RolloutCommand {
   readonly name: CommandName;
   /** The rollout that the command is for. If null, it applies to whichever rollout is in progress. */
   readonly rolloutId: string | null;
@@ -24,7 +24,7 @@ export interface Command {
 /**
  * A command that was applied or rejected. Recording it ensures that it takes effect only once, whichever run reads it.
  */
-export interface Asked extends Command {
+export interface RecordedCommand extends RolloutCommand {
   readonly at: Ms;
   /** Why the command was rejected, or null if it was applied. */
   readonly refused: string | null;
@@ -40,12 +40,12 @@ const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
  * Appends the workflow step and the run attempt to a command's id, so that a re-run can find the command that it sent
  * before.
  */
-export const stepCommandId = (id: string, run: RunAttempt): string =>
+export const buildStepCommandId = (id: string, run: RunAttempt): string =>
   getWorkflowStepKey(run) === null ? id : `${id}.${getWorkflowStepKey(run)}.${run.attempt ?? 1}`;
 
 /** True if an earlier attempt of this workflow step sent the command, and the command was applied. */
-export const wasGiven = (
-  { asked }: { readonly asked: readonly Asked[] },
+export const wasCommandSentByEarlierAttempt = (
+  { asked }: { readonly asked: readonly RecordedCommand[] },
   name: CommandName,
   run: RunAttempt,
 ): boolean =>

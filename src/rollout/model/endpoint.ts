@@ -1,20 +1,20 @@
 import { z } from 'zod';
-import { type Infer, text } from './schema.ts';
+import { type Infer, textSchema } from './schema.ts';
 
-export const endpointSchema = z.union([
+export const metricEndpointSchema = z.union([
   /**
    * A JSON endpoint at `https://…`, at `service://…`, or at a path below the `web` input. The metric's queries are
    * paths into the JSON response.
    */
-  z.object({ kind: z.literal('web'), url: text }),
+  z.object({ kind: z.literal('web'), url: textSchema }),
   /**
    * The cluster's External Metrics API. The metric's query is the name of an external metric, and `labels` is a label
    * selector.
    */
-  z.object({ kind: z.literal('external'), labels: text }),
+  z.object({ kind: z.literal('external'), labels: textSchema }),
 ]);
 /** The source of a metric that is read directly, without a metrics provider. */
-export type Endpoint = Infer<typeof endpointSchema>;
+export type MetricEndpoint = Infer<typeof metricEndpointSchema>;
 
 /** The `web` input: the only base URL for web metrics that receives credentials. */
 export interface WebSpec {
@@ -34,7 +34,7 @@ export interface ServiceAddress {
 }
 
 /** Parses `service://NAMESPACE/NAME:PORT/PATH`. Returns null if the URL has any other form. */
-export const serviceAddress = (url: string): ServiceAddress | null => {
+export const parseServiceAddress = (url: string): ServiceAddress | null => {
   const [, namespace, httpsPrefix, name = '', port = '', rest = ''] =
     /^service:\/\/([a-z0-9-]+)\/(https:)?([a-z0-9-]+):([a-z0-9-]+)([/?].*)?$/.exec(url) ?? [];
   if (namespace === undefined) return null;
@@ -45,16 +45,16 @@ export const serviceAddress = (url: string): ServiceAddress | null => {
  * True if the URL's path could escape its prefix, and so leave the `web` base URL or reach the API server instead of a
  * Service.
  */
-export const climbs = (url: string): boolean => /(?:\.|%2e){2}|\\|\p{Cc}/iu.test(url.replace(/\?.*/s, ''));
+export const hasPathTraversal = (url: string): boolean => /(?:\.|%2e){2}|\\|\p{Cc}/iu.test(url.replace(/\?.*/s, ''));
 
-export const isBelow = (url: string, web: WebSpec): boolean =>
+export const isUnderWebUrl = (url: string, web: WebSpec): boolean =>
   url.startsWith(web.url) && /^(?:[/?]|$)/.test(url.slice(web.url.length));
 
 /**
  * Resolves a path against the `web` base URL, and returns an absolute URL unchanged. Returns null for a path if `web`
  * is not set.
  */
-export const wholeUrl = (url: string, web: WebSpec | undefined): string | null => {
+export const resolveWebUrl = (url: string, web: WebSpec | undefined): string | null => {
   if (!url.startsWith('/')) return url;
   return web === undefined ? null : `${web.url}${url}`;
 };

@@ -1,7 +1,7 @@
-import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import { canonical } from '../../util/shape.ts';
+import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Wishes } from './external.ts';
+import type { ReleaseCommands } from './external.ts';
 import type { ContainerImage, Plan } from './plan.ts';
 import type { StepRecord } from './rollout.ts';
 
@@ -9,12 +9,12 @@ import type { StepRecord } from './rollout.ts';
  * A pod template annotation that identifies a release. Flagger and Argo Rollouts copy it to the objects that they
  * create, which shows which release a status refers to.
  */
-export const REVISION = `${MARK_PREFIX}revision`;
+export const REVISION_ANNOTATION = `${ANNOTATION_PREFIX}revision`;
 /** The annotation on the external controller's object that holds the `ReleaseNote`. */
-export const NOTE = `${MARK_PREFIX}release`;
+export const RELEASE_NOTE_ANNOTATION = `${ANNOTATION_PREFIX}release`;
 
 /** The version whose release by Flagger or Argo Rollouts the action follows. */
-export interface Revision {
+export interface FollowedRevision {
   readonly images: readonly ContainerImage[];
   /** The value of the revision annotation. If null, the pod template has none, and the images identify the revision. */
   readonly mark: string | null;
@@ -33,13 +33,13 @@ export interface Revision {
  * The action's own record of a release that Flagger or Argo Rollouts runs: which workflow run owns it, and which
  * commands it received. The controller needs none of this to continue.
  */
-export interface Note
-  extends Wishes,
+export interface ReleaseNote
+  extends ReleaseCommands,
     Pick<Plan, 'run' | 'fromImages' | 'metrics' | 'judgement' | 'timings' | 'conduct' | 'ahead'> {
   readonly id: string;
   /** The workload's name as the user wrote it. */
   readonly deployment: string;
-  readonly revision: Revision;
+  readonly revision: FollowedRevision;
   readonly startedAt: Ms;
   /**
    * When the last job that followed the release ended. It is null while a job follows the release, or if that job was
@@ -56,10 +56,12 @@ export interface Note
   readonly memos?: Readonly<Record<string, string>>;
 }
 
-export const isSameRelease = ({ revision }: Note, other: Pick<Revision, 'images' | 'mark'>): boolean =>
-  revision.mark === other.mark && canonical(revision.images) === canonical(other.images);
+export const isNoteForRevision = (
+  { revision }: ReleaseNote,
+  other: Pick<FollowedRevision, 'images' | 'mark'>,
+): boolean => revision.mark === other.mark && toCanonicalJson(revision.images) === toCanonicalJson(other.images);
 
-export const memosOf = (note: Note | null): Pick<Note, 'memos'> =>
+export const pickNotifierState = (note: ReleaseNote | null): Pick<ReleaseNote, 'memos'> =>
   note?.memos === undefined ? {} : { memos: note.memos };
 
 const MAX_RECORDED_COMMANDS = 50;
@@ -68,7 +70,7 @@ const MAX_RECORDED_COMMANDS = 50;
  * Merges in the commands that other jobs have recorded in the meantime. For the same id, a rejected entry wins, because
  * a rejection is known later than the command itself.
  */
-export const withWishes = (note: Note, { asked, stop }: Wishes): Note => {
+export const withMergedCommands = (note: ReleaseNote, { asked, stop }: ReleaseCommands): ReleaseNote => {
   const commands = [...note.asked, ...asked];
   const byId = new Map(
     [...commands, ...commands.filter(({ refused }) => refused !== null)].map((command) => [command.id, command]),

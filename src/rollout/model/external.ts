@@ -1,6 +1,6 @@
 import type { ObjectRef } from '../../kube/objects/objects.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
-import type { Asked, CommandName } from './command.ts';
+import type { CommandName, RecordedCommand } from './command.ts';
 import type { Reason } from './reason.ts';
 
 /** The external controller (Flagger or Argo Rollouts) that runs a release, as reports name it. */
@@ -20,7 +20,7 @@ export interface ControllerCheck {
 }
 
 /** The current status of one revision, as the external controller reports it. */
-export interface ControllerStatus {
+export interface ExternalReleaseStatus {
   /**
    * The phase of the release. `unnoticed` means that the controller's status still describes the previous revision.
    * `stuck` means that the release neither advances nor rolls back.
@@ -50,9 +50,9 @@ export interface ControllerStatus {
 }
 
 /** The extra information that a report needs about a release which an external controller runs. */
-export interface Followed {
+export interface FollowedReleaseState {
   /** The controller's latest status. */
-  readonly standing: ControllerStatus;
+  readonly standing: ExternalReleaseStatus;
   /** The commands that the controller would accept at the moment. */
   readonly commands: readonly CommandName[];
   /**
@@ -63,9 +63,9 @@ export interface Followed {
 }
 
 /** The commands and the abort request that users and jobs have sent to a release. */
-export interface Wishes {
+export interface ReleaseCommands {
   /** The commands that were sent, each with the reason if it was rejected. */
-  readonly asked: readonly Asked[];
+  readonly asked: readonly RecordedCommand[];
   /** Why the release must be aborted. Every job that polls it sends the abort until the controller has acted. */
   readonly stop: Reason | null;
 }
@@ -76,7 +76,7 @@ export interface ControllerStep {
   readonly approval: boolean;
 }
 
-export const UNNOTICED: ControllerStatus = {
+export const UNNOTICED_STATUS: ExternalReleaseStatus = {
   phase: 'unnoticed',
   step: -1,
   weight: 0,
@@ -86,8 +86,8 @@ export const UNNOTICED: ControllerStatus = {
   checks: [],
 };
 
-export const isOver = ({ phase }: ControllerStatus): boolean =>
+export const isControllerReleaseOver = ({ phase }: ExternalReleaseStatus): boolean =>
   phase === 'promoted' || phase === 'rolled-back' || phase === 'superseded';
 
-export const isUnderWay = ({ phase }: ControllerStatus): boolean =>
+export const isControllerReleaseInProgress = ({ phase }: ExternalReleaseStatus): boolean =>
   phase === 'starting' || phase === 'stepping' || phase === 'promoting';

@@ -10,7 +10,7 @@ export interface Forecast {
   /** The A/A backtest, or null if no metric has any history. */
   readonly placebo: Backtest | null;
   /** Suggested changes to the plan, based on the first metric that can fail the rollout and has a history. */
-  readonly advice: readonly Advice[];
+  readonly advice: readonly ForecastAdvice[];
 }
 
 export type MetricForecast = { readonly name: string; readonly dryRun: boolean } & (
@@ -25,10 +25,10 @@ export type MetricForecast = { readonly name: string; readonly dryRun: boolean }
         | { readonly kind: 'empty' | 'idle' | 'bounds' }
         | { readonly kind: 'error'; readonly message: string };
     }
-  | Known
+  | MetricPowerAnalysis
 );
 
-export interface Known {
+export interface MetricPowerAnalysis {
   readonly kind: 'known';
   /** The dispersion factor: the approximate number of failures in one burst. */
   readonly phi: number;
@@ -41,17 +41,17 @@ export interface Known {
    * Stable's historical failure rates. An error metric has one, whose bound is null. A latency metric has one for each
    * analysed histogram bound, in `unit`.
    */
-  readonly rates: readonly Rate[];
+  readonly rates: readonly HistoricalFailureRate[];
   readonly unit: string | null;
   /** For each step, how soon a regression that starts with the step is detected before the step ends. */
   readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Detection[] }[];
   /** How soon a regression that exists from the start is detected before the last step ends. */
   readonly whole: readonly Detection[];
   /** The cost of a release that fails every request, or null if the plan would not detect even that. */
-  readonly cost: Cost | null;
+  readonly cost: TotalFailureCost | null;
 }
 
-export interface Rate {
+export interface HistoricalFailureRate {
   readonly bound: number | null;
   readonly failures: number;
   /** The fraction of requests that failed, from 0 to 1. */
@@ -59,11 +59,11 @@ export interface Rate {
 }
 
 /** The size of a regression: a multiple of stable's failure rate, or `all` if every request fails. */
-export type Worse = number | 'all';
+export type RegressionFactor = number | 'all';
 
 /** How soon the canary analysis detects a regression of a given size. */
 export interface Detection {
-  readonly worse: Worse;
+  readonly worse: RegressionFactor;
   /**
    * The median time from the regression's first request to its detection. It is null if fewer than half of such
    * releases are detected in the time available.
@@ -74,7 +74,7 @@ export interface Detection {
 }
 
 /** The time and the number of canary requests until a release that fails every request is detected. */
-export interface Cost {
+export interface TotalFailureCost {
   readonly ms: Ms;
   readonly requests: number;
   /** The number of failed requests in the worst case, when the scrape comes as late as possible. */
@@ -104,10 +104,10 @@ export type Backtest =
        * Settings that would have reduced the false positive rate to 1 in 30 or less. The list is empty unless the rate
        * was higher.
        */
-      readonly remedies: readonly Remedy[];
+      readonly remedies: readonly BacktestRemedy[];
     };
 
-export type Remedy = { readonly rolledBack: number } & (
+export type BacktestRemedy = { readonly rolledBack: number } & (
   | { readonly kind: 'strict' }
   | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
   /** Assumes that the metric's failures come in bursts of `phi` requests. */
@@ -115,11 +115,16 @@ export type Remedy = { readonly rolledBack: number } & (
 );
 
 /** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
-export type Advice =
+export type ForecastAdvice =
   /**
    * Suggests a different first weight. `now` and `better` are the cost of a total failure before and after the change.
    */
-  | { readonly kind: 'first-weight'; readonly weight: BasisPoints; readonly now: Cost; readonly better: Cost }
+  | {
+      readonly kind: 'first-weight';
+      readonly weight: BasisPoints;
+      readonly now: TotalFailureCost;
+      readonly better: TotalFailureCost;
+    }
   /**
    * Suggests multiplying every interval by `times`. `now` and `better` are the smallest regression that is detected
    * with 90% power before and after the change. `now` is null if there is none.
@@ -134,4 +139,4 @@ export type Advice =
   /** Traffic is too low for any reasonable interval to detect a regression of the size `worse`. */
   | { readonly kind: 'little-traffic'; readonly worse: number }
   /** Suggests scraping the pods directly every second, which detects a total failure sooner. */
-  | { readonly kind: 'sooner'; readonly now: Cost; readonly better: Cost };
+  | { readonly kind: 'sooner'; readonly now: TotalFailureCost; readonly better: TotalFailureCost };

@@ -4,7 +4,7 @@ import type { Ms } from '../../util/units.ts';
  * One line of the rollout's log, as the console and reports show it. The text is plain, and its untrusted parts are not
  * escaped yet.
  */
-export interface Entry {
+export interface JournalEntry {
   readonly at: Ms;
   /** The heading that the line is grouped under, such as `Prepare`, `Step 2/5: 10%`, `Promote` or `Roll back`. */
   readonly group: string;
@@ -15,9 +15,9 @@ export interface Entry {
 
 /** The log that reports include. It is bounded, so that a long rollout cannot fill the runner's memory. */
 export interface Journal {
-  add(entry: Entry): void;
+  add(entry: JournalEntry): void;
   /** Returns the oldest and the newest entries. If entries in between were dropped, one line states how many. */
-  entries(): readonly Entry[];
+  entries(): readonly JournalEntry[];
 }
 
 const MAX_HEAD_ENTRIES = 800;
@@ -26,9 +26,9 @@ const MAX_TAIL_ENTRIES = 1_200;
 const MAX_ENTRY_LENGTH = 20_000;
 
 export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL_ENTRIES }): Journal => {
-  const first: Entry[] = [];
-  const last: Entry[] = [];
-  let omitted: { readonly count: number; readonly end: Entry } | null = null;
+  const first: JournalEntry[] = [];
+  const last: JournalEntry[] = [];
+  let omitted: { readonly count: number; readonly end: JournalEntry } | null = null;
   return {
     add: (fullEntry) => {
       if (fullEntry.level === 'debug') return;
@@ -46,7 +46,7 @@ export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL
   };
 };
 
-const buildOmissionEntry = (count: number, { at, group }: Entry): Entry => ({
+const buildOmissionEntry = (count: number, { at, group }: JournalEntry): JournalEntry => ({
   at,
   group,
   level: 'info',

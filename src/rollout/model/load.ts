@@ -1,8 +1,8 @@
 // Types and schemas for the `load` input: the requests that the action generates, and their results.
 import { z } from 'zod';
-import type { Arm, Ms } from '../../util/units.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
 import { evidenceSchema } from './metric.ts';
-import { count, duration, flag, type Infer, instant, text } from './schema.ts';
+import { countSchema, durationSchema, flagSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 export const LOAD_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 export type LoadMethod = (typeof LOAD_METHODS)[number];
@@ -11,36 +11,36 @@ export type LoadMethod = (typeof LOAD_METHODS)[number];
  * True for the load methods that RFC 9110 defines as safe (read-only):
  * https://www.rfc-editor.org/rfc/rfc9110#name-safe-methods
  */
-export const isSafeMethod = (method: LoadMethod): boolean => method === 'GET' || method === 'HEAD';
+export const isSafeHttpMethod = (method: LoadMethod): boolean => method === 'GET' || method === 'HEAD';
 
-export const MOST_LOAD_REQUESTS = 10;
+export const MAX_LOAD_REQUESTS = 10;
 /**
  * The maximum requests per second to each version, summed over all `load` entries. Through the pod proxy, the API
  * server forwards twice that.
  */
-export const MOST_LOAD_RATE = { proxy: 25, url: 100 } as const;
+export const MAX_LOAD_RATE = { proxy: 25, url: 100 } as const;
 /** Generated requests are sent and compared in rounds of this length. */
-export const ROUND_MS: Ms = 1_000;
+export const LOAD_ROUND_MS: Ms = 1_000;
 
 const plannedRequestSchema = z.object({
   method: z.enum(LOAD_METHODS),
   /** The URL path, including the query string. */
-  path: text,
+  path: textSchema,
   /** A port number, or the name of a container port. It is '' if `load-url` is set. */
-  port: text,
+  port: textSchema,
   scheme: z.enum(['http', 'https']),
   /** The number of requests per second to each version. */
-  rate: z.number().int().min(1).max(MOST_LOAD_RATE.url),
+  rate: z.number().int().min(1).max(MAX_LOAD_RATE.url),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
-  status: count.nullable(),
-  withinMs: duration.max(30_000),
+  status: countSchema.nullable(),
+  withinMs: durationSchema.max(30_000),
   /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
-  minSize: count.nullable(),
+  minSize: countSchema.nullable(),
   comparesLatency: z.boolean(),
 });
 export type PlannedRequest = Infer<typeof plannedRequestSchema>;
 
-export const totalRate = (requests: readonly { readonly rate: number }[]): number =>
+export const sumRequestRates = (requests: readonly { readonly rate: number }[]): number =>
   requests.reduce((sum, { rate }) => sum + rate, 0);
 
 /**
@@ -49,13 +49,16 @@ export const totalRate = (requests: readonly { readonly rate: number }[]): numbe
  */
 export const plannedLoadSchema = z
   .object({
-    requests: z.array(plannedRequestSchema).min(1).max(MOST_LOAD_REQUESTS),
+    requests: z.array(plannedRequestSchema).min(1).max(MAX_LOAD_REQUESTS),
     /** The number of rounds that must be analysed before the canary gets traffic, or more traffic. */
-    rounds: count,
-    hasUrl: flag,
-    hasHeaders: flag,
+    rounds: countSchema,
+    hasUrl: flagSchema,
+    hasHeaders: flagSchema,
   })
-  .refine(({ requests, hasUrl }) => totalRate(requests) <= MOST_LOAD_RATE[hasUrl ? 'url' : 'proxy'], 'is too fast');
+  .refine(
+    ({ requests, hasUrl }) => sumRequestRates(requests) <= MAX_LOAD_RATE[hasUrl ? 'url' : 'proxy'],
+    'is too fast',
+  );
 export type PlannedLoad = Infer<typeof plannedLoadSchema>;
 
 export interface LoadRequest extends Omit<PlannedRequest, 'port' | 'scheme'> {
@@ -76,7 +79,7 @@ export interface LoadSpec {
 }
 
 /** Formats a generated request as `GET /api/orders`. The query string is left out, because it can contain a token. */
-export const requestText = ({ method, path }: Pick<PlannedRequest, 'method' | 'path'>): string =>
+export const formatLoadRequest = ({ method, path }: Pick<PlannedRequest, 'method' | 'path'>): string =>
   `${method} ${path.replace(/\?.*/, '')}`;
 
 export type LoadResponse =
@@ -84,7 +87,7 @@ export type LoadResponse =
   | { readonly kind: 'timeout' | 'connection-error' };
 
 /** A generated request that did not get past the runner or the API server. It is no evidence about either version. */
-export interface Unsent {
+export interface UnsentLoadRequest {
   readonly kind: 'unsent';
   readonly why: string;
   readonly retryAfterMs?: Ms;
@@ -93,7 +96,7 @@ export interface Unsent {
 export interface LoadResult {
   /** The index of the request in the plan's `load.requests`. */
   readonly request: number;
-  readonly arm: Arm;
+  readonly arm: VersionRole;
   readonly response: LoadResponse;
   readonly ms: Ms;
   /** How long the pod had been receiving generated requests when this one was sent. */
@@ -112,7 +115,7 @@ export interface LoadRound {
 }
 
 /** A generated request that a pod responded to. The pod's own request counters may include it. */
-export interface Generated {
+export interface GeneratedRequest {
   readonly pod: string;
   /** The time at which the pod's response to the generated request arrived. */
   readonly at: Ms;
@@ -126,9 +129,9 @@ export const LOAD_SIGNALS = ['errors', 'latency', 'size'] as const;
 export type LoadSignal = (typeof LOAD_SIGNALS)[number];
 
 /** Returns the name under which a load signal appears in the `failed-metric` output. */
-export const loadMetric = (signal: LoadSignal): string => `load: ${signal}`;
+export const formatLoadMetricName = (signal: LoadSignal): string => `load: ${signal}`;
 
-const recentValuesSchema = z.array(count).max(100);
+const recentValuesSchema = z.array(countSchema).max(100);
 
 const requestStateSchema = z.object({
   errors: evidenceSchema,
@@ -138,20 +141,20 @@ const requestStateSchema = z.object({
   times: recentValuesSchema,
   sizes: recentValuesSchema,
   /** The canary's most recent error, such as `status 404`. */
-  lastError: text.nullable(),
+  lastError: textSchema.nullable(),
 });
 export type RequestState = Infer<typeof requestStateSchema>;
 
 export const loadStateSchema = z.object({
-  requests: z.array(requestStateSchema).max(MOST_LOAD_REQUESTS),
+  requests: z.array(requestStateSchema).max(MAX_LOAD_REQUESTS),
   /** The number of rounds that have been analysed. */
-  rounds: count,
+  rounds: countSchema,
   /** The start of the latest round in which the canary returned a successful response. */
-  answeredAt: instant.nullable(),
+  answeredAt: instantSchema.nullable(),
   /** The canary counts as suspect, because it looked worse than stable, until `rounds` reaches this number. */
-  suspectUntil: count,
+  suspectUntil: countSchema,
   /** Why the latest round of generated requests could not be analysed, or null if it was. */
-  trouble: text.nullable(),
-  failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: text }).nullable(),
+  trouble: textSchema.nullable(),
+  failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: textSchema }).nullable(),
 });
 export type LoadState = Infer<typeof loadStateSchema>;

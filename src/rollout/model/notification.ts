@@ -1,13 +1,13 @@
 import type { Ms } from '../../util/units.ts';
-import type { Status } from './outcome.ts';
+import type { ReleaseStatus } from './outcome.ts';
 import type { StepMetric } from './rollout.ts';
 
 /** A release's status for notifications, whichever controller runs it. All texts are plain and untrusted. */
 export interface Notification {
-  readonly facts: Facts;
+  readonly facts: ReleaseFacts;
   /** The part of the pull request comment that is visible without expanding anything. */
-  readonly headline: Line;
-  readonly blocks: readonly Block[];
+  readonly headline: NotificationLine;
+  readonly blocks: readonly NotificationBlock[];
   /** The release's events, oldest first. */
   readonly moments: readonly ReleaseEvent[];
   readonly at: Ms;
@@ -17,7 +17,7 @@ export interface Notification {
  * The `data` of the events that notifiers send. Users parse it, so fields may be added but never changed or removed.
  * Weights are in percent.
  */
-export interface Facts {
+export interface ReleaseFacts {
   readonly id: string;
   readonly namespace: string;
   readonly deployment: string;
@@ -28,7 +28,7 @@ export interface Facts {
   readonly runUrl: string | null;
   readonly fromImages: readonly string[];
   readonly toImages: readonly string[];
-  readonly status: Status | 'running';
+  readonly status: ReleaseStatus | 'running';
   readonly reasonCode: string | null;
   readonly reason: string | null;
   /** The percentage of traffic on the new version, or null if it is unknown. */
@@ -45,17 +45,17 @@ export interface StepFacts {
   readonly metrics: readonly StepMetric[];
 }
 
-export type Line = readonly Words[];
+export type NotificationLine = readonly TextSpan[];
 
-export interface Words {
+export interface TextSpan {
   readonly text: string;
   readonly isBold: boolean;
   readonly isCode: boolean;
   readonly url: string | null;
 }
 
-export type Block =
-  | { readonly kind: 'lines'; readonly lines: readonly Line[] }
+export type NotificationBlock =
+  | { readonly kind: 'lines'; readonly lines: readonly NotificationLine[] }
   | { readonly kind: 'code'; readonly text: string };
 
 /** An event in the history of a release, such as the start of a step or a rollback. */
@@ -91,21 +91,23 @@ export interface TimelineSpan extends Activity {
 }
 
 /** The notification inputs that were set and passed validation, keyed by input name. */
-export interface ReceiverSettings {
+export interface NotifierSettings {
   readonly values: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, readonly (readonly [name: string, value: string])[]>>;
 }
 
-export const plainLine = (line: Line): string => line.map(({ text }) => text).join('');
+export const toPlainTextLine = (line: NotificationLine): string => line.map(({ text }) => text).join('');
 
 /** True if no further event of the release can follow this one. */
-export const isFinal = ({ kind }: ReleaseEvent): boolean => ['promoted', 'rolled-back', 'aborted'].includes(kind);
+export const isFinalReleaseEvent = ({ kind }: ReleaseEvent): boolean =>
+  ['promoted', 'rolled-back', 'aborted'].includes(kind);
 
 /** True if the release has ended, or is halted and will not continue without a person. */
-export const isEnd = (event: ReleaseEvent): boolean => isFinal(event) || event.kind === 'halted';
+export const isFinalOrHaltedEvent = (event: ReleaseEvent): boolean =>
+  isFinalReleaseEvent(event) || event.kind === 'halted';
 
-export const startOf = ({ moments, at }: Notification): Ms => moments[0]?.at ?? at;
+export const getReleaseStartTime = ({ moments, at }: Notification): Ms => moments[0]?.at ?? at;
 
 /** Formats a Deployment's location as `shop/checkout`, or with its cluster as `eu-west/shop/checkout`. */
-export const pathOf = ({ cluster, namespace, deployment }: Facts): string =>
+export const formatDeploymentPath = ({ cluster, namespace, deployment }: ReleaseFacts): string =>
   [...(cluster === null ? [] : [cluster]), namespace, deployment].join('/');

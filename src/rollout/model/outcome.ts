@@ -7,7 +7,7 @@ import type { PodDiagnostics } from './pod-diagnostics.ts';
 import type { Reason } from './reason.ts';
 import type { Rollout } from './rollout.ts';
 
-export type Status =
+export type ReleaseStatus =
   | 'promoted'
   | 'unchanged'
   | 'planned'
@@ -19,18 +19,18 @@ export type Status =
   | 'rejected';
 
 /** How a run ended. The outputs, the exit code and the final report are derived from it. */
-export type Outcome =
+export type RunOutcome =
   /** The run was rejected before it changed anything. Findings that have a position (`at`) are configuration errors. */
   | {
       readonly kind: 'rejected';
       readonly reason: Reason;
       readonly findings: readonly Finding[];
-      readonly subject: Subject | null;
+      readonly subject: ReleaseSubject | null;
     }
   | {
       readonly kind: 'unchanged';
       readonly reason: Reason;
-      readonly subject: Subject;
+      readonly subject: ReleaseSubject;
       /** Warnings about changes that the user may have intended, but that were not released. */
       readonly findings: readonly Finding[];
     }
@@ -63,7 +63,7 @@ export interface FirstRelease {
    */
   readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
   readonly reason: Reason;
-  readonly subject: Subject;
+  readonly subject: ReleaseSubject;
   readonly rolloutId: string;
   /** When the first release started and finished, or null if nothing was written. */
   readonly times: { readonly startedAt: Ms; readonly finishedAt: Ms } | null;
@@ -89,7 +89,7 @@ export interface RolloutEntry {
   readonly failed: boolean;
 }
 
-export interface Subject {
+export interface ReleaseSubject {
   readonly namespace: string | null;
   readonly deployment: string;
   readonly images: readonly string[];
@@ -112,7 +112,7 @@ export interface PlanDetails {
   /** The Role and RoleBinding for the watchdog's ServiceAccount, as YAML. It is null if no watchdog is configured. */
   readonly watchdogRole: string | null;
   /** The peak resource usage of the rollout, or null if it is unknown. */
-  readonly peak: Peak | null;
+  readonly peak: PeakResources | null;
   /** The forecast from stable's history, or null if no metric uses the sequential test. */
   readonly foresight: Forecast | null;
 }
@@ -121,7 +121,7 @@ export interface PlanDetails {
  * The most pods that run at the same time, with their total CPU requests in cores and memory requests in bytes. A value
  * is null if the pods do not request that resource.
  */
-export interface Peak {
+export interface PeakResources {
   readonly pods: number;
   readonly cpu: number | null;
   readonly memory: number | null;

@@ -1,11 +1,11 @@
-import type { Arm } from '../../util/units.ts';
+import type { VersionRole } from '../../util/units.ts';
 import type { Target } from './plan.ts';
 import type { Placeholder } from './spec.ts';
 
 /** Returns the values of the query placeholders that are known before the rollout starts. */
-export const namesOf = (
+export const getStaticPlaceholderValues = (
   target: Target,
-  version: Arm,
+  version: VersionRole,
 ): Readonly<Record<Exclude<Placeholder, 'pods' | 'window'>, string>> => ({
   namespace: target.namespace,
   deployment: version === 'stable' ? target.deployment : target.canaryDeployment,

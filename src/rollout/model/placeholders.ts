@@ -15,7 +15,7 @@ const PLACEHOLDER_PATTERN = /\{\{\s*([^{}]*?)\s*\}\}/g;
 export const isPlaceholder = (name: string): name is Placeholder => (PLACEHOLDERS as readonly string[]).includes(name);
 
 /** Returns every `{{…}}` in the text in order, including unknown placeholders. */
-export const placeholdersIn = (text: string): readonly PlaceholderUse[] =>
+export const findPlaceholders = (text: string): readonly PlaceholderUse[] =>
   [...text.matchAll(PLACEHOLDER_PATTERN)].map((match) => ({
     name: match[1] ?? '',
     from: match.index,
@@ -23,8 +23,8 @@ export const placeholdersIn = (text: string): readonly PlaceholderUse[] =>
   }));
 
 /** Returns the offset of each `{{` that has no closing `}}`. */
-export const unclosedPlaceholders = (text: string): readonly number[] => {
-  const uses = placeholdersIn(text);
+export const findUnclosedPlaceholders = (text: string): readonly number[] => {
+  const uses = findPlaceholders(text);
   const isInsidePlaceholder = (offset: number): boolean => uses.some((use) => offset >= use.from && offset < use.to);
   return [...text.matchAll(/\{\{/g)].map((match) => match.index).filter((offset) => !isInsidePlaceholder(offset));
 };
@@ -87,7 +87,7 @@ export const bindPlaceholders = (text: string, values: Readonly<Record<Placehold
   let context: QuoteContext = 'code';
   let offset = 0;
   let result = '';
-  for (const use of placeholdersIn(text)) {
+  for (const use of findPlaceholders(text)) {
     const precedingText = text.slice(offset, use.from);
     context = getQuoteContextAfter(precedingText, context);
     result +=

@@ -1,7 +1,7 @@
 import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
-import { quantityOf } from '../../kube/objects/quantity.ts';
-import { fieldsOf, listOf } from '../../util/shape.ts';
-import type { Arm, BasisPoints } from '../../util/units.ts';
+import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
+import { asArray, asRecord } from '../../util/shape.ts';
+import type { BasisPoints, VersionRole } from '../../util/units.ts';
 
 /**
  * The resource usage and logged errors of both versions' pods when the steps ended. They appear in the report, and do
@@ -10,12 +10,12 @@ import type { Arm, BasisPoints } from '../../util/units.ts';
 export interface PodDiagnostics {
   /** The canary weight when the diagnostics were collected. */
   readonly weight: BasisPoints;
-  readonly usage: Readonly<Record<Arm, Usage | null>>;
-  readonly errors: readonly ErrorKind[];
+  readonly usage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
+  readonly errors: readonly LogErrorGroup[];
 }
 
 /** A group of error log lines that differ only in numbers, ids and quoted values. The text is untrusted. */
-export interface ErrorKind {
+export interface LogErrorGroup {
   /** The first line of the group, exactly as it was logged. */
   readonly line: string;
   readonly count: number;
@@ -24,7 +24,7 @@ export interface ErrorKind {
 }
 
 /** The average usage of one pod: CPU in cores, and memory in bytes. */
-export interface Usage {
+export interface PodResourceUsage {
   readonly cpu: number;
   readonly memory: number;
 }
@@ -33,17 +33,18 @@ export interface Usage {
 export const POD_METRICS: ResourceKind = { apiVersion: 'metrics.k8s.io/v1beta1', kind: 'PodMetrics', plural: 'pods' };
 
 /** Averages the CPU and memory usage in PodMetrics objects. Returns null if no pod has been measured yet. */
-export const usageOf = (podMetrics: readonly KubeObject[]): Usage | null => {
+export const computeMeanPodUsage = (podMetrics: readonly KubeObject[]): PodResourceUsage | null => {
   const pods = podMetrics.flatMap(({ containers }) => {
     const sumContainerUsage = (resource: string): number =>
-      listOf(containers).reduce<number>(
-        (total, container) => total + (quantityOf(fieldsOf(fieldsOf(container)['usage'])[resource]) ?? Number.NaN),
+      asArray(containers).reduce<number>(
+        (total, container) =>
+          total + (parseResourceQuantity(asRecord(asRecord(container)['usage'])[resource]) ?? Number.NaN),
         0,
       );
     const usage = { cpu: sumContainerUsage('cpu'), memory: sumContainerUsage('memory') };
     return usage.cpu >= 0 && usage.memory > 0 ? [usage] : [];
   });
-  const computeMean = (resource: keyof Usage): number =>
+  const computeMean = (resource: keyof PodResourceUsage): number =>
     pods.reduce((total, pod) => total + pod[resource], 0) / pods.length;
   return pods.length === 0 ? null : { cpu: computeMean('cpu'), memory: computeMean('memory') };
 };

@@ -1,36 +1,36 @@
 import { z } from 'zod';
 import { evidenceSchema } from './metric.ts';
-import { count, type Infer, instant, text } from './schema.ts';
+import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 const trackedPodSchema = z.object({
-  name: text,
+  name: textSchema,
   /** The restart count of each container, including sidecars. */
-  restarts: z.array(count).max(1000),
+  restarts: z.array(countSchema).max(1000),
   isReady: z.boolean(),
   /** When the pod's readiness last changed, by the node's clock. */
-  changed: text,
+  changed: textSchema,
   /** The number of restarts since the pod was first seen ready. */
-  restarted: count,
+  restarted: countSchema,
   /** True if the pod has been counted as not ready. A restart may later turn out to be the cause. */
   isDown: z.boolean(),
 });
 /** A pod's readiness and restart counts at the last poll. */
-export type Watched = Infer<typeof trackedPodSchema>;
+export type TrackedPod = Infer<typeof trackedPodSchema>;
 
 const podFailureCountsSchema = z.object({
   pods: z.array(trackedPodSchema).max(1000),
-  restarts: count,
+  restarts: countSchema,
   /** How often a pod became unready without a restart, which means that its readiness probe failed. */
-  unready: count,
+  unready: countSchema,
   /** The termination reason of the container that restarted most recently. */
-  end: text,
+  end: textSchema,
 });
 /** The restarts and readiness failures of one version's pods during the rollout. */
-export type Troubles = Infer<typeof podFailureCountsSchema>;
+export type PodFailureCounts = Infer<typeof podFailureCountsSchema>;
 
 export const podsStateSchema = z.object({
   /** When the pods were last read (`at`), and whether a change since then requires another read (`isDue`). */
-  at: instant,
+  at: instantSchema,
   isDue: z.boolean(),
   stable: podFailureCountsSchema,
   canary: podFailureCountsSchema,

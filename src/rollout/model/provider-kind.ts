@@ -1,16 +1,16 @@
 import type { Ms } from '../../util/units.ts';
-import type { Buckets } from './buckets.ts';
-import type { Language } from './query-language.ts';
+import type { TimeBuckets } from './buckets.ts';
+import type { QueryLanguage } from './query-language.ts';
 
 /**
  * How a query's result is used. `requests` and `failures` return a count for each time bucket, and a `query` returns
  * one value for each.
  */
-export type Use = 'count' | 'value';
+export type QueryUse = 'count' | 'value';
 
 export interface ProviderQuery {
   readonly text: string;
-  readonly use: Use;
+  readonly use: QueryUse;
   /** True if this is the `failures` query of its metric. */
   readonly isFailures?: boolean;
 }
@@ -18,7 +18,7 @@ export interface ProviderQuery {
 /** The values of the `store-settings` input, with defaults applied. */
 export type ProviderSettings = Readonly<Record<string, string>>;
 
-export interface Setting {
+export interface ProviderSetting {
   readonly example: string;
   /**
    * The pattern that the value must match. The value is inserted into URLs and queries unescaped, so the pattern must
@@ -33,7 +33,7 @@ export interface Setting {
  * Describes a metrics vendor, as far as that is needed to validate a workflow's inputs. `bucketMs` and `delayMs` are
  * the defaults.
  */
-export interface ProviderKind extends Buckets {
+export interface ProviderKind extends TimeBuckets {
   /** The value of the `store` input that selects this provider. */
   readonly name: string;
   readonly title: string;
@@ -44,9 +44,9 @@ export interface ProviderKind extends Buckets {
    * unset, any multiple of `finestMs` works.
    */
   readonly shortBucketsMs?: readonly Ms[];
-  readonly language: Language;
+  readonly language: QueryLanguage;
   /** The provider's own keys in `store-settings`, in addition to `bucket` and `delay`. */
-  readonly settings: Readonly<Record<string, Setting>>;
+  readonly settings: Readonly<Record<string, ProviderSetting>>;
   /** Builds the provider's default URL. If unset, the `store-url` input is required. */
   readonly url?: (settings: ProviderSettings) => string;
   /**
@@ -78,7 +78,7 @@ export interface ProviderKind extends Buckets {
 }
 
 /** Groups the queries of one poll into as few requests as the metrics provider allows. */
-export const inRequests = <Query extends ProviderQuery>(
+export const batchProviderQueries = <Query extends ProviderQuery>(
   { perRequest, isAlone = () => false }: ProviderKind,
   queries: readonly Query[],
 ): readonly (readonly Query[])[] => {

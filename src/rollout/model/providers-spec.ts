@@ -1,5 +1,5 @@
 import type { AuthSpec } from './auth-spec.ts';
-import type { Buckets } from './buckets.ts';
+import type { TimeBuckets } from './buckets.ts';
 import type { WebSpec } from './endpoint.ts';
 
 /** The sources of a rollout's metrics. If there are metrics, at least one source is set. */
@@ -19,7 +19,7 @@ export interface SourcesSpec {
 }
 
 /** A metrics provider with time buckets. It has the same connection settings as Prometheus. */
-export interface ProviderSpec extends PrometheusSpec, Buckets {
+export interface ProviderSpec extends PrometheusSpec, TimeBuckets {
   readonly name: string;
   readonly settings: Readonly<Record<string, string>>;
   /** True if a query uses the `{{target-group}}` placeholder. */

@@ -1,8 +1,8 @@
 import { ok, problem, type Result } from '../../util/units.ts';
-import { isPlaceholder, type PlaceholderUse, placeholdersIn, unclosedPlaceholders } from './placeholders.ts';
+import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder, type PlaceholderUse } from './placeholders.ts';
 
 /** Describes how a query language quotes strings and matches names, as far as filling in placeholders requires. */
-export interface Language {
+export interface QueryLanguage {
   /** The characters that open and close a string. */
   readonly quotes: string;
   /** Formats a name for use outside of quotes. Unset if an unquoted name would be parsed as syntax. */
@@ -35,21 +35,21 @@ export interface Language {
   readonly hasTargetGroups?: true;
 }
 
-export const TARGET_GROUP = 'target-group';
+export const TARGET_GROUP_PLACEHOLDER = 'target-group';
 
 /**
  * Replaces every quoted string with `_` characters of the same length. Keywords keep their offsets, and none is found
  * inside a string.
  */
-export const outsideQuotes = (text: string, quotes: string): string => {
+export const blankQuotedStrings = (text: string, quotes: string): string => {
   const stringPatterns = [...quotes].map((quote) => `${quote}(?:\\\\.|[^${quote}\\\\])*${quote}`);
   return quotes === ''
     ? text
     : text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
 };
 
-const isInLanguageTemplate = ({ quotes, templates }: Language, text: string, offset: number): boolean => {
-  const blanked = outsideQuotes(text, quotes);
+const isInLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string, offset: number): boolean => {
+  const blanked = blankQuotedStrings(text, quotes);
   return blanked[offset] === '_' && templates?.test(blanked.slice(0, offset)) === true;
 };
 
@@ -57,16 +57,16 @@ const isInLanguageTemplate = ({ quotes, templates }: Language, text: string, off
  * Returns every `{{…}}` that the action must fill in, including misspelt ones. The query language's own templates are
  * skipped.
  */
-export const placeholdersOf = (language: Language, text: string): readonly PlaceholderUse[] =>
-  placeholdersIn(text).filter(({ name, from }) => isPlaceholder(name) || !isInLanguageTemplate(language, text, from));
+export const findQueryPlaceholders = (language: QueryLanguage, text: string): readonly PlaceholderUse[] =>
+  findPlaceholders(text).filter(({ name, from }) => isPlaceholder(name) || !isInLanguageTemplate(language, text, from));
 
 /**
  * Returns the offset of each `{{` that is not closed. In `{{{service}},other}`, the first brace belongs to the query
  * language and is not reported.
  */
-export const unclosedOf = (language: Language, text: string): readonly number[] => {
-  const starts = placeholdersIn(text).map(({ from }) => from);
-  return unclosedPlaceholders(text).filter(
+export const findUnclosedQueryPlaceholders = (language: QueryLanguage, text: string): readonly number[] => {
+  const starts = findPlaceholders(text).map(({ from }) => from);
+  return findUnclosedPlaceholders(text).filter(
     (at) => !starts.includes(at + 1) && !isInLanguageTemplate(language, text, at),
   );
 };
@@ -83,13 +83,13 @@ interface PlaceholderContext {
 }
 
 const getPlaceholderContext = (
-  { quotes, pattern }: Language,
+  { quotes, pattern }: QueryLanguage,
   text: string,
   { from, to }: PlaceholderUse,
 ): PlaceholderContext => ({
   before: text.slice(0, from),
   after: text.slice(to),
-  isQuoted: outsideQuotes(text, quotes)[from] === '_',
+  isQuoted: blankQuotedStrings(text, quotes)[from] === '_',
   pattern: pattern?.within.exec(text.slice(0, from))?.at(-1) ?? null,
 });
 
@@ -110,7 +110,7 @@ const LITERAL_COMPARISON_PATTERN = /(?:(?<![~|])[=:]|\blike)\s*["'`]$/i;
 const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
 
 /** Returns why a placeholder cannot work at its position in the query, or null if it may work. */
-export const misplaced = (language: Language, text: string, use: PlaceholderUse): string | null => {
+export const findPlaceholderError = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
   const { before, isQuoted, pattern } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
   if (pattern !== null) return null;
@@ -130,7 +130,7 @@ export const misplaced = (language: Language, text: string, use: PlaceholderUse)
  * Returns why a placeholder probably does not have the intended effect, or null. This is only a warning, because the
  * surrounding query is not parsed.
  */
-export const placeholderWarning = (language: Language, text: string, use: PlaceholderUse): string | null => {
+export const findPlaceholderWarning = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
   const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
   const example = `\`${language.pattern?.example}\``;
@@ -159,7 +159,7 @@ const SAFE_NAME_PATTERN = /^[\w./-]*$/;
 const SAFE_PODS_REGEX_PATTERN = /^[\w.()|[\]{}-]+$/;
 
 const formatPlaceholderValue = (
-  language: Language,
+  language: QueryLanguage,
   context: PlaceholderContext,
   name: string,
   value: string,
@@ -180,18 +180,18 @@ const formatPlaceholderValue = (
  * Fills in the placeholders of a query for a metrics provider. The query may come from a saved state, so it is
  * validated again.
  */
-export const bindIn = (
-  language: Language,
+export const bindProviderQuery = (
+  language: QueryLanguage,
   text: string,
   values: Readonly<Record<string, string>>,
 ): Result<string, string> => {
   let [result, offset] = ['', 0];
-  for (const use of placeholdersOf(language, text)) {
+  for (const use of findQueryPlaceholders(language, text)) {
     const value = Object.hasOwn(values, use.name) ? values[use.name] : undefined;
     if (value === undefined) return problem('the query has an unknown placeholder');
     if (!(use.name === 'pods' ? SAFE_PODS_REGEX_PATTERN : SAFE_NAME_PATTERN).test(value))
       return problem(`the value of \`{{${use.name}}}\` would change the structure of the query`);
-    const error = misplaced(language, text, use);
+    const error = findPlaceholderError(language, text, use);
     if (error !== null) return problem(error);
     result +=
       text.slice(offset, use.from) +

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { flag, type Infer, text } from './schema.ts';
-import { CAUSES } from './signals.ts';
+import { flagSchema, type Infer, textSchema } from './schema.ts';
+import { PRESET_FAILURE_CAUSES } from './signals.ts';
 
 /**
  * The reason codes that explain how a rollout ended. The list is closed and documented, because users write `if:`
@@ -72,20 +72,20 @@ export type ReasonCode = keyof typeof REASONS;
 
 export const isReasonCode = (code: string): code is ReasonCode => Object.hasOwn(REASONS, code);
 
-export const reasonCode = z.custom<ReasonCode>(
+export const reasonCodeSchema = z.custom<ReasonCode>(
   (value) => typeof value === 'string' && isReasonCode(value),
   'unknown reason code',
 );
 
 export const reasonSchema = z.object({
-  code: reasonCode,
-  text,
+  code: reasonCodeSchema,
+  text: textSchema,
   /** The name of the metric that failed or had no data. */
-  metric: text.nullable(),
+  metric: textSchema.nullable(),
   /** The signal of a preset that caused the failure. */
-  cause: z.enum(CAUSES).exactOptional(),
+  cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
   /** With the code `superseded`, true if the newer release requests the version that stable already runs. */
-  isRevert: flag,
+  isRevert: flagSchema,
 });
 /** A reason code, together with the sentence that is shown to the user. */
 export type Reason = Infer<typeof reasonSchema>;

@@ -1,27 +1,43 @@
 import { z } from 'zod';
 import type { Json, Ms } from '../../util/units.ts';
 import { type ApplicationProgress, type ApplicationStep, applicationProgressSchema } from './application.ts';
-import { askedWorkflowSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
-import { type Asked, type Command, ROLLOUT_COMMANDS } from './command.ts';
-import type { Followed } from './external.ts';
+import { requestedCheckSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
+import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
+import type { FollowedReleaseState } from './external.ts';
 import { type LoadRound, loadStateSchema } from './load.ts';
 import {
-  type Doubt,
+  bypassCountSchema,
+  type EvidenceStream,
   type MetricState,
   type MetricVerdict,
   metricStateSchema,
-  outsideTally,
-  type Stream,
-  type Tally,
+  type RequestCounts,
+  type SuspectedCounterReset,
   verdictSchema,
 } from './metric.ts';
-import { type ArmStatus, digestsSchema, type Observation, observationSchema, type Progress } from './observation.ts';
+import {
+  imageDigestsSchema,
+  type Observation,
+  observationSchema,
+  type StageProgress,
+  type VersionStatus,
+} from './observation.ts';
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
 import { podsStateSchema } from './pods-state.ts';
-import { type Reason, type ReasonCode, reasonCode, reasonSchema } from './reason.ts';
-import type { Question, Sample } from './sample.ts';
-import { basisPoints, count, duration, elapsed, type Infer, instant, perArm, text, widened } from './schema.ts';
-import { type Traffic, trafficSchema, verificationLevel } from './traffic.ts';
+import { type Reason, type ReasonCode, reasonCodeSchema, reasonSchema } from './reason.ts';
+import type { Sample, SampleRequest } from './sample.ts';
+import {
+  basisPointsSchema,
+  buildPerVersionSchema,
+  countSchema,
+  durationSchema,
+  elapsedSchema,
+  type Infer,
+  instantSchema,
+  textSchema,
+  widenSchemaType,
+} from './schema.ts';
+import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 
 // Types and schemas for the state of a rollout, and for the events and effects of its state machine.
 
@@ -90,7 +106,17 @@ const STAGE_NAMES = [
 ] as const;
 type StageName = (typeof STAGE_NAMES)[number];
 
-export type { ArmStatus, Doubt, MetricState, MetricVerdict, Observation, Progress, StageName, Stream, Tally };
+export type {
+  EvidenceStream,
+  MetricState,
+  MetricVerdict,
+  Observation,
+  RequestCounts,
+  StageName,
+  StageProgress,
+  SuspectedCounterReset,
+  VersionStatus,
+};
 
 // --- phases and stages ------------------------------------------------------
 
@@ -101,35 +127,35 @@ export type OpenPhase = Infer<typeof openPhaseSchema>;
 export type TerminalPhase = Exclude<Phase, OpenPhase>;
 
 /** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
-export const NEVER: Ms = Number.MAX_SAFE_INTEGER;
+export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
 const stageSchema = z.object({
   name: z.enum(STAGE_NAMES),
-  since: instant,
+  since: instantSchema,
   /** Whether this stage's write has succeeded yet, and when. */
   write: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('none') }),
-    z.object({ kind: z.literal('done'), at: instant }),
+    z.object({ kind: z.literal('done'), at: instantSchema }),
   ]),
   /**
    * True if the last poll started after this stage began and after its write got a response. The order of events
    * decides this, not their timestamps.
    */
   isSeen: z.boolean().default(false),
-  attempts: count,
+  attempts: countSchema,
   /** The error message of the stage's last failed attempt. */
-  trouble: text.nullable(),
-  troubleCode: reasonCode.nullable(),
+  trouble: textSchema.nullable(),
+  troubleCode: reasonCodeSchema.nullable(),
   /** The earliest time for the next attempt. */
-  retryAt: z.union([instant, z.literal(NEVER)]),
+  retryAt: z.union([instantSchema, z.literal(RETRY_NEVER)]),
   /** When the desired traffic split was verified. A step's interval starts at this time. */
-  verifiedAt: instant.nullable(),
+  verifiedAt: instantSchema.nullable(),
   /**
    * The part of the step's interval that has elapsed, excluding waits (`heldMs`), and the time up to which it was
    * counted (`countedUntil`).
    */
-  heldMs: elapsed,
-  countedUntil: instant,
+  heldMs: elapsedSchema,
+  countedUntil: instantSchema,
 });
 export type Stage = Infer<typeof stageSchema>;
 
@@ -164,7 +190,7 @@ export type WorkloadStage =
 /**
  * The purpose of a write. The reconciler reads the cluster, and uses the adapters to turn the intent into API requests.
  */
-export type Intent =
+export type WriteIntent =
   | { readonly kind: 'claim' }
   /**
    * Writes only the holder's fencing token, because a takeover past the point of no return must not re-enable rollback.
@@ -183,38 +209,38 @@ export type Intent =
   | { readonly kind: 'unclaim' };
 
 const waitSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('evidence'), metric: text, why: text }),
-  z.object({ kind: z.literal('no-data'), metric: text, since: instant, why: text }),
-  z.object({ kind: z.literal('paused'), by: text, since: instant }),
-  z.object({ kind: z.literal('approval'), since: instant }),
+  z.object({ kind: z.literal('evidence'), metric: textSchema, why: textSchema }),
+  z.object({ kind: z.literal('no-data'), metric: textSchema, since: instantSchema, why: textSchema }),
+  z.object({ kind: z.literal('paused'), by: textSchema, since: instantSchema }),
+  z.object({ kind: z.literal('approval'), since: instantSchema }),
 ]);
 export type Wait = Infer<typeof waitSchema>;
 
 // --- the rollout ------------------------------------------------------------
 
 const stepMetricSchema = z.object({
-  name: text,
+  name: textSchema,
   verdict: verdictSchema.shape.kind,
   /** For each version, the failure ratio (0 to 1) or the value of the `query`. */
   canary: z.number().nullable(),
   stable: z.number().nullable(),
-  unit: text.nullable(),
-  requests: perArm(count).nullable(),
-  failures: perArm(count).nullable(),
+  unit: textSchema.nullable(),
+  requests: buildPerVersionSchema(countSchema).nullable(),
+  failures: buildPerVersionSchema(countSchema).nullable(),
   odds: z.number().nullable(),
-  explanation: text,
+  explanation: textSchema,
 });
 export type StepMetric = Infer<typeof stepMetricSchema>;
 
 const stepRecordSchema = z.object({
-  weight: basisPoints,
-  intervalMs: duration,
-  startedAt: instant,
-  verifiedAt: instant.nullable(),
-  endedAt: instant.nullable(),
+  weight: basisPointsSchema,
+  intervalMs: durationSchema,
+  startedAt: instantSchema,
+  verifiedAt: instantSchema.nullable(),
+  endedAt: instantSchema.nullable(),
   /** How long the weight was held, excluding waits. */
-  heldMs: elapsed,
-  verification: verificationLevel.nullable(),
+  heldMs: elapsedSchema,
+  verification: verificationLevelSchema.nullable(),
   /** The canary's measured share of the traffic, in basis points. */
   observedShare: z.number().nullable(),
   verdict: z.enum(['running', 'passed', 'failed', 'aborted', 'skipped']),
@@ -228,61 +254,61 @@ const trafficStateSchema = z.object({
   wanted: trafficSchema,
   /** The traffic split that was last verified, and the verification level that it reached (`rung`). */
   verified: trafficSchema.nullable(),
-  rung: verificationLevel.nullable(),
+  rung: verificationLevelSchema.nullable(),
   /** When the canary could first receive a user's request, or null if it never could. */
-  firstAt: instant.nullable(),
+  firstAt: instantSchema.nullable(),
   /**
    * During a rollback: when the request that returns traffic to stable was sent, when it succeeded, and how often it
    * was rejected.
    */
-  wayBackSentAt: instant.nullable(),
-  wayBackDoneAt: instant.nullable(),
-  wayBackRefusals: count,
+  wayBackSentAt: instantSchema.nullable(),
+  wayBackDoneAt: instantSchema.nullable(),
+  wayBackRefusals: countSchema,
 });
 
-const recordedCommandSchema = widened<Asked>(
+const recordedCommandSchema = widenSchemaType<RecordedCommand>(
   z.object({
     name: z.enum(ROLLOUT_COMMANDS),
-    rolloutId: text.nullable(),
-    by: text.nullable(),
-    id: text.nullable(),
-    raw: text,
-    at: instant,
-    refused: text.nullable(),
+    rolloutId: textSchema.nullable(),
+    by: textSchema.nullable(),
+    id: textSchema.nullable(),
+    raw: textSchema,
+    at: instantSchema,
+    refused: textSchema.nullable(),
     acknowledged: z.boolean(),
   }),
 );
 
 export const rolloutSchema = z.object({
   schemaVersion: z.literal(1),
-  plan: widened<Plan>(planSchema),
+  plan: widenSchemaType<Plan>(planSchema),
   phase: phaseSchema,
   stage: stageSchema,
   /** The index of the current or most recent step, or -1 before the first step. */
   step: z.number().int().min(-1),
   traffic: trafficStateSchema,
-  metrics: z.array(widened<MetricState>(metricStateSchema)).max(1000),
+  metrics: z.array(widenSchemaType<MetricState>(metricStateSchema)).max(1000),
   steps: z.array(stepRecordSchema).max(1000),
   waits: z.array(waitSchema).max(1000),
   /**
    * The total time by which suspicious metrics have extended the steps (`suspectedMs`), and the time up to which it was
    * counted (`suspectedUntil`). The total has a limit.
    */
-  suspectedMs: elapsed,
-  suspectedUntil: instant,
+  suspectedMs: elapsedSchema,
+  suspectedUntil: instantSchema,
   /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
-  observation: widened<Observation>(observationSchema).nullable(),
+  observation: widenSchemaType<Observation>(observationSchema).nullable(),
   /** When the last poll of the cluster finished, whether or not it succeeded. */
-  lookedAt: instant,
+  lookedAt: instantSchema,
   /**
    * The point of no return: when the removal of the rollback tokens was requested. From then on, traffic is never
    * returned automatically to a version without ready endpoints.
    */
-  committedAt: instant.nullable(),
-  startedAt: instant,
-  finishedAt: instant.nullable(),
-  warnings: z.array(text).max(1000),
+  committedAt: instantSchema.nullable(),
+  startedAt: instantSchema,
+  finishedAt: instantSchema.nullable(),
+  warnings: z.array(textSchema).max(1000),
   /** True once the warning about decreasing counters has been added, so that it appears only once. */
   countersFell: z.literal(true).exactOptional(),
   /** True once the route has been restored a second time. There is no third attempt. */
@@ -292,16 +318,23 @@ export const rolloutSchema = z.object({
    * record them.
    */
   findings: z
-    .array(z.object({ rule: text, where: text, message: text, severity: z.literal('note').exactOptional() }))
+    .array(
+      z.object({
+        rule: textSchema,
+        where: textSchema,
+        message: textSchema,
+        severity: z.literal('note').exactOptional(),
+      }),
+    )
     .max(1000)
     .exactOptional(),
   /**
    * Set while the rollout is paused. The weight stays, and is still analysed while a job runs. `by` names the cause,
    * such as `octocat`, `until: 20` or `the cancelled run`, and is untrusted text.
    */
-  paused: z.object({ by: text, since: instant }).nullable(),
+  paused: z.object({ by: textSchema, since: instantSchema }).nullable(),
   /** The approval of the current step: when it was requested (`since`), and who gave it (`by`). */
-  approval: z.object({ step: count, since: instant, by: text.nullable() }).nullable(),
+  approval: z.object({ step: countSchema, since: instantSchema, by: textSchema.nullable() }).nullable(),
   /** True after a `promote` command, which skips the remaining steps. */
   skipsSteps: z.boolean(),
   /**
@@ -316,15 +349,15 @@ export const rolloutSchema = z.object({
   /**
    * With `on-failure: hold`, the period for which the failed canary is kept. It is null if the canary must not be kept.
    */
-  held: z.object({ since: instant, until: instant }).nullable().exactOptional(),
+  held: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
   /**
    * Why the rollout halted past the point of no return. It is set while the job that reopened the halted rollout runs.
    */
   haltedBy: reasonSchema.exactOptional(),
   /** The image digests that the canary analysis began with. Unset until a canary pod has been seen ready. */
-  analysed: digestsSchema.exactOptional(),
+  analysed: imageDigestsSchema.exactOptional(),
   /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
-  resizeAt: instant.exactOptional(),
+  resizeAt: instantSchema.exactOptional(),
   /**
    * True while a promotion is being undone past the point of no return. Traffic returns to a stable without the new
    * version, nothing is analysed, and the rollout ends as rolled back.
@@ -336,25 +369,25 @@ export const rolloutSchema = z.object({
    */
   checks: z.boolean(),
   /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
-  unwatched: z.array(z.object({ from: instant, to: instant })).max(1000),
+  unwatched: z.array(z.object({ from: instantSchema, to: instantSchema })).max(1000),
   /**
    * The requests that still reached stable while the canary had all routed traffic. It is null if they were not
    * counted.
    */
-  outside: outsideTally.nullable(),
+  outside: bypassCountSchema.nullable(),
   /** The total time that the rollout was paused between jobs. It does not count towards `timeout`. */
-  leftMs: elapsed,
+  leftMs: elapsedSchema,
   /**
    * The latest result of the smoke tests. `why` is the failure message, or null if they passed. Unset if none has run.
    */
-  smoked: z.object({ at: instant, why: text.nullable() }).exactOptional(),
+  smoked: z.object({ at: instantSchema, why: textSchema.nullable() }).exactOptional(),
   /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
-  workflows: z.array(askedWorkflowSchema).max(1000).exactOptional(),
+  workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
   /**
    * The notifiers' state for the next job: which notifications were sent, and where each message is. Unset if no
    * notifications are configured.
    */
-  memos: z.record(text, text).exactOptional(),
+  memos: z.record(textSchema, textSchema).exactOptional(),
   /** The analysis of the generated requests. Unset until the first ones have been sent. */
   load: loadStateSchema.exactOptional(),
   /** The restarts and failing probes of both versions. Unset until the pods have been read. */
@@ -362,23 +395,23 @@ export const rolloutSchema = z.object({
   /** The progress of a whole application's tasks. Unset until a task has run. */
   application: applicationProgressSchema.exactOptional(),
   /** The effects in progress (`open`), which are never saved, and the id for the next effect (`nextEffect`). */
-  open: widened<readonly Effect[]>(z.tuple([])),
-  nextEffect: count,
+  open: widenSchemaType<readonly Effect[]>(z.tuple([])),
+  nextEffect: countSchema,
   /**
    * `revision` increases with every change that must be saved before the next forward write. `savedRevision` is the
    * last one that was saved.
    */
-  revision: count,
-  savedRevision: count,
-  savedAt: instant,
+  revision: countSchema,
+  savedRevision: countSchema,
+  savedAt: instantSchema,
 });
 
 export interface Rollout extends Infer<typeof rolloutSchema> {
   /** The latest status from the external controller, if the plan has one. This field is not saved. */
-  readonly followed?: Followed;
+  readonly followed?: FollowedReleaseState;
 }
 
-export type Unwatched = Rollout['unwatched'][number];
+export type UnanalysedPeriod = Rollout['unwatched'][number];
 
 // --- events and effects -----------------------------------------------------
 
@@ -401,7 +434,7 @@ export type WriteOutcome =
   | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
   | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };
 
-export type Event = { readonly now: Ms } & (
+export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'started' }
   | { readonly kind: 'observed'; readonly effect: number; readonly observation: Observation }
   | { readonly kind: 'observe-failed'; readonly effect: number; readonly code: ReasonCode; readonly reason: string }
@@ -413,7 +446,7 @@ export type Event = { readonly now: Ms } & (
   | { readonly kind: 'loaded'; readonly effect: number; readonly rounds: readonly LoadRound[] }
   | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
   | { readonly kind: 'woke'; readonly effect: number }
-  | { readonly kind: 'commanded'; readonly command: Command }
+  | { readonly kind: 'commanded'; readonly command: RolloutCommand }
   | { readonly kind: 'acknowledged'; readonly effect: number; readonly done: boolean }
   | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
   /** The number of ready canary pods has just dropped. */
@@ -428,7 +461,7 @@ export type Event = { readonly now: Ms } & (
 export type Effect = { readonly id: number; readonly since: Ms } & (
   | {
       readonly kind: 'write';
-      readonly intent: Intent;
+      readonly intent: WriteIntent;
       readonly lane: 'forward' | 'way-back';
       /**
        * True if the stage ended while this write was in flight. During a rollback, the write's response causes the
@@ -442,7 +475,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       readonly stage: WorkloadStage | null;
       readonly depth: 'light' | 'full' | 'pods';
     }
-  | ({ readonly kind: 'query' } & Question)
+  | ({ readonly kind: 'query' } & SampleRequest)
   | { readonly kind: 'save'; readonly revision: number }
   /** Raises `minReplicas` of stable's autoscaler, independently of the stage's own write. */
   | { readonly kind: 'resize'; readonly replicas: number }
@@ -453,6 +486,6 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
   /** Starts, finds, polls or cancels the run of a workflow check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
   /** Removes the annotation of a command that has been handled and saved. */
-  | { readonly kind: 'acknowledge'; readonly command: Command }
+  | { readonly kind: 'acknowledge'; readonly command: RolloutCommand }
   | { readonly kind: 'wake'; readonly at: Ms }
 );

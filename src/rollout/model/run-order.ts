@@ -31,7 +31,7 @@ export interface RunAttempt {
 }
 
 /** Copies only the fields of a `RunAttempt` from a larger object. */
-export const attemptIn = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
+export const pickRunAttempt = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
   order === undefined ? {} : { order, attempt, step };
 
 const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' ')[0] ?? '';
@@ -40,13 +40,13 @@ const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' '
 const computeRunDistance = ({ order }: RunAttempt, { order: otherOrder }: RunAttempt): number | null =>
   order !== undefined && order.workflow === otherOrder?.workflow ? order.number - otherOrder.number : null;
 
-export const isSameRun = (run: RunAttempt, other: RunAttempt): boolean => computeRunDistance(run, other) === 0;
+export const isSameWorkflowRun = (run: RunAttempt, other: RunAttempt): boolean => computeRunDistance(run, other) === 0;
 
-export const isRerun = ({ attempt = 1 }: RunAttempt): boolean => attempt > 1;
+export const isWorkflowRerun = ({ attempt = 1 }: RunAttempt): boolean => attempt > 1;
 
 /** True if `run` is a later attempt of the same workflow step as `other`. */
-export const repeats = (run: RunAttempt, other: RunAttempt): boolean =>
-  isSameRun(run, other) && run.step === other.step && (run.attempt ?? 1) > (other.attempt ?? 1);
+export const isLaterAttemptOfStep = (run: RunAttempt, other: RunAttempt): boolean =>
+  isSameWorkflowRun(run, other) && run.step === other.step && (run.attempt ?? 1) > (other.attempt ?? 1);
 
 /**
  * Compares a release by `run` with the release by `other`, which is in progress or was promoted last.
@@ -54,9 +54,9 @@ export const repeats = (run: RunAttempt, other: RunAttempt): boolean =>
  * - `late`: `run` is older and was overtaken. It must not replace the newer version.
  * - `deliberate`: `run` is older, but a person re-ran or dispatched it, which is a common way to roll back.
  */
-export const arrivalOf = (run: RunAttempt, other: RunAttempt): 'in-order' | 'late' | 'deliberate' => {
+export const classifyRunOrder = (run: RunAttempt, other: RunAttempt): 'in-order' | 'late' | 'deliberate' => {
   if (run.order === undefined || (computeRunDistance(run, other) ?? 0) >= 0) return 'in-order';
-  return isRerun(run) || getTriggerEventName(run.order) === 'workflow_dispatch' ? 'deliberate' : 'late';
+  return isWorkflowRerun(run) || getTriggerEventName(run.order) === 'workflow_dispatch' ? 'deliberate' : 'late';
 };
 
 /** The GitHub events that each bring a new version, so that a later run has a release of its own. */
@@ -67,7 +67,7 @@ const VERSION_EVENTS: ReadonlySet<string> = new Set(['push', 'merge_group', 'rel
  * applies only to runs of the same workflow and event. Other workflows, comments and later manual dispatches act on
  * whichever rollout is in progress.
  */
-export const isOfAnotherRun = (run: RunAttempt, owner: RunAttempt): boolean => {
+export const isCommandForAnotherRollout = (run: RunAttempt, owner: RunAttempt): boolean => {
   const distance = computeRunDistance(run, owner) ?? 0;
   if (run.order === undefined || owner.order === undefined || distance === 0) return false;
   const event = getTriggerEventName(run.order);
@@ -79,4 +79,5 @@ export const isOfAnotherRun = (run: RunAttempt, owner: RunAttempt): boolean => {
 };
 
 /** Names a workflow run for messages, as in `run 43`. */
-export const runText = ({ order }: RunAttempt): string => (order === undefined ? 'another run' : `run ${order.number}`);
+export const describeWorkflowRun = ({ order }: RunAttempt): string =>
+  order === undefined ? 'another run' : `run ${order.number}`;

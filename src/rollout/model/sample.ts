@@ -1,8 +1,8 @@
 import type { ListRef } from '../../kube/objects/objects.ts';
-import type { Arm, Ms } from '../../util/units.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
-import type { Endpoint } from './endpoint.ts';
-import type { Generated } from './load.ts';
+import type { MetricEndpoint } from './endpoint.ts';
+import type { GeneratedRequest } from './load.ts';
 import type { ReasonCode } from './reason.ts';
 import type { Placeholder } from './spec.ts';
 
@@ -33,17 +33,17 @@ export interface BucketSeries extends Series {
  * Parses the labels from the id of a series that came from Prometheus or from a pod. The ids of other sources yield no
  * labels.
  */
-export const labelsOf = (id: string): ReadonlyMap<string, string> =>
+export const parseSeriesLabels = (id: string): ReadonlyMap<string, string> =>
   new Map(id.startsWith('[[') ? (JSON.parse(id) as [string, string][]) : []);
 
 /** A metrics provider's response for one metric and one version in one poll. */
 export type Sample = {
   readonly metric: string;
-  readonly arm: Arm;
+  readonly arm: VersionRole;
   /** True if the pods were also scraped directly. The next poll then returns new data, however soon it happens. */
   readonly isAhead?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
-  readonly generated?: readonly Generated[];
+  readonly generated?: readonly GeneratedRequest[];
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
   /** The buckets of a latency histogram. `sums` has the histogram's `_sum` series, if the provider has them. */
@@ -68,7 +68,7 @@ export type Sample = {
  * A query whose ranges were shortened so that none starts before `at`. `earlier` has the range selectors for the
  * excluded part, which ends at `at`.
  */
-export interface Cut {
+export interface ShortenedQuery {
   readonly query: string;
   readonly at: Ms;
   readonly earlier: readonly string[];
@@ -80,10 +80,10 @@ export interface Cut {
  */
 export type BoundQuery = {
   readonly metric: string;
-  readonly arm: Arm;
+  readonly arm: VersionRole;
   readonly replicaLabels: readonly string[];
   readonly pods: ListRef;
-  readonly endpoint?: Endpoint;
+  readonly endpoint?: MetricEndpoint;
   /**
    * Set if the query is for a provider with time buckets. That provider fills in `values` itself, by the rules of its
    * own query language.
@@ -102,7 +102,7 @@ export type BoundQuery = {
       readonly query: string;
       readonly counters?: true;
       readonly points?: true;
-      readonly cut?: Cut;
+      readonly cut?: ShortenedQuery;
       /**
        * Selectors that show when the version is scraped, best first. They are used if the query's own selectors return
        * no series.
@@ -125,7 +125,7 @@ export type BoundQuery = {
 );
 
 /** The metrics to query in one poll, with the query window and the start of the time range. */
-export interface Question {
+export interface SampleRequest {
   readonly metrics: readonly string[];
   readonly windowMs: Ms;
   readonly from: Ms;

@@ -1,7 +1,7 @@
 // Determines which version serves users while stable is updated or has no ready pod. Pre-flight advice, the state
 // machine and the reports all use this file, so that they agree.
 import type { Plan } from './plan.ts';
-import type { ArmStatus, Rollout } from './rollout.ts';
+import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
 
 /**
@@ -9,7 +9,7 @@ import type { StableRequirement } from './traffic.ts';
  * the weights or fail on them. So traffic returns to stable and the route and autoscaler are restored first, and stable
  * does an ordinary rolling update. The canary stays as a fallback.
  */
-export const helmOwnsRoute = ({ target, yieldsToHelm }: Plan): boolean =>
+export const isRouteOwnedByHelm = ({ target, yieldsToHelm }: Plan): boolean =>
   yieldsToHelm === true || target.application?.helm?.ownsRoute === true;
 
 /** Why requests are routed to stable during its own update. */
@@ -18,15 +18,15 @@ export type StableTrafficCause = 'replicas' | 'last-step' | 'helm';
 /** Returns why stable has traffic during its update, or null if the canary has all routed traffic then. */
 export const findStableTrafficCause = (plan: Plan): StableTrafficCause | null => {
   if (!plan.abilities.allTraffic) return 'replicas';
-  if (helmOwnsRoute(plan)) return 'helm';
+  if (isRouteOwnedByHelm(plan)) return 'helm';
   return plan.promoteAt === 'last-step' ? 'last-step' : null;
 };
 
 /** True if stable serves users during its rolling update. */
-export const updatesUnderTraffic = (plan: Plan): boolean => findStableTrafficCause(plan) !== null;
+export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findStableTrafficCause(plan) !== null;
 
 /** Returns null unless the router is known to fail every request, at any weight, while stable has no ready pod. */
-export const findStableRequirement = ({ abilities }: Plan): StableRequirement | null => {
+export const findReadyStableRequirement = ({ abilities }: Plan): StableRequirement | null => {
   const requirement = abilities.needsReadyStable;
   return requirement == null || requirement.unless !== undefined ? null : requirement;
 };
@@ -39,12 +39,12 @@ export const describeStableRequirement = ({ controller, status, unless }: Stable
   `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${unless === undefined ? '' : `, unless ${unless}`}`;
 
 /** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
-export const servingPods = (version: ArmStatus | null | undefined): number =>
+export const countServingPods = (version: VersionStatus | null | undefined): number =>
   version == null || version.endpoints === 0 ? 0 : version.ready;
 
 /**
  * Returns the router's need for a ready stable pod if the last poll showed stable without one, and otherwise null. In
  * that state, no canary weight helps users.
  */
-export const findUnmetRequirement = ({ plan, observation }: Rollout): StableRequirement | null =>
-  observation !== null && servingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;
+export const findUnmetStableRequirement = ({ plan, observation }: Rollout): StableRequirement | null =>
+  observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Infer, pace, text } from './schema.ts';
+import { type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 
 /**
  * The checks that a preset runs in addition to comparing error rate and latency. Each is a key of the preset, and
@@ -9,31 +9,31 @@ export const SIGNALS = ['client-errors', 'unanswered', 'per-route', 'overload', 
 export type Signal = (typeof SIGNALS)[number];
 
 /** The reasons why a preset can fail, other than the overall error rate or latency. */
-export const CAUSES = ['client-errors', 'unanswered', 'no-users', 'per-route', 'overload'] as const;
-export type Cause = (typeof CAUSES)[number];
+export const PRESET_FAILURE_CAUSES = ['client-errors', 'unanswered', 'no-users', 'per-route', 'overload'] as const;
+export type PresetFailureCause = (typeof PRESET_FAILURE_CAUSES)[number];
 
 const countedProbeSchema = z.object({
   /** The HTTP route that the probe shares with user requests, or null if it is unknown. */
-  route: text.nullable(),
-  everyMs: pace,
+  route: textSchema.nullable(),
+  everyMs: pollIntervalSchema,
   /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
 });
-export type Probe = Infer<typeof countedProbeSchema>;
+export type CountedProbe = Infer<typeof countedProbeSchema>;
 
 export const signalsSchema = z.object({
   off: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
   /** The label that holds the HTTP status, or null if the series have none. */
-  statusLabel: text.nullable(),
+  statusLabel: textSchema.nullable(),
   /**
    * The label that holds the name of the application's pod. It is null if a router counts the requests, and not the
    * application.
    */
-  podLabel: text.nullable(),
+  podLabel: textSchema.nullable(),
   /** The labels whose values identify an HTTP route. The list is empty if the series have none. */
-  routeLabels: z.array(text).max(10),
+  routeLabels: z.array(textSchema).max(10),
   /** The HTTP routes on which stable serves the most requests. */
-  routes: z.array(text).max(100),
+  routes: z.array(textSchema).max(100),
   /** The kubelet probes that the request counters include, and that no route label separates from user requests. */
   probes: z.array(countedProbeSchema).max(100),
   /**
@@ -50,5 +50,5 @@ export const signalsSchema = z.object({
 /** Describes how to interpret the series of a preset's metric. It is fixed before the canary gets its first request. */
 export type Signals = Infer<typeof signalsSchema>;
 
-export const isOn = (signals: Signals | undefined, signal: Signal): signals is Signals =>
+export const isSignalEnabled = (signals: Signals | undefined, signal: Signal): signals is Signals =>
   signals !== undefined && !signals.off.includes(signal);

@@ -1,16 +1,25 @@
 import { z } from 'zod';
-import { ATTACHED_KINDS } from '../../kube/objects/attached-kinds.ts';
+import { ATTACHED_POLICY_KINDS } from '../../kube/objects/attached-kinds.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { BasisPoints, Json, Ms } from '../../util/units.ts';
 import type { ApplicationSpec } from './application.ts';
-import { providerSchema } from './buckets.ts';
+import { plannedProviderSchema } from './buckets.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';
-import { endpointSchema } from './endpoint.ts';
+import { metricEndpointSchema } from './endpoint.ts';
 import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
 import type { LoadSpec } from './load.ts';
 import type { SourcesSpec } from './providers-spec.ts';
-import { basisPoints, count, duration, type Infer, name, pace, text, widened } from './schema.ts';
+import {
+  basisPointsSchema,
+  countSchema,
+  durationSchema,
+  type Infer,
+  objectNameSchema,
+  pollIntervalSchema,
+  textSchema,
+  widenSchemaType,
+} from './schema.ts';
 import { type Signal, signalsSchema } from './signals.ts';
 import type { Cohort } from './traffic.ts';
 
@@ -46,7 +55,7 @@ export interface Spec extends FollowedSpec {
   /** The route to split. If null, it is detected, provided that exactly one object routes to the Service. */
   readonly route: RouteChoice | null;
   /** The steps of the rollout, with ascending weights. There is at least one. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly StepSpec[];
   /**
    * True for a blue-green release with default weights and no `route`. If no route points to the Service, `route:
    * selector` is used.
@@ -59,7 +68,7 @@ export interface Spec extends FollowedSpec {
   readonly canarySize?: { readonly replicas: number; readonly isFixed: boolean };
   /** True with `skip-analysis`. `steps` is then a single short step, and nothing is analysed. */
   readonly skipsAnalysis?: true;
-  readonly metrics: readonly AskedMetric[];
+  readonly metrics: readonly ConfiguredMetric[];
   readonly sources: SourcesSpec;
   /** The settings of the canary analysis. */
   readonly judgement: AnalysisSpec;
@@ -124,7 +133,7 @@ export const COPIED_KINDS = [
   'VMPodScrape',
   'DestinationRule',
   'ApisixUpstream',
-  ...ATTACHED_KINDS,
+  ...ATTACHED_POLICY_KINDS,
 ] as const;
 export type CopiedKind = (typeof COPIED_KINDS)[number];
 
@@ -137,13 +146,13 @@ export interface Manifest {
   /** The namespace in the manifest, or null if it specifies none. */
   readonly namespace: string | null;
   /** The positions in the file of those Deployment fields that the API server may reject. */
-  readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePlace>>;
+  readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
   /** The other objects in the manifest file, which are not released. */
   readonly others: readonly ManifestObject[];
 }
 
 /** A position in a file. Lines and columns start at 1. */
-export interface FilePlace {
+export interface FilePosition {
   readonly line: number;
   readonly column: number;
 }
@@ -170,24 +179,24 @@ export interface PlannedChart {
 }
 
 const untilSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('weight'), weight: basisPoints }),
+  z.object({ kind: z.literal('weight'), weight: basisPointsSchema }),
   z.object({ kind: z.literal('promotion') }),
 ]);
 export type Until = Infer<typeof untilSchema>;
 
 const approvalSchema = z.object({
   /** The logins that may approve, in lower case. If the list is empty, any user who can send commands may approve. */
-  approvers: z.array(text).max(1000),
+  approvers: z.array(textSchema).max(1000),
   /** True if the user who started the rollout may also approve it. */
   selfApproval: z.boolean(),
-  timeoutMs: duration,
+  timeoutMs: durationSchema,
 });
 
 export const policySchema = z.object({
   /** The point at which the job ends and leaves the rollout `paused`. If null, the job runs the rollout to its end. */
   until: untilSchema.nullable(),
   /** How long the rollout may stay paused, whether during a run or between two runs. */
-  holdMs: duration,
+  holdMs: durationSchema,
   onCancel: z.enum(['rollback', 'keep']),
   /** With `hold`, a failed canary is kept without traffic. If unset, it is deleted. */
   onFailure: z.literal('hold').exactOptional(),
@@ -198,9 +207,9 @@ export type RolloutPolicy = Infer<typeof policySchema>;
 
 export const watchdogSchema = z.object({
   /** An image that contains kubectl and a shell, pinned by digest. */
-  image: text,
-  serviceAccount: name,
-  afterMs: duration,
+  image: textSchema,
+  serviceAccount: objectNameSchema,
+  afterMs: durationSchema,
 });
 /**
  * The settings of the watchdog, a Job that returns traffic to stable once the runner has not renewed its Lease for
@@ -248,7 +257,7 @@ export interface NamedRoute {
   readonly namespace?: string;
 }
 
-export interface Step {
+export interface StepSpec {
   readonly weight: BasisPoints;
   readonly intervalMs: Ms;
   /** True if the step's weight is held and analysed until a user approves it. */
@@ -258,20 +267,20 @@ export interface Step {
 export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
 
 /** An entry of `metrics`. Presets are expanded once the cluster and the metrics provider are known. */
-export type AskedMetric = MetricSpec | PresetSpec;
+export type ConfiguredMetric = MetricSpec | PresetSpec;
 
 const commonMetricSchema = z.object({
-  name: text,
+  name: textSchema,
   onNoData: z.enum(['wait', 'fail', 'ignore']),
   /** True if the metric is analysed and reported, but can never hold or fail the rollout. */
   dryRun: z.boolean(),
   /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
-  replicaLabels: z.array(text).max(100),
-  endpoint: endpointSchema.exactOptional(),
+  replicaLabels: z.array(textSchema).max(100),
+  endpoint: metricEndpointSchema.exactOptional(),
   /**
    * The provider with time buckets that evaluates this metric, in its own query language. Unset for all other metrics.
    */
-  store: providerSchema.exactOptional(),
+  store: plannedProviderSchema.exactOptional(),
 });
 
 /** A ratio that is used as a threshold. It excludes 0 and 1, at which the log-likelihood ratio would be infinite. */
@@ -327,7 +336,7 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
    * chosen from stable's history.
    */
   bound: z.number().finite().nullable(),
-  unit: text.nullable(),
+  unit: textSchema.nullable(),
 });
 /**
  * A latency metric, defined by a selector for the `_bucket` series of a classic histogram. Requests slower than a bound
@@ -344,18 +353,18 @@ const measuredMetricSchema = commonMetricSchema.extend({
   maxIncrease: z.number().nullable(),
   /** How far the canary's value may fall below stable's, as a fraction. 0.2 means 20% below stable. */
   maxDecrease: z.number().exactOptional(),
-  unit: text.nullable(),
+  unit: textSchema.nullable(),
   /** The number of failed measurements that one step tolerates. */
-  failureLimit: count,
+  failureLimit: countSchema,
   /**
    * The number of failed measurements in the whole rollout that triggers a rollback. The weight does not rise while
    * measurements fail. If null, this limit is off.
    */
-  failedChecks: count.nullable(),
-  everyMs: pace,
+  failedChecks: countSchema.nullable(),
+  everyMs: pollIntervalSchema,
 });
 
-export const metricSpecSchema = widened<MetricSpec>(
+export const metricSpecSchema = widenSchemaType<MetricSpec>(
   z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema, measuredMetricSchema]),
 );
 
@@ -382,8 +391,10 @@ export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
 }
 
 /** True if the query has a threshold relative to stable. */
-export const isRelative = ({ maxIncrease, maxDecrease }: Pick<MeasuredSpec, 'maxIncrease' | 'maxDecrease'>): boolean =>
-  maxIncrease !== null || maxDecrease !== undefined;
+export const hasRelativeThreshold = ({
+  maxIncrease,
+  maxDecrease,
+}: Pick<MeasuredSpec, 'maxIncrease' | 'maxDecrease'>): boolean => maxIncrease !== null || maxDecrease !== undefined;
 
 /** A possible mistake in a query or its thresholds, which only stable's data can confirm. */
 export interface StableCheck {

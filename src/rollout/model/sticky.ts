@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { Ms } from '../../util/units.ts';
-import { COHORT_NAME } from './cohort-text.ts';
-import { count, type Infer } from './schema.ts';
+import { COHORT_NAME_PATTERN } from './cohort-text.ts';
+import { countSchema, type Infer } from './schema.ts';
 
 export const stickyCookieSchema = z.object({
-  name: z.string().regex(COHORT_NAME),
+  name: z.string().regex(COHORT_NAME_PATTERN),
   /** The cookie's lifetime in seconds. */
-  maxAge: count,
+  maxAge: countSchema,
 });
 /** The cookie that keeps a client on one version (`sticky: true`). */
 export type StickyCookie = Infer<typeof stickyCookieSchema>;
@@ -20,7 +20,7 @@ const MAX_HOLD_MS: Ms = 24 * 3_600_000;
  * have no effect. The cookie outlives the rollout, because a client that loses it may switch versions. It does expire,
  * because browsers would otherwise collect one for each release.
  */
-export const stickyCookie = (
+export const buildStickyCookie = (
   { rolloutId, deployment }: { readonly rolloutId: string; readonly deployment: string },
   timeoutMs: Ms,
 ): StickyCookie => ({

@@ -1,17 +1,17 @@
 import { z } from 'zod';
 import type { BasisPoints } from '../../util/units.ts';
 import { cohortSchema } from './cohort-text.ts';
-import { reasonCode } from './reason.ts';
-import { basisPoints, count, duration, flag, type Infer, text } from './schema.ts';
+import { reasonCodeSchema } from './reason.ts';
+import { basisPointsSchema, countSchema, durationSchema, flagSchema, type Infer, textSchema } from './schema.ts';
 
 export type { Cohort } from './cohort-text.ts';
 
 export const trafficSchema = z.object({
-  canary: basisPoints,
+  canary: basisPointsSchema,
   cohort: cohortSchema.nullable(),
-  mirror: basisPoints,
+  mirror: basisPointsSchema,
   /** True if a cookie keeps each client on its version. */
-  sticky: flag,
+  sticky: flagSchema,
 });
 /** A desired or actual traffic split: the canary's weight, the cohort rule and the mirrored share. */
 export type Traffic = Infer<typeof trafficSchema>;
@@ -25,9 +25,9 @@ export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
   a.cohort?.name === b.cohort?.name &&
   a.cohort?.value === b.cohort?.value;
 
-export const weightOnly = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
+export const toWeightOnlyTraffic = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
 
-export const verificationLevel = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
+export const verificationLevelSchema = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
 /**
  * How certain it is that a weight is in effect:
  * - V0: written, and a read of the route shows it.
@@ -36,9 +36,9 @@ export const verificationLevel = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
  * - V3: confirmed by metrics.
  * - V4: drained, so that the old path has no traffic.
  */
-export type VerificationLevel = Infer<typeof verificationLevel>;
+export type VerificationLevel = Infer<typeof verificationLevelSchema>;
 
-const levelWithoutTrafficSchema = verificationLevel.extract(['V0', 'V1', 'V2']);
+const levelWithoutTrafficSchema = verificationLevelSchema.extract(['V0', 'V1', 'V2']);
 
 export const verificationSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('reached'), rung: levelWithoutTrafficSchema }),
@@ -46,19 +46,19 @@ export const verificationSchema = z.discriminatedUnion('kind', [
    * The router has not confirmed the split yet. `taken` is true if it has applied the weights but reports another
    * problem, such as a missing backend.
    */
-  z.object({ kind: z.literal('pending'), waitingFor: text, taken: z.boolean().optional() }),
+  z.object({ kind: z.literal('pending'), waitingFor: textSchema, taken: z.boolean().optional() }),
   /** The router reports that it will not apply the split. */
-  z.object({ kind: z.literal('refused'), code: reasonCode, reason: text }),
+  z.object({ kind: z.literal('refused'), code: reasonCodeSchema, reason: textSchema }),
 ]);
 export type Verification = Infer<typeof verificationSchema>;
 
 const stableRequirementSchema = z.object({
   /** The controller's name, for messages. */
-  controller: text,
+  controller: textSchema,
   /** The HTTP status that every request gets while stable has no ready pod. */
-  status: count,
+  status: countSchema,
   /** A clause that names a controller setting which lifts the requirement, and which the action cannot read. */
-  unless: text.exactOptional(),
+  unless: textSchema.exactOptional(),
 });
 /** Describes how an ingress controller fails while stable has no ready pod. */
 export type StableRequirement = Infer<typeof stableRequirementSchema>;
@@ -67,11 +67,11 @@ export const capabilitiesSchema = z.object({
   /** How traffic is split: by a proxy for each request (`requests`), or by the number of pods (`pods`). */
   unit: z.enum(['requests', 'pods']),
   /** The smallest difference between two weights that the router supports. */
-  granularity: basisPoints,
+  granularity: basisPointsSchema,
   /** The highest verification level that the router can reach without traffic. */
   rung: levelWithoutTrafficSchema,
   /** How long the data plane may need to apply a write, if the router reports no status. */
-  settleMs: duration,
+  settleMs: durationSchema,
   /** True if the route may have a backend with weight 0 for a running canary. */
   zeroWeightEntry: z.boolean(),
   /** True if the canary can take all traffic while stable is updated. Otherwise stable is updated in place. */
@@ -89,4 +89,4 @@ export const capabilitiesSchema = z.object({
  * The features and limits of a router, as data. The plan, the pre-flight checks, the docs tables and the tests read
  * them.
  */
-export type Capabilities = Infer<typeof capabilitiesSchema>;
+export type RouterCapabilities = Infer<typeof capabilitiesSchema>;

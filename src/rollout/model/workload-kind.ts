@@ -42,17 +42,18 @@ const WORKLOAD_KINDS = {
 
 type WorkloadKindFields = Pick<Target, 'pair' | 'succeeds'>;
 
-export const kindOf = ({ pair, succeeds }: WorkloadKindFields): WorkloadKind =>
+export const getWorkloadKind = ({ pair, succeeds }: WorkloadKindFields): WorkloadKind =>
   succeeds !== undefined ? WORKLOAD_KINDS.knative : pair !== null ? WORKLOAD_KINDS.pair : WORKLOAD_KINDS.deployment;
 
 type WorkloadNames = WorkloadKindFields & Pick<Target, 'deployment' | 'canaryDeployment'>;
 
 /** Names the stable workload for messages, as in `Deployment checkout`. */
-export const stableText = ({ deployment, succeeds }: WorkloadNames): string =>
+export const describeStableWorkload = ({ deployment, succeeds }: WorkloadNames): string =>
   `${succeeds?.title ?? 'Deployment'} ${deployment}`;
 
 /** Names the canary's workload for messages, as in `Deployment checkout-canary`. */
-export const canaryText = (target: WorkloadNames): string => `${kindOf(target).canaryNoun} ${target.canaryDeployment}`;
+export const describeCanaryWorkload = (target: WorkloadNames): string =>
+  `${getWorkloadKind(target).canaryNoun} ${target.canaryDeployment}`;
 
-export const startingText = (target: WorkloadNames & Pick<Target, 'images'>): string =>
-  kindOf(target).starting(canaryText(target), target.images.map(({ image }) => image).join(', '));
+export const describeCanaryStart = (target: WorkloadNames & Pick<Target, 'images'>): string =>
+  getWorkloadKind(target).starting(describeCanaryWorkload(target), target.images.map(({ image }) => image).join(', '));

@@ -1,20 +1,20 @@
-import { stepOf } from '../machine/phases/application.ts';
-import type { Intent, Rollout, WriteOutcome } from '../model/rollout.ts';
+import { findApplicationStep } from '../machine/phases/application.ts';
+import type { Rollout, WriteIntent, WriteOutcome } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 
 /**
  * Runs the application's tasks that belong to a write. Returns null if there are none or all are done, in which case
  * the write itself follows.
  */
-export const advanceApplication = async (
+export const runApplicationTasks = async (
   { application, clock, log }: ReconcileContext,
   rollout: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   isWanted: () => boolean,
 ): Promise<WriteOutcome | null> => {
   const createsPods = intent.kind === 'workload' && ['canary', 'preview'].includes(intent.stage.kind);
   if (createsPods && rollout.phase === 'preparing') return (await application?.restoreEnv(rollout)) ?? null;
-  const step = stepOf(intent);
+  const step = findApplicationStep(intent);
   if (step === null || application === undefined) return null;
   const group = rollout.phase === 'preparing' ? 'Prepare' : rollout.phase === 'promoting' ? 'Promote' : 'Roll back';
   return application.advance(rollout, step, {

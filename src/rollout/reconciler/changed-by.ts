@@ -1,36 +1,49 @@
-import { entriesOf, OUR_MANAGER, pathOf, toolNamed, type Writer } from '../../kube/objects/field-managers.ts';
+import {
+  describeFieldManager,
+  type FieldWriter,
+  listFieldManagers,
+  OWN_FIELD_MANAGER,
+  toManagedFieldPath,
+} from '../../kube/objects/field-managers.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../model/plan.ts';
 
-const findNewestWriter = (writers: readonly Writer[]): Writer | null =>
-  writers.reduce<Writer | null>((newest, writer) => (newest === null || writer.at > newest.at ? writer : newest), null);
+const findNewestWriter = (writers: readonly FieldWriter[]): FieldWriter | null =>
+  writers.reduce<FieldWriter | null>(
+    (newest, writer) => (newest === null || writer.at > newest.at ? writer : newest),
+    null,
+  );
 
 /**
  * Finds the last other client that wrote one of these fields, such as `spec.replicas`, after this action did. A known
  * tool is returned by its name, and any other by its field manager, which is untrusted text. Returns null if
  * `managedFields` shows no such write.
  */
-export const lastWriter = (object: KubeObject, fields: readonly string[]): Writer | null => {
-  const entries = entriesOf(object);
-  const lastOwnWriteAt = findNewestWriter(entries.filter(({ manager }) => manager === OUR_MANAGER))?.at ?? 0;
-  const paths = fields.map(pathOf);
+export const findLastForeignWriter = (object: KubeObject, fields: readonly string[]): FieldWriter | null => {
+  const entries = listFieldManagers(object);
+  const lastOwnWriteAt = findNewestWriter(entries.filter(({ manager }) => manager === OWN_FIELD_MANAGER))?.at ?? 0;
+  const paths = fields.map(toManagedFieldPath);
   const foreignWriters = entries.filter(
     ({ manager, at, owns }) =>
-      manager !== OUR_MANAGER && manager !== '' && at >= lastOwnWriteAt && paths.some((path) => owns(path)),
+      manager !== OWN_FIELD_MANAGER && manager !== '' && at >= lastOwnWriteAt && paths.some((path) => owns(path)),
   );
   const writer = findNewestWriter(foreignWriters);
-  return writer === null ? null : { manager: toolNamed(writer.manager), at: writer.at };
+  return writer === null ? null : { manager: describeFieldManager(writer.manager), at: writer.at };
 };
 
 /**
  * Returns the name of the client that last changed the rollout's fields in the routes, or null. Call it only if those
  * fields differ from the ones the rollout wrote.
  */
-export const changedBy = (router: Pick<TrafficRouter, 'fields'>, cache: ObjectCache, target: Target): string | null => {
+export const findWhoChangedRoute = (
+  router: Pick<TrafficRouter, 'fields'>,
+  cache: ObjectCache,
+  target: Target,
+): string | null => {
   const writers = Object.entries(router.fields(cache, target)).flatMap(([key, fields]) => {
     const object = cache.objects.get(key) ?? null;
-    const writer = object === null ? null : lastWriter(object, fields);
+    const writer = object === null ? null : findLastForeignWriter(object, fields);
     return writer === null ? [] : [writer];
   });
   return findNewestWriter(writers)?.manager ?? null;

@@ -1,4 +1,4 @@
-import { shortHash } from '../../kube/objects/fencing-tokens.ts';
+import { computeShortHash } from '../../kube/objects/fencing-tokens.ts';
 import { CONFIG_MAP } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
@@ -13,14 +13,14 @@ const ROOT_CA_CONFIG_MAP = 'kube-root-ca.crt';
 const READ_TIMEOUT_MS: Ms = 5_000;
 
 /** Provides an id that distinguishes a cluster in reports, if the workflow has not named it. */
-export interface ClusterId {
+export interface ClusterIdLookup {
   /** Supplies the cluster connection. The id is unknown until this is called. */
   readonly connected: (cluster: Pick<Cluster, 'read'>) => void;
   /** Returns the cluster's id for a namespace, which is the same in every run, or null if it is unknown. */
   readonly of: (namespace: string) => Promise<string | null>;
 }
 
-export const createClusterId = (): ClusterId => {
+export const createClusterIdLookup = (): ClusterIdLookup => {
   const idByNamespace = new Map<string, string | null>();
   let cluster: Pick<Cluster, 'read'> | null = null;
   return {
@@ -35,7 +35,7 @@ export const createClusterId = (): ClusterId => {
         AbortSignal.timeout(READ_TIMEOUT_MS),
       );
       const uid = read.kind === 'ok' ? read.value.metadata.uid : undefined;
-      const id = uid === undefined ? null : shortHash(uid);
+      const id = uid === undefined ? null : computeShortHash(uid);
       // A temporary failure, such as an unreachable API server, is not cached.
       if (['ok', 'missing', 'forbidden'].includes(read.kind)) idByNamespace.set(namespace, id);
       return id;

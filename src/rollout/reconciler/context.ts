@@ -1,4 +1,4 @@
-import { type Guard, guardOf } from '../../kube/objects/fencing-tokens.ts';
+import { createFencingGuard, type FencingGuard } from '../../kube/objects/fencing-tokens.ts';
 import type { ApplicationDriver } from '../../ports/application.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster } from '../../ports/cluster.ts';
@@ -6,28 +6,28 @@ import type { LoadSender } from '../../ports/load-sender.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Preset } from '../../ports/preset.ts';
 import type { Notifier } from '../../ports/receiver.ts';
-import type { RefusedRoute } from '../../ports/refused-route.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
-import type { Holder, StateStore } from '../../ports/state-store.ts';
+import type { UnsupportedRouter } from '../../ports/refused-route.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
+import type { LockHolder, StateStore } from '../../ports/state-store.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Watchdog } from '../../ports/watchdog.ts';
 import type { Workflows } from '../../ports/workflows.ts';
 import type { Workload } from '../../ports/workload.ts';
 import type { JobCheck } from '../model/checks.ts';
-import type { Entry } from '../model/journal.ts';
+import type { JournalEntry } from '../model/journal.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 
 /** The available routers, and the kinds of route that are recognised but rejected. */
-export interface Routing {
+export interface RouteSupport {
   readonly routers: readonly TrafficRouter[];
-  readonly refused: readonly RefusedRoute[];
+  readonly refused: readonly UnsupportedRouter[];
 }
 
 /** All adapters through which the reconcile loop of one rollout does I/O. */
 export interface ReconcileContext
   extends Pick<
-    Dependencies,
+    JobDependencies,
     | 'application'
     | 'cluster'
     | 'workload'
@@ -43,18 +43,18 @@ export interface ReconcileContext
   > {
   readonly store: StateStore;
   readonly router: TrafficRouter;
-  readonly guard: Guard;
+  readonly guard: FencingGuard;
 }
 
 /** The dependencies of a job, for any rollout. They expose neither GitHub nor a client library. */
-export interface Dependencies extends Routing {
-  readonly holder: Holder;
+export interface JobDependencies extends RouteSupport {
+  readonly holder: LockHolder;
   readonly cluster: Cluster;
   /** The adapter for the workload that this job releases. */
   readonly workload: Workload;
   /** All workload adapters. An earlier rollout that is taken over may be for a different kind of workload. */
   readonly workloads: readonly Workload[];
-  readonly checks: readonly ClusterRule[];
+  readonly checks: readonly ClusterCheck[];
   /** The adapter for the watchdog Job, or null if none is available. */
   readonly watchdog: Watchdog | null;
   /** The metrics provider, or null if no metrics are configured. */
@@ -71,7 +71,7 @@ export interface Dependencies extends Routing {
   readonly clock: Clock;
   /** Fires when a person or the runner cancels the run. The rollback is then sent at once. */
   readonly cancelled: AbortSignal;
-  readonly log: (entry: Entry) => void;
+  readonly log: (entry: JournalEntry) => void;
   /** Called when the lock has been acquired. From then on, the action's post step has work to do. */
   readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** Receives a snapshot of the rollout at each milestone, such as a new step or phase. */
@@ -82,14 +82,14 @@ export interface Dependencies extends Routing {
 }
 
 /** Returns the workload adapter that a plan was made with, or null if this version of the action lacks it. */
-export const workloadFor = (
-  { workloads }: Pick<Dependencies, 'workloads'>,
+export const findWorkloadAdapter = (
+  { workloads }: Pick<JobDependencies, 'workloads'>,
   { target }: Pick<Plan, 'target'>,
 ): Workload | null => workloads.find(({ name }) => name === (target.succeeds?.workload ?? 'deployment')) ?? null;
 
 /** Builds the context for reconciling one plan. `token` is the token with which the lock was acquired. */
-export const contextOf = (
-  dependencies: Dependencies,
+export const createReconcileContext = (
+  dependencies: JobDependencies,
   store: StateStore,
   plan: Plan,
   router: TrafficRouter,
@@ -98,7 +98,7 @@ export const contextOf = (
   cluster: dependencies.cluster,
   store,
   router,
-  workload: workloadFor(dependencies, plan) ?? dependencies.workload,
+  workload: findWorkloadAdapter(dependencies, plan) ?? dependencies.workload,
   watchdog: dependencies.watchdog,
   source: dependencies.source,
   ...(dependencies.workflows === undefined ? {} : { workflows: dependencies.workflows }),
@@ -107,7 +107,7 @@ export const contextOf = (
   ...(dependencies.application === undefined ? {} : { application: dependencies.application }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,
-  guard: guardOf(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
+  guard: createFencingGuard(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
   log: dependencies.log,
   cancelled: dependencies.cancelled,
 });

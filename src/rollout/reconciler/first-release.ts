@@ -2,54 +2,59 @@
 // does not become ready. No state is saved. A label on the Deployment lets the next run finish the work of a lost
 // runner.
 import type { Finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { type FencingToken, MARK_PREFIX, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
-import { isWrittenByUs } from '../../kube/objects/field-managers.ts';
-import { jsonPatch, removeAt, testOf } from '../../kube/objects/json-patch.ts';
-import { manifestHash } from '../../kube/objects/manifest.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
+  ANNOTATION_PREFIX,
+  buildFencingTokenPath,
+  type FencingToken,
+  readFencingToken,
+} from '../../kube/objects/fencing-tokens.ts';
+import { hasOwnFieldManager } from '../../kube/objects/field-managers.ts';
+import { buildJsonPatchRequest, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import { hashManifestTemplate } from '../../kube/objects/manifest.ts';
+import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type Permission,
   POD,
   REPLICA_SET,
-  type Request,
-  refText,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { cannotStart } from '../../kube/objects/pod-start.ts';
+import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
 import { formatDuration } from '../../util/format.ts';
-import { canonical, fieldsOf } from '../../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
-import type { FirstRelease, Subject } from '../model/outcome.ts';
+import type { FirstRelease, ReleaseSubject } from '../model/outcome.ts';
 import type { ReasonCode } from '../model/reason.ts';
-import { rejection } from '../model/rejection.ts';
+import { buildRejection } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
-import type { Dependencies } from './context.ts';
-import { type LockLoss, releaseLock, withLease } from './lease.ts';
-import { EMPTY_CACHE, readAll } from './observe.ts';
-import { notesOf } from './pod-notes.ts';
-import { pause, retry } from './retry.ts';
-import { type Released, released } from './run-to-end.ts';
+import type { JobDependencies } from './context.ts';
+import { type LockLossCheck, releaseLock, runWhileHoldingLease } from './lease.ts';
+import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';
+import { readPodNotes } from './pod-notes.ts';
+import { retryUntilOk, sleepIgnoringCancellation } from './retry.ts';
+import { type JobResult, toJobResult } from './run-to-end.ts';
 
 /** A first release that has passed pre-flight. Its Deployment does not exist yet. */
-export interface FirstReady {
+export interface PreparedFirstRelease {
   readonly kind: 'first';
   readonly request: WorkloadRequest;
-  readonly creation: Request;
+  readonly creation: WriteRequest;
   readonly findings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
 
-export interface FirstInput extends Dependencies {
+export interface FirstReleaseInput extends JobDependencies {
   readonly spec: Pick<Spec, 'readyTimeoutMs'>;
   readonly store: StateStore;
   readonly rolloutId: string;
@@ -79,17 +84,21 @@ const POD_NOTES_TIMEOUT_MS: Ms = 5_000;
 
 const createRequestTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
 
-const logFirstReleaseInfo = ({ clock, log }: FirstInput, text: string): void =>
+const logFirstReleaseInfo = ({ clock, log }: FirstReleaseInput, text: string): void =>
   log({ at: clock.now(), group: 'First release', level: 'info', text });
 
 /**
  * Creates the Deployment and waits until it is ready. The caller must hold the lock, which is released at the end.
  * After a timeout or a cancellation, the Deployment is deleted again, unless another client has changed it.
  */
-export const firstRelease = (input: FirstInput, prepared: FirstReady, subject: Subject): Promise<Released> =>
-  withLease(input, async (checkLockLoss) => {
+export const runFirstRelease = (
+  input: FirstReleaseInput,
+  prepared: PreparedFirstRelease,
+  subject: ReleaseSubject,
+): Promise<JobResult> =>
+  runWhileHoldingLease(input, async (checkLockLoss) => {
     const { ref } = prepared.creation;
-    const name = refText(ref);
+    const name = formatObjectRef(ref);
     const buildResult = createFirstReleaseResultBuilder(input, subject, prepared.findings);
     logFirstReleaseInfo(
       input,
@@ -101,7 +110,9 @@ export const firstRelease = (input: FirstInput, prepared: FirstReady, subject: S
       return buildResult({ status: 'halted', code: 'cluster-unreachable', text });
     }
     if ('why' in response.value)
-      return released(rejection(response.value.code, `Could not create ${name}: ${response.value.why}`, subject));
+      return toJobResult(
+        buildRejection(response.value.code, `Could not create ${name}: ${response.value.why}`, subject),
+      );
     return buildResult(await awaitReadyOrRollBack(input, prepared.request, response.value, checkLockLoss));
   });
 
@@ -110,16 +121,16 @@ export const firstRelease = (input: FirstInput, prepared: FirstReady, subject: S
  * it. A different version is deleted, unless it is ready, in which case it becomes a normal stable. Returns null if
  * this run should start as usual.
  */
-export const settleFirst = async (
-  input: FirstInput,
+export const recoverFirstRelease = async (
+  input: FirstReleaseInput,
   workloadRequest: WorkloadRequest,
-  subject: Subject,
-): Promise<Released | null> => {
+  subject: ReleaseSubject,
+): Promise<JobResult | null> => {
   const { version } = workloadRequest;
   if (version.kind !== 'manifest') return null;
-  const ref = objectRef(DEPLOYMENT, workloadRequest.namespace, workloadRequest.deployment);
+  const ref = createObjectRef(DEPLOYMENT, workloadRequest.namespace, workloadRequest.deployment);
   const readResult = await input.cluster.read(ref, createRequestTimeoutSignal());
-  if (readResult.kind !== 'ok' || markOn(readResult.value, buildFirstReleaseLabel('')) === null) return null;
+  if (readResult.kind !== 'ok' || readFencingToken(readResult.value, buildFirstReleaseLabel('')) === null) return null;
   const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (acquired.kind !== 'acquired') return null;
   if (acquired.rollout !== null) {
@@ -131,40 +142,44 @@ export const settleFirst = async (
   const request = { ...workloadRequest, version: { ...version, template: getPodTemplate(live) } };
   // A generation above 1 means that another client has changed the spec, so the Deployment must not be deleted.
   const created = { ...toCreatedDeployment(ref, live), ...(live.metadata.generation !== 1 && { spec: null }) };
-  return withLease(input, async (checkLockLoss) => {
-    if (markOn(live, buildFirstReleaseLabel('')) !== manifestHash(version.manifest)) {
+  return runWhileHoldingLease(input, async (checkLockLoss) => {
+    if (readFencingToken(live, buildFirstReleaseLabel('')) !== hashManifestTemplate(version.manifest)) {
       await removeUnreadyFirstRelease(input, request, created);
       return null;
     }
     const buildResult = createFirstReleaseResultBuilder(input, subject, []);
     logFirstReleaseInfo(
       input,
-      `Waiting for ${refText(ref)}, which an earlier run created but did not see become ready`,
+      `Waiting for ${formatObjectRef(ref)}, which an earlier run created but did not see become ready`,
     );
     return buildResult(await awaitReadyOrRollBack(input, request, created, checkLockLoss));
   });
 };
 
 const removeUnreadyFirstRelease = async (
-  input: FirstInput,
+  input: FirstReleaseInput,
   request: WorkloadRequest,
   created: CreatedDeployment,
 ): Promise<void> => {
-  const read = await readAll(input.cluster, input.workload.discoveryReads(request), createRequestTimeoutSignal());
+  const read = await readObjectsIntoCache(
+    input.cluster,
+    input.workload.discoveryReads(request),
+    createRequestTimeoutSignal(),
+  );
   // The Deployment is kept if it is ready, or if its status cannot be read.
   if (read.kind !== 'read' || input.workload.isUnchanged(read.seen, request))
     return removeFirstReleaseLabel(input, created.ref);
   const keepReason = await removeUnlessChanged(input, created);
   const detail = keepReason === null ? ' and never became ready. Replacing it' : `. It is kept because ${keepReason}`;
-  logFirstReleaseInfo(input, `${refText(created.ref)} was created by an earlier first release${detail}`);
+  logFirstReleaseInfo(input, `${formatObjectRef(created.ref)} was created by an earlier first release${detail}`);
 };
 
 /** Records the start time, and returns a function that builds the first release's result at the end. */
 const createFirstReleaseResultBuilder = (
-  input: FirstInput,
-  subject: Subject,
+  input: FirstReleaseInput,
+  subject: ReleaseSubject,
   findings: readonly Finding[],
-): ((end: FirstReleaseEnd) => Released) => {
+): ((end: FirstReleaseEnd) => JobResult) => {
   const { clock, rolloutId } = input;
   const startedAt = clock.now();
   return ({ status, code, text, pods = [] }) => {
@@ -182,14 +197,14 @@ const createFirstReleaseResultBuilder = (
 
 // --- the first-release label, which holds the manifest's hash until the release ends ---
 
-const buildFirstReleaseLabel = (value: string): FencingToken => ({ key: `${MARK_PREFIX}first-release`, value });
+const buildFirstReleaseLabel = (value: string): FencingToken => ({ key: `${ANNOTATION_PREFIX}first-release`, value });
 
-const buildLabelledCreateRequest = ({ creation, request: { version } }: FirstReady): Request => {
+const buildLabelledCreateRequest = ({ creation, request: { version } }: PreparedFirstRelease): WriteRequest => {
   if (version.kind !== 'manifest') return creation;
-  const { key, value } = buildFirstReleaseLabel(manifestHash(version.manifest));
-  const body = fieldsOf(creation.body);
-  const metadata = fieldsOf(body['metadata']);
-  const labels = { ...fieldsOf(metadata['labels']), [key]: value };
+  const { key, value } = buildFirstReleaseLabel(hashManifestTemplate(version.manifest));
+  const body = asRecord(creation.body);
+  const metadata = asRecord(body['metadata']);
+  const labels = { ...asRecord(metadata['labels']), [key]: value };
   return { ...creation, body: { ...body, metadata: { ...metadata, labels } } as Json };
 };
 
@@ -197,12 +212,12 @@ const buildLabelledCreateRequest = ({ creation, request: { version } }: FirstRea
  * Removes the first-release label on a best-effort basis. A leftover label only makes the next run check whether the
  * Deployment is ready.
  */
-const removeFirstReleaseLabel = async ({ cluster }: FirstInput, ref: ObjectRef): Promise<void> => {
+const removeFirstReleaseLabel = async ({ cluster }: FirstReleaseInput, ref: ObjectRef): Promise<void> => {
   const readResult = await cluster.read(ref, createRequestTimeoutSignal());
-  const value = readResult.kind === 'ok' ? markOn(readResult.value, buildFirstReleaseLabel('')) : null;
+  const value = readResult.kind === 'ok' ? readFencingToken(readResult.value, buildFirstReleaseLabel('')) : null;
   if (value === null) return;
-  const path = markPath(ref.kind, buildFirstReleaseLabel(value));
-  await cluster.send(jsonPatch(ref, [testOf(path, value), removeAt(path)]), {
+  const path = buildFencingTokenPath(ref.kind, buildFirstReleaseLabel(value));
+  await cluster.send(buildJsonPatchRequest(ref, [buildTestOperation(path, value), buildRemoveOperation(path)]), {
     dryRun: false,
     signal: createRequestTimeoutSignal(),
   });
@@ -210,12 +225,12 @@ const removeFirstReleaseLabel = async ({ cluster }: FirstInput, ref: ObjectRef):
 
 // --- create -------------------------------------------------------------------
 
-const getPodTemplate = (object: KubeObject): Json => asKind('Deployment', object).spec?.template as Json;
+const getPodTemplate = (object: KubeObject): Json => asBuiltInKind('Deployment', object).spec?.template as Json;
 
 /** Serialises a Deployment's spec for comparison. `replicas` is left out, because an autoscaler may change it. */
 const serialiseSpecWithoutReplicas = (object: KubeObject): string => {
-  const { replicas: _replicas, ...rest } = { ...asKind('Deployment', object).spec };
-  return canonical(rest);
+  const { replicas: _replicas, ...rest } = { ...asBuiltInKind('Deployment', object).spec };
+  return toCanonicalJson(rest);
 };
 
 const toCreatedDeployment = (ref: ObjectRef, object: KubeObject): CreatedDeployment => ({
@@ -231,10 +246,10 @@ type CreationResult = CreatedDeployment | { readonly code: ReasonCode; readonly 
  * manager and pod template show whether this run created it.
  */
 const createFirstDeployment = (
-  { cluster, clock }: FirstInput,
-  prepared: FirstReady,
+  { cluster, clock }: FirstReleaseInput,
+  prepared: PreparedFirstRelease,
 ): Promise<Result<CreationResult, string>> =>
-  retry<CreationResult>(clock, RETRIES, async (isRetry) => {
+  retryUntilOk<CreationResult>(clock, RETRIES, async (isRetry) => {
     const { ref } = prepared.creation;
     const { version } = prepared.request;
     const response = await cluster.send(buildLabelledCreateRequest(prepared), {
@@ -248,8 +263,8 @@ const createFirstDeployment = (
     const desiredTemplate = version.kind === 'manifest' ? version.template : null;
     if (
       readResult?.kind === 'ok' &&
-      isWrittenByUs(readResult.value) &&
-      canonical(getPodTemplate(readResult.value)) === canonical(desiredTemplate)
+      hasOwnFieldManager(readResult.value) &&
+      toCanonicalJson(getPodTemplate(readResult.value)) === toCanonicalJson(desiredTemplate)
     )
       return ok(toCreatedDeployment(ref, readResult.value));
     return ok({ code: 'object-exists', why: 'another client has just created it. Re-run the job' } as const);
@@ -265,10 +280,10 @@ interface ReadinessFailure {
 }
 
 const awaitReadyOrRollBack = async (
-  input: FirstInput,
+  input: FirstReleaseInput,
   request: WorkloadRequest,
   created: CreatedDeployment,
-  checkLockLoss: LockLoss,
+  checkLockLoss: LockLossCheck,
 ): Promise<FirstReleaseEnd> => {
   const waitResult = await awaitDeploymentReady(input, request, created, checkLockLoss);
   const lossReason = await checkLockLoss();
@@ -277,7 +292,7 @@ const awaitReadyOrRollBack = async (
     return {
       status: 'halted',
       code: 'lock-lost',
-      text: `Lost the lock: ${lossReason}. ${refText(created.ref)} is left unchanged`,
+      text: `Lost the lock: ${lossReason}. ${formatObjectRef(created.ref)} is left unchanged`,
     };
   const end = 'status' in waitResult ? waitResult : await rollBackFirstRelease(input, created, waitResult);
   await removeFirstReleaseLabel(input, created.ref);
@@ -286,13 +301,13 @@ const awaitReadyOrRollBack = async (
 
 /** Polls until the Deployment is ready, fails, times out or the run is cancelled. Returns null if the lock was lost. */
 const awaitDeploymentReady = async (
-  input: FirstInput,
+  input: FirstReleaseInput,
   request: WorkloadRequest,
   created: CreatedDeployment,
-  checkLockLoss: LockLoss,
+  checkLockLoss: LockLossCheck,
 ): Promise<FirstReleaseEnd | ReadinessFailure | null> => {
   const { cluster, clock, workload, cancelled, spec } = input;
-  const name = refText(created.ref);
+  const name = formatObjectRef(created.ref);
   const until = clock.now() + spec.readyTimeoutMs;
   let cache = EMPTY_CACHE;
   let lastLogged = '';
@@ -307,14 +322,14 @@ const awaitDeploymentReady = async (
     'Could not read the pods';
   while ((await checkLockLoss()) === null) {
     if (cancelled.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
-    const read = await readAll(
+    const read = await readObjectsIntoCache(
       cluster,
       workload.discoveryReads(request),
       AbortSignal.any([cancelled, createRequestTimeoutSignal()]),
     );
     if (read.kind === 'read') {
       cache = read.seen;
-      if (objectIn(cache, created.ref)?.metadata.uid !== created.uid)
+      if (getCachedObject(cache, created.ref)?.metadata.uid !== created.uid)
         return { status: 'rolled-back', code: 'stable-changed', text: `${name} was deleted before it became ready` };
       if (workload.isUnchanged(cache, request))
         return {
@@ -325,7 +340,7 @@ const awaitDeploymentReady = async (
       const podProblem = describePodProblem();
       if (podProblem !== lastLogged) logFirstReleaseInfo(input, podProblem);
       lastLogged = podProblem;
-      const startError = cannotStart(listDeploymentPods(cache, created));
+      const startError = findPermanentStartFailure(listDeploymentPods(cache, created));
       if (startError !== null) return buildFailure('canary-not-ready', `The pods cannot start: ${startError}`);
     }
     if (clock.now() >= until)
@@ -347,22 +362,22 @@ const listDeploymentPods = (
     uids: readonly (string | undefined)[],
   ): readonly KubeObject[] =>
     objects.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => uids.includes(owner.uid)) === true);
-  const replicaSetUids = filterOwnedBy(listIn(cache, listRef(REPLICA_SET, namespace)), [uid]).map(
+  const replicaSetUids = filterOwnedBy(getCachedList(cache, createListRef(REPLICA_SET, namespace)), [uid]).map(
     ({ metadata }) => metadata.uid,
   );
-  return filterOwnedBy(listIn(cache, listRef(POD, namespace)), replicaSetUids);
+  return filterOwnedBy(getCachedList(cache, createListRef(POD, namespace)), replicaSetUids);
 };
 
 // --- remove -------------------------------------------------------------------
 
 const rollBackFirstRelease = async (
-  input: FirstInput,
+  input: FirstReleaseInput,
   created: CreatedDeployment,
   { code, why, pods: failedPods }: ReadinessFailure,
 ): Promise<FirstReleaseEnd> => {
-  const pods = await notesOf(input.cluster, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(() => []);
+  const pods = await readPodNotes(input.cluster, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(() => []);
   const keepReason = await removeUnlessChanged(input, created);
-  const prefix = `${why}. ${refText(created.ref)}`;
+  const prefix = `${why}. ${formatObjectRef(created.ref)}`;
   if (keepReason !== null)
     return { status: 'halted', code, text: `${prefix} was not deleted because ${keepReason}. Fix or delete it`, pods };
   return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${prefix} was deleted`, pods };
@@ -373,11 +388,11 @@ const rollBackFirstRelease = async (
  * otherwise why it was kept.
  */
 const removeUnlessChanged = async (
-  { cluster, clock }: FirstInput,
+  { cluster, clock }: FirstReleaseInput,
   { ref, ...created }: CreatedDeployment,
 ): Promise<string | null> => {
   const giveUpAt = clock.now() + DELETION_TIMEOUT_MS;
-  const result = await retry<string | null>(clock, RETRIES, async () => {
+  const result = await retryUntilOk<string | null>(clock, RETRIES, async () => {
     const readResult = await cluster.read(ref, createRequestTimeoutSignal());
     if (readResult.kind !== 'ok') return readResult.kind === 'missing' ? ok(null) : problem(readResult.message);
     const { uid, resourceVersion } = readResult.value.metadata;
@@ -392,7 +407,7 @@ const removeUnlessChanged = async (
     );
     if (response.kind !== 'ok') return problem(response.message);
     while (clock.now() < giveUpAt) {
-      await pause(clock, POLL_INTERVAL_MS);
+      await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
       if ((await cluster.read(ref, createRequestTimeoutSignal())).kind === 'missing') break;
     }
     return ok(null);

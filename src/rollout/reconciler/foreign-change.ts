@@ -1,42 +1,42 @@
-import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
-import { type ObjectCache, type Request, refKey } from '../../kube/objects/objects.ts';
+import { type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
+import { type ObjectCache, toCacheKey, type WriteRequest } from '../../kube/objects/objects.ts';
 import type { Result } from '../../util/units.ts';
-import { routeChanged } from '../machine/failure.ts';
-import type { Intent, Rollout } from '../model/rollout.ts';
+import { formatRouteChangedMessage } from '../machine/failure.ts';
+import type { Rollout, WriteIntent } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
-import { changedBy } from './changed-by.ts';
+import { findWhoChangedRoute } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 
 /**
  * The traffic splits that this run may have left in the route: the last one it set, and any sent since without a
  * response. It is null before the first one, when the route may be as an earlier run or its watchdog left it.
  */
-export type Left = readonly Traffic[] | null;
+export type WrittenSplits = readonly Traffic[] | null;
 
 /** Adds a traffic split when its write is sent, because it may be in the route from that moment on. */
-export const leftOnceSent = (writtenSplits: Left, intent: Intent): Left =>
+export const recordSentTrafficSplit = (writtenSplits: WrittenSplits, intent: WriteIntent): WrittenSplits =>
   writtenSplits === null || intent.kind !== 'traffic' ? writtenSplits : [...writtenSplits, intent.want];
 
-export const leftOnceDone = (writtenSplits: Left, intent: Intent): Left =>
+export const recordWrittenTrafficSplit = (writtenSplits: WrittenSplits, intent: WriteIntent): WrittenSplits =>
   intent.kind === 'traffic' ? [intent.want] : writtenSplits;
 
 /**
  * True for a forward weight change before the point of no return. `route: replicas` is exempt, because its split
  * depends on stable's pod count, which other clients may change.
  */
-const shouldDetectForeignChange = ({ phase, committedAt, plan }: Rollout, intent: Intent): boolean =>
+const shouldDetectForeignChange = ({ phase, committedAt, plan }: Rollout, intent: WriteIntent): boolean =>
   intent.kind === 'traffic' && phase !== 'rolling-back' && committedAt === null && plan.abilities.unit === 'requests';
 
-const listRequestObjectKeys = (planned: Result<readonly Request[], string>): readonly string[] | null =>
-  planned.ok ? planned.value.map(({ ref }) => refKey(ref)) : null;
+const listRequestObjectKeys = (planned: Result<readonly WriteRequest[], string>): readonly string[] | null =>
+  planned.ok ? planned.value.map(({ ref }) => toCacheKey(ref)) : null;
 
 /**
  * True if another run's fencing token is on the object. A run that lost its lock ignores its successor's weights, and
  * its own writes fail on that token.
  */
-const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: Guard): boolean => {
+const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: FencingGuard): boolean => {
   const object = cache.objects.get(key) ?? null;
-  const token = object === null ? null : markOn(object, holder);
+  const token = object === null ? null : readFencingToken(object, holder);
   return token !== null && token !== holder.value;
 };
 
@@ -45,15 +45,19 @@ const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: Guar
  * and otherwise null. Polls are seconds apart and could miss it. Each object is checked separately, because a write to
  * several may have stopped halfway.
  */
-export const foreignChange = (
+export const findForeignRouteChange = (
   { router, guard }: Pick<ReconcileContext, 'router' | 'guard'>,
   rollout: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   {
     seen,
     left: writtenSplits,
     planned,
-  }: { readonly seen: ObjectCache; readonly left: Left; readonly planned: Result<readonly Request[], string> },
+  }: {
+    readonly seen: ObjectCache;
+    readonly left: WrittenSplits;
+    readonly planned: Result<readonly WriteRequest[], string>;
+  },
 ): string | null => {
   if (writtenSplits === null || !shouldDetectForeignChange(rollout, intent)) return null;
   const { target, original } = rollout.plan;
@@ -66,5 +70,5 @@ export const foreignChange = (
     : keysToPatchBySplit.every((keys) => keys === null);
   if (isChanged !== true) return null;
   const current = router.current(seen, target, original);
-  return routeChanged(changedBy(router, seen, target), current.ok ? null : current.problem);
+  return formatRouteChangedMessage(findWhoChangedRoute(router, seen, target), current.ok ? null : current.problem);
 };

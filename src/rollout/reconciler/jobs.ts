@@ -1,17 +1,22 @@
-import { asKind } from '../../kube/objects/built-in.ts';
-import { checkJobCreation, checkJobRef, checkJobRemoval, podsOfJob } from '../../kube/objects/check-job.ts';
-import { jobOutcome } from '../../kube/objects/job-outcome.ts';
-import { CONFIG_MAP, type KubeObject, objectRef } from '../../kube/objects/objects.ts';
-import { stateName } from '../../kube/objects/state-name.ts';
-import type { CallProblem } from '../../ports/cluster.ts';
-import type { WorkflowQuestion } from '../../ports/workflows.ts';
-import { failedWorkflow } from '../machine/phases/workflows.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
-  type AskedWorkflow,
-  type INPUT_NAMES,
-  isJob,
+  buildCheckJobCreateRequest,
+  buildCheckJobDeleteRequest,
+  buildCheckJobRef,
+  buildJobPodsRef,
+} from '../../kube/objects/check-job.ts';
+import { getJobOutcome } from '../../kube/objects/job-outcome.ts';
+import { CONFIG_MAP, createObjectRef, type KubeObject } from '../../kube/objects/objects.ts';
+import { buildStateObjectName } from '../../kube/objects/state-name.ts';
+import type { CallProblem } from '../../ports/cluster.ts';
+import type { WorkflowRunRequest } from '../../ports/workflows.ts';
+import { findFailedCheck } from '../machine/phases/workflows.ts';
+import {
+  isJobCheck,
   type JobPlaceholder,
   type PlannedWorkflow,
+  type RequestedCheck,
+  type WORKFLOW_INPUT_NAMES,
   type WorkflowOutcome,
 } from '../model/checks.ts';
 import type { Plan } from '../model/plan.ts';
@@ -24,7 +29,7 @@ const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_ERROR_LENGTH = 500;
 const MISSING_MANIFEST_ADVICE = 'Add a checkout step and the same `checks` to this job';
 
-export const jobValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
+export const buildJobPlaceholderValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
   ...buildWorkflowInputs(plan, step),
   image: plan.target.images[0]?.image ?? '',
 });
@@ -41,17 +46,25 @@ const toCheckErrorOutcome = ({ kind, message }: CallProblem): WorkflowOutcome =>
 const startJobCheck = async (
   { cluster, jobs }: JobCheckContext,
   plan: Plan,
-  { file, step }: AskedWorkflow,
+  { file, step }: RequestedCheck,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {
   const { target } = plan;
   const check = jobs?.find((candidate) => candidate.file === file);
   if (check === undefined)
     return { kind: 'unasked', why: `this job does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
-  const state = await cluster.read(objectRef(CONFIG_MAP, target.namespace, stateName(target.deployment)), signal);
+  const state = await cluster.read(
+    createObjectRef(CONFIG_MAP, target.namespace, buildStateObjectName(target.deployment)),
+    signal,
+  );
   if (state.kind !== 'ok') return toCheckErrorOutcome(state);
-  const order = { target, step, values: jobValues(plan, step), stateUid: state.value.metadata.uid ?? '' };
-  const response = await cluster.send(checkJobCreation(check, order), { dryRun: false, signal });
+  const order = {
+    target,
+    step,
+    values: buildJobPlaceholderValues(plan, step),
+    stateUid: state.value.metadata.uid ?? '',
+  };
+  const response = await cluster.send(buildCheckJobCreateRequest(check, order), { dryRun: false, signal });
   return response.kind === 'ok' || response.kind === 'conflict'
     ? { kind: 'job', state: 'asked', why: null }
     : toCheckErrorOutcome(response);
@@ -61,25 +74,27 @@ const startJobCheck = async (
  * Starts the Job of a check if it does not exist, and otherwise polls or deletes it. A Job that cannot be deleted is
  * garbage-collected with the state ConfigMap.
  */
-export const pollJob = async (
+export const pollJobCheck = async (
   context: JobCheckContext,
   { plan, workflows = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
 ): Promise<WorkflowOutcome> => {
   const { cluster } = context;
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-  const ref = checkJobRef(plan.target, file, step);
+  const ref = buildCheckJobRef(plan.target, file, step);
   const job = await cluster.read(ref, signal);
   if (cancels) {
     const response =
-      job.kind === 'ok' ? await cluster.send(checkJobRemoval(ref, job.value), { dryRun: false, signal }) : job;
+      job.kind === 'ok'
+        ? await cluster.send(buildCheckJobDeleteRequest(ref, job.value), { dryRun: false, signal })
+        : job;
     return response.kind === 'ok' || response.kind === 'missing'
       ? { kind: 'cancelled' }
       : toCheckErrorOutcome(response);
   }
   if (job.kind === 'ok') {
-    const pods = await cluster.list(podsOfJob(ref), signal);
-    return pods.kind === 'ok' ? jobOutcome(job.value, pods.value) : toCheckErrorOutcome(pods);
+    const pods = await cluster.list(buildJobPodsRef(ref), signal);
+    return pods.kind === 'ok' ? getJobOutcome(job.value, pods.value) : toCheckErrorOutcome(pods);
   }
   if (job.kind !== 'missing') return toCheckErrorOutcome(job);
   const requestedCheck = workflows.find((candidate) => candidate.file === file && candidate.step === step);
@@ -92,7 +107,10 @@ export const pollJob = async (
  * Returns an error message if this workflow job lacks the manifest of a Job check that must still be started, and
  * otherwise null.
  */
-export const lacksJobs = ({ jobs = [] }: Pick<JobCheckContext, 'jobs'>, rollout: Rollout): string | null => {
+export const findMissingJobManifest = (
+  { jobs = [] }: Pick<JobCheckContext, 'jobs'>,
+  rollout: Rollout,
+): string | null => {
   const { plan, step, phase, reopensAs, workflows = [] } = rollout;
   if (![phase, reopensAs].some((candidatePhase) => candidatePhase === 'preparing' || candidatePhase === 'progressing'))
     return null;
@@ -103,7 +121,7 @@ export const lacksJobs = ({ jobs = [] }: Pick<JobCheckContext, 'jobs'>, rollout:
       : !startedChecks.some((candidate) => candidate.step === plan.steps.length - 1);
   };
   const missingCheck = plan.workflows?.find(
-    (check) => isJob(check) && isStillToStart(check) && !jobs.some(({ file }) => file === check.file),
+    (check) => isJobCheck(check) && isStillToStart(check) && !jobs.some(({ file }) => file === check.file),
   );
   return missingCheck === undefined
     ? null
@@ -111,19 +129,19 @@ export const lacksJobs = ({ jobs = [] }: Pick<JobCheckContext, 'jobs'>, rollout:
 };
 
 /** Returns one pod of the Job check that caused the rollback. The list is empty if no Job check caused it. */
-export const failedJobPods = async (
+export const listFailedJobCheckPods = async (
   { cluster, clock }: ReconcileContext,
   rollout: Rollout,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> => {
-  const failedCheck = rollout.reason?.code === 'check-failed' ? failedWorkflow(rollout, clock.now()) : null;
-  if (failedCheck === null || !isJob(failedCheck)) return [];
+  const failedCheck = rollout.reason?.code === 'check-failed' ? findFailedCheck(rollout, clock.now()) : null;
+  if (failedCheck === null || !isJobCheck(failedCheck)) return [];
   const pods = await cluster.list(
-    podsOfJob(checkJobRef(rollout.plan.target, failedCheck.file, failedCheck.step)),
+    buildJobPodsRef(buildCheckJobRef(rollout.plan.target, failedCheck.file, failedCheck.step)),
     signal,
   );
   return pods.kind === 'ok'
-    ? pods.value.filter((pod) => asKind('Pod', pod).status?.phase !== 'Succeeded').slice(0, 1)
+    ? pods.value.filter((pod) => asBuiltInKind('Pod', pod).status?.phase !== 'Succeeded').slice(0, 1)
     : [];
 };
 
@@ -137,7 +155,7 @@ const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
   return kind === 'header' ? `${name}: ${value}` : `Cookie: ${name}=${value}`;
 };
 
-type WorkflowInputName = (typeof INPUT_NAMES)[number];
+type WorkflowInputName = (typeof WORKFLOW_INPUT_NAMES)[number];
 
 /** Builds the input values for a workflow check. A workflow receives only the inputs that it declares. */
 const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<WorkflowInputName, string>> => {
@@ -154,7 +172,7 @@ const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<Workflow
   };
 };
 
-const buildWorkflowDispatch = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowQuestion => {
+const buildWorkflowDispatch = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowRunRequest => {
   const inputs = buildWorkflowInputs(plan, step);
   return { file, ref, inputs, id: inputs['check-id'] };
 };
@@ -163,7 +181,7 @@ const MAX_CANCEL_ATTEMPTS = 3;
 const CANCEL_RETRY_MS = 2_000;
 
 /** Starts, polls or cancels the run of a workflow check. */
-export const pollWorkflow = async (
+export const pollWorkflowCheck = async (
   context: Pick<ReconcileContext, 'workflows' | 'clock'>,
   { plan, workflows: requestedChecks = [] }: Pick<Rollout, 'plan' | 'workflows'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,

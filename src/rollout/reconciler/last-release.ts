@@ -1,21 +1,25 @@
 // Reads and writes the `last-release` annotation on stable.
-import { addAt, type Operation } from '../../kube/objects/json-patch.ts';
-import { LAST_RELEASE, type LastRelease, lastReleaseOf } from '../../kube/objects/last-release.ts';
+import { buildAddOperation, type PatchOperation } from '../../kube/objects/json-patch.ts';
 import {
+  LAST_RELEASE_ANNOTATION,
+  type LastRelease,
+  parseLastReleaseAnnotation,
+} from '../../kube/objects/last-release.ts';
+import {
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  type Request,
-  refKey,
+  toCacheKey,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Target } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { attemptIn } from '../model/run-order.ts';
+import { pickRunAttempt } from '../model/run-order.ts';
 import type { ReconcileContext } from './context.ts';
-import { readAll } from './observe.ts';
+import { readObjectsIntoCache } from './observe.ts';
 
 const READ_TIMEOUT_MS: Ms = 10_000;
 
@@ -24,11 +28,12 @@ const READ_TIMEOUT_MS: Ms = 10_000;
  * report.
  */
 export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Promise<LastRelease> => {
-  const read = await readAll(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
-  return lastReleaseOf(read.kind === 'read' ? objectIn(read.seen, stable) : null);
+  const read = await readObjectsIntoCache(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
+  return parseLastReleaseAnnotation(read.kind === 'read' ? getCachedObject(read.seen, stable) : null);
 };
 
-export const isRollback = ({ template, manifest }: Target): boolean => template !== null && manifest === undefined;
+export const isRollbackRelease = ({ template, manifest }: Target): boolean =>
+  template !== null && manifest === undefined;
 
 /** Builds the new value of the `last-release` annotation, or returns null if it must not change. */
 const buildLastReleaseRecord = (
@@ -38,38 +43,38 @@ const buildLastReleaseRecord = (
   previous: LastRelease,
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
-  if (!rollout.undoes) return { ...attemptIn(run), ...(isRollback(target) && { isRollback: true }) };
+  if (!rollout.undoes) return { ...pickRunAttempt(run), ...(isRollbackRelease(target) && { isRollback: true }) };
   // If `command: rollback` is undone, its ReplicaSet is not marked as abandoned. That version has served before, and
   // remains a valid rollback target.
-  const abandoned = isRollback(target) ? [] : (workload.revisionsOfRelease?.(cache, target) ?? []);
+  const abandoned = isRollbackRelease(target) ? [] : (workload.revisionsOfRelease?.(cache, target) ?? []);
   return abandoned.length === 0
     ? null
     : { ...previous, abandoned: [...new Set([...(previous.abandoned ?? []), ...abandoned])] };
 };
 
-const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): readonly Operation[] => {
+const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): readonly PatchOperation[] => {
   const text = JSON.stringify(record);
-  if (text === (stable.metadata.annotations?.[LAST_RELEASE] ?? '{}')) return [];
+  if (text === (stable.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '{}')) return [];
   return stable.metadata.annotations === undefined
-    ? [addAt('/metadata/annotations', { [LAST_RELEASE]: text })]
-    : [addAt(`/metadata/annotations/${LAST_RELEASE.replaceAll('/', '~1')}`, text)];
+    ? [buildAddOperation('/metadata/annotations', { [LAST_RELEASE_ANNOTATION]: text })]
+    : [buildAddOperation(`/metadata/annotations/${LAST_RELEASE_ANNOTATION.replaceAll('/', '~1')}`, text)];
 };
 
 /**
  * Adds the `last-release` annotation to the patch that removes stable's fencing tokens after a promotion, so that the
  * tokens also guard this write.
  */
-export const withLastRelease = (
+export const withLastReleaseAnnotation = (
   context: ReconcileContext,
   rollout: Rollout,
   cache: ObjectCache,
-  request: Request,
-): Request => {
+  request: WriteRequest,
+): WriteRequest => {
   const { namespace, deployment } = rollout.plan.target;
   const ref = context.workload.stable(namespace, deployment);
-  const stable = objectIn(cache, ref);
-  if (rollout.phase !== 'promoting' || stable === null || refKey(request.ref) !== refKey(ref)) return request;
-  const record = buildLastReleaseRecord(context, rollout, cache, lastReleaseOf(stable));
+  const stable = getCachedObject(cache, ref);
+  if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
+  const record = buildLastReleaseRecord(context, rollout, cache, parseLastReleaseAnnotation(stable));
   return record === null || !Array.isArray(request.body)
     ? request
     : { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };

@@ -2,7 +2,7 @@
 import { type Ms, ok, problem } from '../../util/units.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
-import { retry } from './retry.ts';
+import { retryUntilOk } from './retry.ts';
 
 const RENEW_INTERVAL_MS: Ms = 10_000;
 const RENEW_RETRY_MS: Ms = 2_000;
@@ -16,7 +16,7 @@ const MIN_SUSPENSION_MS: Ms = 30_000;
 type LockContext = Pick<ReconcileContext, 'store' | 'clock'>;
 
 /** Renews the Lease until the signal fires. If the lock is lost, it calls `onLost` with the reason and stops. */
-export const keepLease = async (
+export const renewLeaseUntilAborted = async (
   { store, clock }: LockContext,
   signal: AbortSignal,
   onLost: (how: string) => void,
@@ -41,7 +41,7 @@ export const keepLease = async (
  * Returns how the lock was lost while the machine was suspended, or null. This is checked before any other decision.
  * After a suspension every deadline has passed, and this run must not fail a rollout that another run has taken over.
  */
-export const lostAsleep = async ({ store, clock }: LockContext, awakeAt: Ms): Promise<string | null> => {
+export const checkLockAfterSuspension = async ({ store, clock }: LockContext, awakeAt: Ms): Promise<string | null> => {
   const now = clock.now();
   if (now - awakeAt < MIN_SUSPENSION_MS || now < (store.heldUntil() ?? now)) return null;
   const renewal = await store.renew(AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => null);
@@ -49,7 +49,7 @@ export const lostAsleep = async ({ store, clock }: LockContext, awakeAt: Ms): Pr
 };
 
 /** True while this run's Lease cannot have expired. No forward write is sent otherwise. */
-export const holdsLock = ({ store, clock }: LockContext): boolean => clock.now() < (store.heldUntil() ?? 0);
+export const isLockStillValid = ({ store, clock }: LockContext): boolean => clock.now() < (store.heldUntil() ?? 0);
 
 /**
  * Releases the lock, and keeps or deletes the saved state. If `state` is a rollout, it is saved first and kept. Returns
@@ -60,7 +60,7 @@ export const releaseLock = async (
   state: 'keep' | 'delete' | Rollout,
   tries = 4,
 ): Promise<string | null> => {
-  const result = await retry(clock, { tries, pauseMs: 2_000 }, async () => {
+  const result = await retryUntilOk(clock, { tries, pauseMs: 2_000 }, async () => {
     const saveResult =
       typeof state === 'string' ? null : await store.save(state, AbortSignal.timeout(REQUEST_TIMEOUT_MS));
     if (saveResult?.kind === 'failed') return problem(saveResult.problem.message);
@@ -71,24 +71,24 @@ export const releaseLock = async (
 };
 
 /** Returns how the lock was lost, or null if this run still holds it. */
-export type LockLoss = () => Promise<string | null>;
+export type LockLossCheck = () => Promise<string | null>;
 
 /**
  * Runs work that saves no state, and renews the already acquired Lease meanwhile. The lock is released afterwards,
  * unless it was lost.
  */
-export const withLease = async <Value>(
+export const runWhileHoldingLease = async <Value>(
   context: LockContext,
-  work: (checkLockLoss: LockLoss) => Promise<Value>,
+  work: (checkLockLoss: LockLossCheck) => Promise<Value>,
 ): Promise<Value> => {
   const stopRenewal = new AbortController();
   let lossReason: string | null = null;
   let awakeAt = context.clock.now();
-  const renewalLoop = keepLease(context, stopRenewal.signal, (how) => {
+  const renewalLoop = renewLeaseUntilAborted(context, stopRenewal.signal, (how) => {
     lossReason = how;
   });
   const value = await work(async () => {
-    const detectedLoss = lossReason ?? (await lostAsleep(context, awakeAt));
+    const detectedLoss = lossReason ?? (await checkLockAfterSuspension(context, awakeAt));
     awakeAt = context.clock.now();
     lossReason ??= detectedLoss;
     return lossReason;

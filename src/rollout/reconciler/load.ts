@@ -1,22 +1,22 @@
 // Generates the requests of the `load` input at a fixed rate, whether or not earlier ones have got a response.
 
-import { isReady } from '../../kube/objects/conditions.ts';
+import { isReadyConditionTrue } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { LoadTarget } from '../../ports/load-sender.ts';
-import type { Arm, Ms } from '../../util/units.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
 import {
-  type Generated,
+  type GeneratedRequest,
+  LOAD_ROUND_MS,
   type LoadResult,
   type LoadRound,
   type PlannedLoad,
-  ROUND_MS,
-  type Unsent,
+  type UnsentLoadRequest,
 } from '../model/load.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Sample } from '../model/sample.ts';
 import type { ReconcileContext } from './context.ts';
-import { portOn } from './smoke.ts';
-import { type Attempt, describeOneSidedLoss, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
+import { resolvePodPort } from './smoke.ts';
+import { describeCanaryOnlyRequestLoss, type LoadAttempt, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
 
 const POD_LIST_MAX_AGE_MS: Ms = 10_000;
 const POD_LIST_TIMEOUT_MS: Ms = 5_000;
@@ -49,7 +49,7 @@ interface GeneratorState {
   readonly load: PlannedLoad;
   /** Aborts the generated requests that are in flight. */
   readonly over: AbortSignal;
-  readonly lists: Map<Arm, { readonly at: Ms; readonly pods: Promise<readonly KubeObject[] | string> }>;
+  readonly lists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<readonly KubeObject[] | string> }>;
   /** For each pod, when it got its first generated request, and how many it has responded to. */
   readonly pods: Map<string, { readonly since: Ms; answered: number }>;
   /**
@@ -61,13 +61,13 @@ interface GeneratorState {
   readonly owed: number[];
   readonly ended: LoadRound[];
   /** The attempts of the latest rounds, oldest first. */
-  readonly attempts: (readonly Attempt[])[];
+  readonly attempts: (readonly LoadAttempt[])[];
   /**
    * Resolves once all earlier rounds have been reported. Rounds are reported in order, because otherwise those without
    * a hanging request could pass a step on their own.
    */
   reported: Promise<unknown>;
-  generated: Generated[];
+  generated: GeneratedRequest[];
   inFlight: number;
   pausedUntil: Ms;
 }
@@ -78,7 +78,7 @@ interface GeneratorState {
  */
 const listVersionPods = (
   state: GeneratorState,
-  version: Arm,
+  version: VersionRole,
   cache: ObjectCache,
   since: Ms,
 ): Promise<readonly KubeObject[] | string> => {
@@ -87,7 +87,7 @@ const listVersionPods = (
   if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
   const signal = AbortSignal.any([state.over, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
   const pods = cluster.list(workload.podsOf(cache, state.target, version), signal).then((listResult) => {
-    if (listResult.kind !== 'ok' || !listResult.value.some(isReady)) state.lists.delete(version);
+    if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.lists.delete(version);
     return listResult.kind === 'ok'
       ? listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       : `the pods could not be listed: ${listResult.message}`;
@@ -97,33 +97,33 @@ const listVersionPods = (
 };
 
 /** Returns the pod or URL that a generated request is sent to, or null if the pod lacks the named port. */
-export const loadTargetOf = (
+export const findLoadTarget = (
   { preview, namespace }: Plan['target'],
   port: string,
-  version: Arm,
+  version: VersionRole,
   pod: KubeObject | undefined,
 ): LoadTarget | null => {
   if (pod === undefined) return { kind: 'url', cohort: version === 'canary' ? (preview?.cohort ?? null) : null };
-  const portNumber = portOn(pod, port);
+  const portNumber = resolvePodPort(pod, port);
   return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
 };
 
 type CompletedRequest = LoadResult & { readonly pod: string | null };
-type RequestAttempt = CompletedRequest | (Unsent & { readonly arm: Arm });
+type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly arm: VersionRole });
 
 const isCompletedRequest = (attempt: RequestAttempt): attempt is CompletedRequest => 'response' in attempt;
 
 const sendLoadRequest = async (
   state: GeneratorState,
   request: number,
-  version: Arm,
+  version: VersionRole,
   pods: readonly KubeObject[],
 ): Promise<RequestAttempt> => {
   const { clock, load: sender } = state.context;
   const { port = '', path = '' } = state.load.requests[request] ?? {};
   const turn = state.turns.get(`${request} ${version}`) ?? 0;
   state.turns.set(`${request} ${version}`, turn + 1);
-  const target = loadTargetOf(state.target, port, version, pods[turn % pods.length]);
+  const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
   if (target === null) return { kind: 'unsent', arm: version, why: `the ${version} pods have no port named ${port}` };
   if (sender === undefined) return { kind: 'unsent', arm: version, why: 'this job cannot send requests' };
   const [pod, at] = [target.kind === 'pod' ? target.name : null, clock.now()];
@@ -194,7 +194,7 @@ const withholdRoundIfCanaryOnlyLoss = (
     comparedAttempts.map((attempt) => ({ arm: attempt.arm, why: isCompletedRequest(attempt) ? null : attempt.why })),
   );
   if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
-  const loss = describeOneSidedLoss(state.attempts.flat());
+  const loss = describeCanaryOnlyRequestLoss(state.attempts.flat());
   return loss === null ? round : { at: round.at, results: [], trouble: loss };
 };
 
@@ -207,7 +207,7 @@ const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly reques
     .flatMap(({ rate }, request) =>
       Array.from({ length: 2 * rate }, (_, slot) => ({
         request,
-        offset: Math.floor(((slot + request / requests.length) * ROUND_MS) / (2 * rate)),
+        offset: Math.floor(((slot + request / requests.length) * LOAD_ROUND_MS) / (2 * rate)),
       })),
     )
     .sort((a, b) => a.offset - b.offset);
@@ -219,7 +219,7 @@ const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly reques
 const listReadyLoadPods = async (
   state: GeneratorState,
   cache: ObjectCache,
-): Promise<Record<Arm, readonly KubeObject[]> | string> => {
+): Promise<Record<VersionRole, readonly KubeObject[]> | string> => {
   if (state.load.hasUrl) return { canary: [], stable: [] };
   const since = state.context.clock.now() - POD_LIST_MAX_AGE_MS;
   const [canary, stable] = await Promise.all([
@@ -228,7 +228,7 @@ const listReadyLoadPods = async (
   ]);
   if (typeof canary === 'string') return canary;
   if (typeof stable === 'string') return stable;
-  const ready = { canary: canary.filter(isReady), stable: stable.filter(isReady) };
+  const ready = { canary: canary.filter(isReadyConditionTrue), stable: stable.filter(isReadyConditionTrue) };
   if (ready.canary.length === 0) return 'no canary pod is ready';
   return ready.stable.length === 0 ? 'no stable pod is ready' : ready;
 };
@@ -259,7 +259,7 @@ const sendLoadRound = async (
     );
     state.reported = Promise.all([round, state.reported]).then(([ended]) => state.ended.push(ended));
   }
-  await clock.sleepUntil(at + ROUND_MS, signal);
+  await clock.sleepUntil(at + LOAD_ROUND_MS, signal);
 };
 
 /** Creates the generator for a plan's `load` requests. Returns null if the plan has no `load`. */

@@ -1,28 +1,28 @@
 import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
   isListRef,
   type KubeObject,
-  listRef,
   NODE,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type ReadRef,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
 import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Arm, Ms } from '../../util/units.ts';
-import { movedCanary, movedImage } from '../machine/tag-drift.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
+import { findDriftedCanaryImage, findDriftedStableImage } from '../machine/tag-drift.ts';
 import type { Plan, Target } from '../model/plan.ts';
-import { healthOf, mayRun, type PodHealth, startFailure } from '../model/pod-health.ts';
-import type { ArmStatus, Effect, Observation, Rollout } from '../model/rollout.ts';
+import { findStartFailureReason, mayPodBeRunning, type PodHealth, readPodHealth } from '../model/pod-health.ts';
+import type { Effect, Observation, Rollout, VersionStatus } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
-import { changedBy } from './changed-by.ts';
+import { findWhoChangedRoute } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
-import { madeRefs } from './router-objects.ts';
+import { listRouterCreatedRefs } from './router-objects.ts';
 
 type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
@@ -31,14 +31,14 @@ type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
  * Lists the objects that a poll reads. A light poll, which runs during a step, reads no lists, but only the routes and
  * the workloads.
  */
-export const refsOf = (
+export const listPollRefs = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
   depth: ObserveEffect['depth'],
 ): readonly ReadRef[] => {
   const refs = [
     ...router.reads(plan.target),
-    ...madeRefs(plan.target),
+    ...listRouterCreatedRefs(plan.target),
     ...workload.reads(plan.target, depth === 'pods'),
   ];
   if (depth !== 'light') return refs;
@@ -47,12 +47,12 @@ export const refsOf = (
 };
 
 const isRouteRef = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
-  [...plan.target.routes, ...madeRefs(plan.target)].some(
+  [...plan.target.routes, ...listRouterCreatedRefs(plan.target)].some(
     (route) => !isListRef(ref) && route.kind === ref.kind && route.name === ref.name,
   );
 
 /** Interprets the cached objects with the router and workload adapters. It does no I/O. */
-export const observe = (
+export const buildObservation = (
   adapters: Adapters,
   rollout: Rollout,
   poll: ObserveEffect,
@@ -64,19 +64,20 @@ export const observe = (
   const traffic = router.current(cache, target, original);
   const versions = workload.observe(cache, target);
   const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.want);
-  const readVersionHealth = (version: Arm): readonly PodHealth[] => healthOf(workload.pods(cache, target, version));
-  const deployment = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
-  const failure = startFailure(deployment, workload.pods(cache, target, 'canary'));
+  const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
+    readPodHealth(workload.pods(cache, target, version));
+  const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const failure = findStartFailureReason(deployment, workload.pods(cache, target, 'canary'));
   return {
     at,
     ...(poll.depth === 'pods' && {
       health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
     }),
-    ...(poll.depth === 'pods' && { canaryPods: workload.pods(cache, target, 'canary').filter(mayRun).length }),
+    ...(poll.depth === 'pods' && { canaryPods: workload.pods(cache, target, 'canary').filter(mayPodBeRunning).length }),
     asked: poll.want,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
-    changedBy: asWanted ? null : changedBy(router, cache, target),
+    changedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
     asWanted,
     verification: router.verify(cache, target, poll.want, original),
     progress: poll.stage === null ? null : workload.progress(cache, target, poll.stage),
@@ -98,12 +99,12 @@ export const observe = (
  * Clears the pods' restart fingerprints unless this poll read the pods, because the cache may hold pods from an earlier
  * poll.
  */
-const withoutStalePodData = (version: ArmStatus, { depth }: ObserveEffect): ArmStatus =>
+const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): VersionStatus =>
   depth === 'pods' ? version : { ...version, lives: null };
 
 /** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
 const wereAllRoutesRead = ({ unread }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>
-  lostRoute(cache, target.routes) === null && (unread?.(cache, target) ?? []).length === 0;
+  findUnreadRoute(cache, target.routes) === null && (unread?.(cache, target) ?? []).length === 0;
 
 /**
  * True if the route already has the desired traffic split. During a rollback, a missing canary backend is as good as
@@ -132,16 +133,16 @@ const WATCH_RETRY_MS: Ms = 60_000;
  * The watch only triggers an early poll. Without the `watch` permission, or if the connection dies unnoticed, the next
  * poll sees the same. It ends when the signal fires, and never throws.
  */
-export const watchCanary = async (
+export const watchCanaryReadyPods = async (
   { cluster, workload, clock }: Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>,
   target: Target,
   signal: AbortSignal,
   onPodsLost: () => void,
 ): Promise<void> => {
   const ref = workload.canary(target);
-  const watchRef = { ...listRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
+  const watchRef = { ...createListRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
   const countReadyPods = (object: KubeObject | null): number => {
-    const cache: ObjectCache = { objects: new Map([[refKey(ref), object]]), lists: new Map() };
+    const cache: ObjectCache = { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() };
     return workload.observe(cache, target).canary?.ready ?? 0;
   };
   let previousReady = 0;
@@ -164,7 +165,7 @@ export const watchCanary = async (
  * Returns the cache with the nodes added, if a pod runs a different digest than the analysed one. The nodes can show
  * that it is the same image on another platform. Returns null if no digest differs, or if the nodes cannot be listed.
  */
-export const cacheWithNodes = async (
+export const readNodesIfDigestsDiffer = async (
   cluster: Cluster,
   rollout: Pick<Rollout, 'analysed' | 'committedAt'>,
   observation: Observation,
@@ -173,13 +174,13 @@ export const cacheWithNodes = async (
   signal: AbortSignal,
 ): Promise<ObjectCache | null> => {
   const isUpdated = poll.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
-  const driftedStableImage = isUpdated ? movedImage(observation, rollout.analysed) : null;
-  const driftedCanaryImage = rollout.committedAt === null ? movedCanary(rollout, observation) : null;
+  const driftedStableImage = isUpdated ? findDriftedStableImage(observation, rollout.analysed) : null;
+  const driftedCanaryImage = rollout.committedAt === null ? findDriftedCanaryImage(rollout, observation) : null;
   if (driftedStableImage === null && driftedCanaryImage === null) return null;
-  const nodes = listRef(NODE, '');
+  const nodes = createListRef(NODE, '');
   const response = await cluster.list(nodes, signal);
   return response.kind === 'ok'
-    ? mergeCaches(cache, { objects: new Map(), lists: new Map([[refKey(nodes), response.value]]) })
+    ? mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) })
     : null;
 };
 
@@ -196,37 +197,38 @@ type ReadResult =
  * A route that is served only in other API versions still exists, and may send traffic to the canary. It is left out of
  * the cache, as if it had not been read.
  */
-export const readAll = async (
+export const readObjectsIntoCache = async (
   cluster: Cluster,
   refs: readonly ReadRef[],
   signal: AbortSignal,
   routes: readonly ObjectRef[] = [],
 ): Promise<ReadResult> => {
-  const uniqueRefs = [...new Map(refs.map((ref) => [refKey(ref), ref])).values()];
+  const uniqueRefs = [...new Map(refs.map((ref) => [toCacheKey(ref), ref])).values()];
   const responses = await Promise.all(uniqueRefs.map((ref) => readObjectOrList(cluster, ref, signal)));
   const objects = new Map<string, KubeObject | null>();
   const lists = new Map<string, readonly KubeObject[]>();
   for (const { ref, answer } of responses) {
     if (answer.kind !== 'ok' && answer.kind !== 'missing')
       return { kind: 'failed', problem: answer, what: describeReadRef(ref) };
-    if (isListRef(ref)) lists.set(refKey(ref), answer.kind === 'ok' ? (answer.value as readonly KubeObject[]) : []);
-    else objects.set(refKey(ref), answer.kind === 'ok' ? (answer.value as KubeObject) : null);
+    if (isListRef(ref)) lists.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as readonly KubeObject[]) : []);
+    else objects.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as KubeObject) : null);
   }
-  const missingRoutes = routes.filter((ref) => objects.get(refKey(ref)) === null);
+  const missingRoutes = routes.filter((ref) => objects.get(toCacheKey(ref)) === null);
   const response = missingRoutes.length === 0 ? null : await cluster.discover(missingRoutes, signal);
   if (response !== null && response.kind !== 'ok') return { kind: 'failed', problem: response, what: 'the route APIs' };
   for (const [index, ref] of missingRoutes.entries()) {
     const versions = response?.value[index] ?? [];
-    if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(refKey(ref));
+    if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
   }
   return { kind: 'read', seen: { objects, lists } };
 };
 
 /** Returns the first route that is missing from the cache because its API version is not served any more, or null. */
-export const lostRoute = (cache: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
-  routes.find((ref) => !cache.objects.has(refKey(ref))) ?? null;
+export const findUnreadRoute = (cache: ObjectCache, routes: readonly ObjectRef[]): ObjectRef | null =>
+  routes.find((ref) => !cache.objects.has(toCacheKey(ref))) ?? null;
 
-const describeReadRef = (ref: ReadRef): string => (isListRef(ref) ? `${ref.plural} in ${ref.namespace}` : refText(ref));
+const describeReadRef = (ref: ReadRef): string =>
+  isListRef(ref) ? `${ref.plural} in ${ref.namespace}` : formatObjectRef(ref);
 
 type ReadResponse = CallResult<KubeObject | readonly KubeObject[]>;
 

@@ -1,19 +1,24 @@
-import { errorKinds } from '../../analysis/pods/error-lines.ts';
-import { type KubeObject, type ObjectCache, objectRef, POD } from '../../kube/objects/objects.ts';
-import type { Arm } from '../../util/units.ts';
+import { groupCanaryLogErrors } from '../../analysis/pods/error-lines.ts';
+import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../kube/objects/objects.ts';
+import type { VersionRole } from '../../util/units.ts';
 import type { PodNote } from '../model/outcome.ts';
-import { POD_METRICS, type PodDiagnostics, type Usage, usageOf } from '../model/pod-diagnostics.ts';
+import {
+  computeMeanPodUsage,
+  POD_METRICS,
+  type PodDiagnostics,
+  type PodResourceUsage,
+} from '../model/pod-diagnostics.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
-import { failedJobPods } from './jobs.ts';
-import { readAll } from './observe.ts';
-import { notesOf, statesOf, worstFirst } from './pod-notes.ts';
+import { listFailedJobCheckPods } from './jobs.ts';
+import { readObjectsIntoCache } from './observe.ts';
+import { listContainerStates, readPodNotes, sortPodsWorstFirst } from './pod-notes.ts';
 
 const LOG_LIMITS = { pods: 3, containers: 2, lines: 5_000 } as const;
 
 const DIAGNOSTICS_TIMEOUT_MS = 5_000;
 
-export interface Noted {
+export interface PodReport {
   readonly pods: readonly PodNote[];
   readonly signs?: PodDiagnostics;
 }
@@ -22,21 +27,21 @@ export interface Noted {
  * Collects pod states, logs and resource usage before the pods are deleted, including those of a failed Job check. It
  * never throws, and leaves out anything that cannot be read.
  */
-export const notePods = async (context: ReconcileContext, rollout: Rollout): Promise<Noted> => {
+export const collectPodReport = async (context: ReconcileContext, rollout: Rollout): Promise<PodReport> => {
   const { cluster, workload, cancelled } = context;
   const { target } = rollout.plan;
   const signal = AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS);
   try {
     const [read, jobPods] = await Promise.all([
-      readAll(cluster, workload.reads(target, true), signal),
-      failedJobPods(context, rollout, signal),
+      readObjectsIntoCache(cluster, workload.reads(target, true), signal),
+      listFailedJobCheckPods(context, rollout, signal),
     ]);
     if (read.kind === 'failed') return { pods: [] };
-    const failedPods = [...jobPods, ...worstFirst(workload.pods(read.seen, target, 'canary'))];
+    const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.pods(read.seen, target, 'canary'))];
     const [pods, diagnostics] = await Promise.all([
-      rollout.phase === 'rolling-back' ? notesOf(cluster, failedPods, signal) : [],
+      rollout.phase === 'rolling-back' ? readPodNotes(cluster, failedPods, signal) : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
-      cancelled.aborted ? null : readDiagnostics(context, rollout, read.seen, AbortSignal.any([signal, cancelled])),
+      cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.seen, AbortSignal.any([signal, cancelled])),
     ]);
     return diagnostics === null ? { pods } : { pods, signs: diagnostics };
   } catch {
@@ -46,7 +51,7 @@ export const notePods = async (context: ReconcileContext, rollout: Rollout): Pro
 
 type DiagnosticsContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'readsLogs'>;
 
-export const readDiagnostics = async (
+export const readPodDiagnostics = async (
   context: DiagnosticsContext,
   rollout: Rollout,
   cache: ObjectCache,
@@ -54,12 +59,12 @@ export const readDiagnostics = async (
 ): Promise<PodDiagnostics> => {
   const { cluster, workload, readsLogs = true } = context;
   const { target } = rollout.plan;
-  const readVersionUsage = async (version: Arm): Promise<Usage | null> => {
+  const readVersionUsage = async (version: VersionRole): Promise<PodResourceUsage | null> => {
     const listResult = await cluster.list({ ...workload.podsOf(cache, target, version), ...POD_METRICS }, signal);
-    return listResult.kind === 'ok' ? usageOf(listResult.value) : null;
+    return listResult.kind === 'ok' ? computeMeanPodUsage(listResult.value) : null;
   };
-  const readVersionLogs = async (version: Arm): Promise<readonly string[]> => {
-    const pods = readsLogs ? worstFirst(workload.pods(cache, target, version)).slice(0, LOG_LIMITS.pods) : [];
+  const readVersionLogs = async (version: VersionRole): Promise<readonly string[]> => {
+    const pods = readsLogs ? sortPodsWorstFirst(workload.pods(cache, target, version)).slice(0, LOG_LIMITS.pods) : [];
     return (await Promise.all(pods.map((pod) => readPodLogs(context, rollout, pod, signal)))).flat();
   };
   const [stable, canary, canaryLogs] = await Promise.all([
@@ -67,7 +72,10 @@ export const readDiagnostics = async (
     readVersionUsage('canary'),
     readVersionLogs('canary'),
   ]);
-  const errors = errorKinds(canaryLogs, []).length === 0 ? [] : errorKinds(canaryLogs, await readVersionLogs('stable'));
+  const errors =
+    groupCanaryLogErrors(canaryLogs, []).length === 0
+      ? []
+      : groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable'));
   return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 
@@ -81,9 +89,9 @@ const readPodLogs = async (
   pod: KubeObject,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
-  const ref = objectRef(POD, target.namespace, pod.metadata.name);
+  const ref = createObjectRef(POD, target.namespace, pod.metadata.name);
   const seconds = Math.max(1, Math.ceil((clock.now() - (traffic.firstAt ?? startedAt)) / 1_000));
-  const states = statesOf(pod);
+  const states = listContainerStates(pod);
   const relevantStates = states.filter(
     ({ name, text }) => text !== 'ready' || target.images.some(({ container }) => container === name),
   );

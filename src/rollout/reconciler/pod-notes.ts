@@ -1,6 +1,6 @@
 // Reads the container states and last log lines of failed pods, for the report.
-import { asKind } from '../../kube/objects/built-in.ts';
-import { type KubeObject, objectRef, POD } from '../../kube/objects/objects.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { createObjectRef, type KubeObject, POD } from '../../kube/objects/objects.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 
@@ -14,14 +14,14 @@ interface ContainerState {
 }
 
 const countPodProblems = (pod: KubeObject): number =>
-  statesOf(pod).reduce((sum, { text, restarts }) => sum + restarts + Number(text !== 'ready'), 0);
+  listContainerStates(pod).reduce((sum, { text, restarts }) => sum + restarts + Number(text !== 'ready'), 0);
 
 /** Sorts pods by their restarts and unhealthy containers, worst first, because only the first few are reported. */
-export const worstFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
+export const sortPodsWorstFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.toSorted((a, b) => countPodProblems(b) - countPodProblems(a));
 
 /** Reads the container states and last log lines of the first three pods. */
-export const notesOf = (
+export const readPodNotes = (
   cluster: Cluster,
   pods: readonly KubeObject[],
   signal: AbortSignal,
@@ -29,14 +29,14 @@ export const notesOf = (
   Promise.all(pods.slice(0, MAX_PODS).map((pod) => readPodStateAndLog(cluster, pod, signal)));
 
 const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<PodNote> => {
-  const states = statesOf(pod);
+  const states = listContainerStates(pod);
   const worstContainer = states.find(({ text }) => text !== 'ready') ?? states[0];
   const note = {
     pod: pod.metadata.name,
     state: states.map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restarts`).join('; '),
   };
   if (worstContainer === undefined) return { ...note, lines: [] };
-  const ref = objectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);
+  const ref = createObjectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);
   const logs = await cluster.logs(
     ref,
     worstContainer.name,
@@ -54,8 +54,8 @@ const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: Abo
   return { ...note, lines };
 };
 
-export const statesOf = (pod: KubeObject): readonly ContainerState[] =>
-  (asKind('Pod', pod).status?.containerStatuses ?? []).map(
+export const listContainerStates = (pod: KubeObject): readonly ContainerState[] =>
+  (asBuiltInKind('Pod', pod).status?.containerStatuses ?? []).map(
     ({ name = '', ready, restartCount = 0, state, lastState }) => {
       const { exitCode, reason } = lastState?.terminated ?? {};
       const exit = exitCode === undefined ? '' : ` (last exit ${exitCode}${reason === undefined ? '' : `, ${reason}`})`;

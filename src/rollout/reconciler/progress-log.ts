@@ -1,10 +1,10 @@
 import type { Ms } from '../../util/units.ts';
-import { describe, heartbeat } from '../machine/describe.ts';
-import { endUnseen } from '../machine/step-gate.ts';
-import type { Entry } from '../model/journal.ts';
-import type { Event, Rollout } from '../model/rollout.ts';
+import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
+import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { Rollout, RolloutEvent } from '../model/rollout.ts';
 
-export const HEARTBEAT_MS: Ms = 60_000;
+export const HEARTBEAT_INTERVAL_MS: Ms = 60_000;
 /**
  * The heartbeat is delayed by this much if a step is about to end, because the step's last line has the same numbers.
  */
@@ -14,33 +14,33 @@ const STEP_END_GRACE_MS: Ms = 5_000;
  * Creates the logger that reports each event's changes, and a heartbeat after a minute without a line. A warning that
  * repeats within a minute, as from a retry or a flapping metric, goes to the debug log.
  */
-export const progressLog = (
-  log: (entry: Entry) => void,
+export const createProgressLogger = (
+  log: (entry: JournalEntry) => void,
   startedAt: Ms,
-): ((before: Rollout, event: Event, after: Rollout) => void) => {
+): ((before: Rollout, event: RolloutEvent, after: Rollout) => void) => {
   let lastShown = { at: startedAt, text: '' };
   const warnedAt = new Map<string, Ms>();
-  const isRepeatedWarning = ({ level, text, at }: Entry): boolean => {
+  const isRepeatedWarning = ({ level, text, at }: JournalEntry): boolean => {
     if (level !== 'warning') return false;
-    for (const [warning, since] of warnedAt) if (at - since >= HEARTBEAT_MS) warnedAt.delete(warning);
+    for (const [warning, since] of warnedAt) if (at - since >= HEARTBEAT_INTERVAL_MS) warnedAt.delete(warning);
     if (warnedAt.has(text)) return true;
     warnedAt.set(text, at);
     return false;
   };
-  const writeLogEntry = (entry: Entry): void => {
+  const writeLogEntry = (entry: JournalEntry): void => {
     if (entry.level !== 'debug') lastShown = entry;
     log(entry);
   };
   return (before, event, after) => {
-    for (const entry of describe(before, event, after)) {
+    for (const entry of buildEventLogEntries(before, event, after)) {
       // After a takeover, handling a pending command may already have logged the first stage, so the same line is
       // skipped.
       if (event.kind === 'started' && entry.text === lastShown.text) continue;
       // The reply to a command is never suppressed as a repeat.
       writeLogEntry(event.kind !== 'commanded' && isRepeatedWarning(entry) ? { ...entry, level: 'debug' } : entry);
     }
-    const isStepEnding = after.stage.name === 'bake' && endUnseen(after) && after.waits.length === 0;
-    if (event.now - lastShown.at >= HEARTBEAT_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
-      writeLogEntry(heartbeat(after, event.now));
+    const isStepEnding = after.stage.name === 'bake' && isAwaitingEndOfStepData(after) && after.waits.length === 0;
+    if (event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
+      writeLogEntry(buildHeartbeatEntry(after, event.now));
   };
 };

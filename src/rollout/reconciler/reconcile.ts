@@ -1,24 +1,32 @@
 import type { ObjectCache } from '../../kube/objects/objects.ts';
-import { mailbox } from '../../util/mailbox.ts';
+import { createMailbox } from '../../util/mailbox.ts';
 import type { Ms } from '../../util/units.ts';
-import { readsArrivals } from '../machine/arrivals.ts';
-import { transition } from '../machine/decide.ts';
-import { isTerminal } from '../machine/stage.ts';
-import { isJob } from '../model/checks.ts';
-import type { Command } from '../model/command.ts';
-import type { Effect, Event, Rollout, WriteOutcome } from '../model/rollout.ts';
-import { advanceApplication } from './application.ts';
+import { shouldReadDrainCounters } from '../machine/arrivals.ts';
+import { applyRolloutEvent } from '../machine/decide.ts';
+import { isTerminalPhase } from '../machine/stage.ts';
+import { isJobCheck } from '../model/checks.ts';
+import type { RolloutCommand } from '../model/command.ts';
+import type { Effect, Rollout, RolloutEvent, WriteOutcome } from '../model/rollout.ts';
+import { runApplicationTasks } from './application.ts';
 import type { ReconcileContext } from './context.ts';
-import { type Left, leftOnceDone, leftOnceSent } from './foreign-change.ts';
-import { pollJob, pollWorkflow } from './jobs.ts';
-import { holdsLock, keepLease, lostAsleep } from './lease.ts';
+import { recordSentTrafficSplit, recordWrittenTrafficSplit, type WrittenSplits } from './foreign-change.ts';
+import { pollJobCheck, pollWorkflowCheck } from './jobs.ts';
+import { checkLockAfterSuspension, isLockStillValid, renewLeaseUntilAborted } from './lease.ts';
 import { createLoadGenerator, type LoadGenerator } from './load.ts';
-import { cacheWithNodes, EMPTY_CACHE, mergeCaches, observe, readAll, refsOf, watchCanary } from './observe.ts';
-import { progressLog } from './progress-log.ts';
-import { bindQueries, counted } from './sampling.ts';
-import { askPods } from './smoke.ts';
-import { keepWatchdog, watchdogStartup } from './watchdog.ts';
-import { write } from './write.ts';
+import {
+  buildObservation,
+  EMPTY_CACHE,
+  listPollRefs,
+  mergeCaches,
+  readNodesIfDigestsDiffer,
+  readObjectsIntoCache,
+  watchCanaryReadyPods,
+} from './observe.ts';
+import { createProgressLogger } from './progress-log.ts';
+import { bindMetricQueries, treatScaledToZeroAsIdle } from './sampling.ts';
+import { runSmokeTests } from './smoke.ts';
+import { readWatchdogStartupProgress, superviseWatchdog } from './watchdog.ts';
+import { executeWriteIntent } from './write.ts';
 
 /**
  * The state that running effects share: the latest cluster objects, the effects that are still open, and the traffic
@@ -27,7 +35,7 @@ import { write } from './write.ts';
 interface LoopState {
   seen: ObjectCache;
   open: readonly Effect[];
-  left: Left;
+  left: WrittenSplits;
   readonly load: LoadGenerator | null;
 }
 
@@ -41,20 +49,20 @@ const ACKNOWLEDGE_RETRY_MS: Ms = 5_000;
  * new effects, aborts the reads and timers that were closed, and feeds the results back as events. A write that was
  * sent cannot be aborted. `initialEvents` has the commands that were pending at a takeover.
  */
-export async function* reconcile(
+export async function* runReconcileLoop(
   context: ReconcileContext,
   initialRollout: Rollout,
-  initialEvents: readonly Event[] = [],
+  initialEvents: readonly RolloutEvent[] = [],
 ): AsyncGenerator<Rollout> {
   const { clock } = context;
-  const events = mailbox<Event>();
+  const events = createMailbox<RolloutEvent>();
   const running: RunningEffects = new Map();
   const stopLoop = new AbortController();
   const load = createLoadGenerator(context, initialRollout.plan, stopLoop.signal);
   const loopState: LoopState = { seen: EMPTY_CACHE, open: [], left: null, load };
   let rollout = initialRollout;
   let lastEventAt = clock.now();
-  const logEvent = progressLog(context.log, lastEventAt);
+  const logEvent = createProgressLogger(context.log, lastEventAt);
 
   const onCancel = (): void => {
     events.push({ kind: 'cancel-requested', now: clock.now(), wayBackSent: false });
@@ -62,12 +70,14 @@ export async function* reconcile(
   context.cancelled.addEventListener('abort', onCancel, { once: true });
   if (context.cancelled.aborted) onCancel();
   const background = [
-    keepLease(context, stopLoop.signal, (how) => events.push({ kind: 'lock-lost', now: clock.now(), how })),
+    renewLeaseUntilAborted(context, stopLoop.signal, (how) =>
+      events.push({ kind: 'lock-lost', now: clock.now(), how }),
+    ),
     watchCommands(context, stopLoop.signal, (command) => events.push({ kind: 'commanded', now: clock.now(), command })),
-    watchCanary(context, initialRollout.plan.target, stopLoop.signal, () =>
+    watchCanaryReadyPods(context, initialRollout.plan.target, stopLoop.signal, () =>
       events.push({ kind: 'pods-lost', now: clock.now() }),
     ),
-    keepWatchdog(
+    superviseWatchdog(
       context,
       () => rollout,
       stopLoop.signal,
@@ -77,13 +87,13 @@ export async function* reconcile(
   for (const event of initialEvents) events.push(event);
   events.push({ kind: 'started', now: clock.now() });
   try {
-    while (!isTerminal(rollout.phase)) {
+    while (!isTerminalPhase(rollout.phase)) {
       const next = await events.next();
-      const lossReason = await lostAsleep(context, lastEventAt);
+      const lossReason = await checkLockAfterSuspension(context, lastEventAt);
       lastEventAt = clock.now();
-      const event: Event = lossReason === null ? next : { kind: 'lock-lost', now: lastEventAt, how: lossReason };
+      const event: RolloutEvent = lossReason === null ? next : { kind: 'lock-lost', now: lastEventAt, how: lossReason };
       const before = rollout;
-      rollout = transition(before, event);
+      rollout = applyRolloutEvent(before, event);
       // A response to an effect that is no longer open changes nothing.
       if (rollout !== before) logEvent(before, event, rollout);
       loopState.open = rollout.open;
@@ -126,7 +136,7 @@ const abortClosedEffects = (running: RunningEffects, open: readonly Effect[]): v
 const watchCommands = async (
   { store }: ReconcileContext,
   signal: AbortSignal,
-  onCommand: (command: Command) => void,
+  onCommand: (command: RolloutCommand) => void,
 ): Promise<void> => {
   try {
     for await (const command of store.commands(signal)) onCommand(command);
@@ -145,7 +155,7 @@ const runEffectSafely = async (
   effect: Effect,
   loopState: LoopState,
   abortSignal: AbortSignal,
-): Promise<Event | null> => {
+): Promise<RolloutEvent | null> => {
   try {
     return await executeEffect(context, rollout, effect, loopState, abortSignal);
   } catch (error) {
@@ -160,7 +170,7 @@ const executeEffect = async (
   effect: Effect,
   loopState: LoopState,
   abortSignal: AbortSignal,
-): Promise<Event> => {
+): Promise<RolloutEvent> => {
   const { clock, cluster, store } = context;
   const eventBase = { effect: effect.id } as const;
   switch (effect.kind) {
@@ -186,7 +196,12 @@ const executeEffect = async (
       const at = clock.now();
       const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
       const { routes } = rollout.plan.target;
-      const read = await readAll(cluster, refsOf(context, rollout.plan, effect.depth), signal, routes);
+      const read = await readObjectsIntoCache(
+        cluster,
+        listPollRefs(context, rollout.plan, effect.depth),
+        signal,
+        routes,
+      );
       if (read.kind === 'failed') {
         const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
         return {
@@ -198,12 +213,20 @@ const executeEffect = async (
         };
       }
       loopState.seen = mergeCaches(loopState.seen, read.seen);
-      const initialObservation = observe(context, rollout, effect, loopState.seen, at);
-      const withNodes = await cacheWithNodes(cluster, rollout, initialObservation, effect, loopState.seen, signal);
-      const observation = withNodes === null ? initialObservation : observe(context, rollout, effect, withNodes, at);
+      const initialObservation = buildObservation(context, rollout, effect, loopState.seen, at);
+      const withNodes = await readNodesIfDigestsDiffer(
+        cluster,
+        rollout,
+        initialObservation,
+        effect,
+        loopState.seen,
+        signal,
+      );
+      const observation =
+        withNodes === null ? initialObservation : buildObservation(context, rollout, effect, withNodes, at);
       const progress =
         rollout.stage.name === 'watchdog'
-          ? await watchdogStartup(context, rollout.plan, loopState.seen, signal)
+          ? await readWatchdogStartupProgress(context, rollout.plan, loopState.seen, signal)
           : observation.progress;
       return { ...eventBase, kind: 'observed', now: clock.now(), observation: { ...observation, progress } };
     }
@@ -230,11 +253,16 @@ const executeEffect = async (
       if (isAsleep) await clock.sleepUntil(clock.now() + 1, abortSignal);
       const outcome = isAsleep
         ? ({ kind: 'passed' } as const)
-        : await askPods(context, plan, 'canary', loopState.seen, abortSignal);
+        : await runSmokeTests(context, plan, 'canary', loopState.seen, abortSignal);
       return { ...eventBase, kind: 'smoked', now: clock.now(), outcome };
     }
     case 'workflow': {
-      const outcome = await (isJob(effect) ? pollJob : pollWorkflow)(context, rollout, effect, abortSignal);
+      const outcome = await (isJobCheck(effect) ? pollJobCheck : pollWorkflowCheck)(
+        context,
+        rollout,
+        effect,
+        abortSignal,
+      );
       return { ...eventBase, kind: 'workflow-seen', now: clock.now(), outcome };
     }
     case 'write':
@@ -258,25 +286,29 @@ const executeWriteEffect = async (
     loopState.seen = cache;
   };
   const isWriteStillWanted = (): boolean =>
-    holdsLock(context) &&
+    isLockStillValid(context) &&
     loopState.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
   const applicationOutcome =
-    effect.kind === 'write' ? await advanceApplication(context, rollout, effect.intent, isWriteStillWanted) : null;
+    effect.kind === 'write' ? await runApplicationTasks(context, rollout, effect.intent, isWriteStillWanted) : null;
   if (applicationOutcome !== null) return applicationOutcome;
   const signal = AbortSignal.timeout(WRITE_TIMEOUT_MS);
   const { left, seen } = loopState;
   if (effect.kind === 'resize') {
     const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;
-    return write(context, rollout, intent, seen, { signal, remember: () => undefined, isWanted: isWriteStillWanted });
+    return executeWriteIntent(context, rollout, intent, seen, {
+      signal,
+      remember: () => undefined,
+      isWanted: isWriteStillWanted,
+    });
   }
-  loopState.left = leftOnceSent(left, effect.intent);
-  const outcome = await write(context, rollout, effect.intent, seen, {
+  loopState.left = recordSentTrafficSplit(left, effect.intent);
+  const outcome = await executeWriteIntent(context, rollout, effect.intent, seen, {
     signal,
     remember: rememberCache,
     isWanted: isWriteStillWanted,
     left,
   });
-  if (outcome.kind === 'done') loopState.left = leftOnceDone(left, effect.intent);
+  if (outcome.kind === 'done') loopState.left = recordWrittenTrafficSplit(left, effect.intent);
   return outcome;
 };
 
@@ -290,18 +322,18 @@ const executeQueryEffect = async (
   if (context.source === null) return [];
   const { metrics, target } = rollout.plan;
   const queriedMetrics = metrics.filter(({ name }) => effect.metrics.includes(name));
-  const raw = effect.points === true ? 'points' : readsArrivals(rollout) ? 'counters' : null;
+  const raw = effect.points === true ? 'points' : shouldReadDrainCounters(rollout) ? 'counters' : null;
   const now = context.clock.now();
   const options = { windowMs: effect.windowMs, raw, during: { rollout, now } } as const;
-  const queries = bindQueries(queriedMetrics, context.workload, cache, target, options);
+  const queries = bindMetricQueries(queriedMetrics, context.workload, cache, target, options);
   const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
   const samples = await context.source.sample(queries, effect.from, now, signal);
   return samples.map((sample) =>
-    counted(sample, queriedMetrics, context.workload.isAsleep?.(cache, target, sample.arm) === true),
+    treatScaledToZeroAsIdle(sample, queriedMetrics, context.workload.isAsleep?.(cache, target, sample.arm) === true),
   );
 };
 
-const toEffectFailureEvent = (effect: Effect, now: Ms, reason: string): Event => {
+const toEffectFailureEvent = (effect: Effect, now: Ms, reason: string): RolloutEvent => {
   const eventBase = { effect: effect.id, now } as const;
   switch (effect.kind) {
     case 'write':

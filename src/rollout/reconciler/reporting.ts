@@ -1,7 +1,7 @@
 import type { PodNote, Reporter } from '../../ports/reporter.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Entry } from '../model/journal.ts';
-import type { Outcome } from '../model/outcome.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { RunOutcome } from '../model/outcome.ts';
 import type { Rollout } from '../model/rollout.ts';
 
 /**
@@ -9,27 +9,27 @@ import type { Rollout } from '../model/rollout.ts';
  */
 const FINAL_REPORT_TIMEOUT_MS = 20_000;
 
-export interface FanOut {
+export interface ReporterGroup {
   /**
    * Queues a progress report for every reporter. If a reporter is busy, only the newest snapshot of each rollout is
    * kept.
    */
-  report(rollout: Rollout, journal: readonly Entry[]): void;
-  conclude(outcome: Outcome, journal: readonly Entry[], pods: readonly PodNote[]): Promise<void>;
+  report(rollout: Rollout, journal: readonly JournalEntry[]): void;
+  conclude(outcome: RunOutcome, journal: readonly JournalEntry[], pods: readonly PodNote[]): Promise<void>;
 }
 
 /**
  * Combines several reporters, so that none of them can block or fail a rollout. A reporter's first error becomes a
  * warning.
  */
-export const fanOut = (
+export const createReporterGroup = (
   reporters: readonly Reporter[],
   warn: (text: string) => void,
   concludeMs: Ms = FINAL_REPORT_TIMEOUT_MS,
-): FanOut => {
+): ReporterGroup => {
   const runningReports = new Map<string, Promise<void>>();
   const queuedReports = new Map(
-    reporters.map(({ name }) => [name, new Map<string, readonly [Rollout, readonly Entry[]]>()]),
+    reporters.map(({ name }) => [name, new Map<string, readonly [Rollout, readonly JournalEntry[]]>()]),
   );
   const warnedReporters = new Set<string>();
   const warnOnce = (reporter: Reporter, error: unknown): void => {

@@ -2,52 +2,52 @@
 
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
-import { heldUntil } from '../machine/held-canary.ts';
-import { isIncomplete } from '../machine/phases/application.ts';
-import type { AskedWorkflow } from '../model/checks.ts';
-import type { Outcome } from '../model/outcome.ts';
-import type { Event, Rollout } from '../model/rollout.ts';
-import type { Dependencies, ReconcileContext } from './context.ts';
+import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
+import { isApplicationReleaseIncomplete } from '../machine/phases/application.ts';
+import type { RequestedCheck } from '../model/checks.ts';
+import type { RunOutcome } from '../model/outcome.ts';
+import type { Rollout, RolloutEvent } from '../model/rollout.ts';
+import type { JobDependencies, ReconcileContext } from './context.ts';
 import { releaseLock } from './lease.ts';
-import { type Noted, notePods } from './pod-diagnostics.ts';
-import { reconcile } from './reconcile.ts';
+import { collectPodReport, type PodReport } from './pod-diagnostics.ts';
+import { runReconcileLoop } from './reconcile.ts';
 import { removeWatchdog } from './watchdog.ts';
 
 /** How a job ended, with the states and last log lines of the pods that failed. */
-export interface Released {
-  readonly outcome: Outcome;
+export interface JobResult {
+  readonly outcome: RunOutcome;
   readonly pods: readonly PodNote[];
 }
 
 /** Wraps the outcome of a job that has no failed pods to report. */
-export const released = (outcome: Outcome): Released => ({ outcome, pods: [] });
+export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, pods: [] });
 
 /**
  * Runs the rollout until this job's part is over. It reports each milestone, collects the pods' logs if the rollout
  * rolls back, and releases the lock at the end.
  */
-export const reconcileToEnd = async (
-  input: Pick<Dependencies, 'progress' | 'watch' | 'notifier'> & { readonly store: StateStore },
+export const runRolloutToEnd = async (
+  input: Pick<JobDependencies, 'progress' | 'watch' | 'notifier'> & { readonly store: StateStore },
   context: ReconcileContext,
   initialRollout: Rollout,
-  initialEvents: readonly Event[] = [],
-): Promise<Released> => {
+  initialEvents: readonly RolloutEvent[] = [],
+): Promise<JobResult> => {
   const withNotifierState = (store: StateStore): StateStore => input.notifier?.withMemos(store) ?? store;
   let rollout = initialRollout;
-  let rollbackPodReport: Promise<Noted> | null = null;
-  let finalStepPodReport: Promise<Noted> | null = null;
+  let rollbackPodReport: Promise<PodReport> | null = null;
+  let finalStepPodReport: Promise<PodReport> | null = null;
   let lastReported = { milestone: '', waits: '', at: 0 };
-  for await (const next of reconcile(
+  for await (const next of runReconcileLoop(
     { ...context, store: withNotifierState(context.store) },
     initialRollout,
     initialEvents,
   )) {
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
-      finalStepPodReport ??= notePods(context, next);
+      finalStepPodReport ??= collectPodReport(context, next);
     rollout = next;
     input.watch?.(next);
     input.notifier?.turned(next);
-    if (next.phase === 'rolling-back') rollbackPodReport ??= notePods(context, next);
+    if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(context, next);
     const milestone = buildMilestoneKey(next);
     const waits = JSON.stringify(next.waits.map(({ kind }) => kind));
     const now = context.clock.now();
@@ -85,7 +85,7 @@ const buildMilestoneKey = ({ phase, step, stage, asked, paused, approval, workfl
     workflows?.map(toCheckMilestone),
   ]);
 
-const toCheckMilestone = ({ state, run }: AskedWorkflow): readonly unknown[] => [state, run?.id];
+const toCheckMilestone = ({ state, run }: RequestedCheck): readonly unknown[] => [state, run?.id];
 
 const WATCHDOG_REMOVAL_TIMEOUT_MS = 20_000;
 
@@ -100,8 +100,11 @@ const cleanUpStateAndLock = async (
 ): Promise<string | null> => {
   // A run that has lost the lock must make no further writes.
   if (rollout.reason?.code === 'lock-lost') return null;
-  const isOpen = (rollout.phase === 'halted' && !isIncomplete(rollout)) || rollout.phase === 'left';
+  const isOpen = (rollout.phase === 'halted' && !isApplicationReleaseIncomplete(rollout)) || rollout.phase === 'left';
   if (!isOpen) await removeWatchdog(context, rollout.plan, AbortSignal.timeout(WATCHDOG_REMOVAL_TIMEOUT_MS));
-  const error = await releaseLock({ ...context, store }, isOpen || heldUntil(rollout) !== null ? rollout : 'delete');
+  const error = await releaseLock(
+    { ...context, store },
+    isOpen || getFailedCanaryExpiry(rollout) !== null ? rollout : 'delete',
+  );
   return error === null ? null : `Could not clean up the state ConfigMap and the Lease: ${error}`;
 };

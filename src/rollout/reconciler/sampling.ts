@@ -1,31 +1,31 @@
-import { subjectOf } from '../../analysis/metric-state.ts';
-import { cutOf } from '../../analysis/query-range.ts';
+import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { shortenQueryRanges } from '../../analysis/query-range.ts';
 import type { ObjectCache } from '../../kube/objects/objects.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Workload } from '../../ports/workload.ts';
-import { reachOf } from '../../promql/ranges.ts';
-import { hasDefaultValue, targetSelectors } from '../../promql/scrape-targets.ts';
-import type { Arm, Ms } from '../../util/units.ts';
-import { bindEndpoint, bindText } from '../model/endpoint-placeholders.ts';
-import { namesOf } from '../model/placeholder-names.ts';
+import { classifyQueryLookback } from '../../promql/ranges.ts';
+import { buildScrapeTargetSelectors, hasVectorFallback } from '../../promql/scrape-targets.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
+import { bindEndpointPlaceholders, bindEndpointQuery } from '../model/endpoint-placeholders.ts';
+import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { bindPlaceholders } from '../model/placeholders.ts';
 import type { Target } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { BoundQuery, Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec, Placeholder } from '../model/spec.ts';
 
-const VERSIONS: readonly Arm[] = ['stable', 'canary'];
+const VERSIONS: readonly VersionRole[] = ['stable', 'canary'];
 
 /** A `{{pods}}` value that matches no pod. A version without pods then gets no data, instead of the other version's. */
 const NO_PODS_PATTERN = 'canary-rollout-none';
 
 const buildPlaceholderValues = (
   target: Target,
-  version: Arm,
+  version: VersionRole,
   pods: string | null,
   windowMs: Ms,
 ): Readonly<Record<Placeholder, string>> => ({
-  ...namesOf(target, version),
+  ...getStaticPlaceholderValues(target, version),
   pods: pods ?? NO_PODS_PATTERN,
   window: `${Math.max(1, Math.ceil(windowMs / 1000))}s`,
 });
@@ -77,8 +77,8 @@ const withScrapeTargetSelectors = (
   fillPlaceholders: (text: string) => string,
 ): BoundQuery => {
   const targets =
-    spec.kind === 'measured' && reachOf(spec.query) !== 'range'
-      ? targetSelectors(spec.query).map(fillPlaceholders)
+    spec.kind === 'measured' && classifyQueryLookback(spec.query) !== 'range'
+      ? buildScrapeTargetSelectors(spec.query).map(fillPlaceholders)
       : [];
   return query.kind === 'measured' && targets.length > 0 ? { ...query, targets } : query;
 };
@@ -89,11 +89,15 @@ const withScrapeTargetSelectors = (
  */
 const DISCOVERY_MS: Ms = 30_000;
 
-const shouldAwaitScrapeTarget = (spec: MeasuredSpec, version: Arm, { rollout, now }: SamplingContext): boolean =>
-  version === subjectOf(rollout) &&
+const shouldAwaitScrapeTarget = (
+  spec: MeasuredSpec,
+  version: VersionRole,
+  { rollout, now }: SamplingContext,
+): boolean =>
+  version === getVersionUnderTest(rollout) &&
   spec.onNoData === 'wait' &&
   now - (rollout.stage.verifiedAt ?? rollout.stage.since) < Math.min(DISCOVERY_MS, rollout.plan.timings.noDataMs / 2) &&
-  hasDefaultValue(spec.query);
+  hasVectorFallback(spec.query);
 
 const withRolloutQueryOptions = (
   query: BoundQuery,
@@ -102,7 +106,7 @@ const withRolloutQueryOptions = (
   during: SamplingContext | undefined,
 ): BoundQuery => {
   if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
-  const cut = during.isJoined === true ? null : cutOf(during.rollout, spec, query.arm, during.now);
+  const cut = during.isJoined === true ? null : shortenQueryRanges(during.rollout, spec, query.arm, during.now);
   return {
     ...query,
     ...(cut !== null && {
@@ -114,14 +118,14 @@ const withRolloutQueryOptions = (
 };
 
 /** Builds each metric's query once for each version, with the placeholders filled in for that version. */
-export const bindQueries = (
+export const bindMetricQueries = (
   metrics: readonly MetricSpec[],
   workload: Workload,
   cache: ObjectCache,
   target: Target,
   options: {
     readonly windowMs: Ms;
-    readonly arms?: readonly Arm[];
+    readonly arms?: readonly VersionRole[];
     readonly raw?: RawQueryMode;
     readonly during?: SamplingContext;
   },
@@ -136,10 +140,10 @@ export const bindQueries = (
         replicaLabels: spec.replicaLabels,
         pods: workload.podsOf(cache, target, version),
       };
-      const endpoint = spec.endpoint && bindEndpoint(spec.endpoint, values);
+      const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
       if (endpoint !== undefined)
         return {
-          ...buildBoundQuery(spec, common, (text) => bindText(endpoint, text, values), options.raw ?? null),
+          ...buildBoundQuery(spec, common, (text) => bindEndpointQuery(endpoint, text, values), options.raw ?? null),
           endpoint,
         };
       if (spec.store !== undefined)
@@ -162,7 +166,7 @@ export const bindQueries = (
  * Turns missing data into empty counters for a version that is scaled to zero. It has served no requests, so none are
  * missing.
  */
-export const counted = (sample: Sample, metrics: readonly MetricSpec[], isAsleep: boolean): Sample => {
+export const treatScaledToZeroAsIdle = (sample: Sample, metrics: readonly MetricSpec[], isAsleep: boolean): Sample => {
   const { metric, arm } = sample;
   const kind = metrics.find(({ name }) => name === metric)?.kind;
   if (!isAsleep || sample.kind !== 'no-data' || kind === undefined || kind === 'measured') return sample;
@@ -172,5 +176,8 @@ export const counted = (sample: Sample, metrics: readonly MetricSpec[], isAsleep
 };
 
 /** Names the inputs that this job lacks for querying these metrics, or returns null if it has all of them. */
-export const lackingInputs = (source: MetricsProvider | null, metrics: readonly MetricSpec[]): string | null =>
+export const findMissingMetricInputs = (
+  source: MetricsProvider | null,
+  metrics: readonly MetricSpec[],
+): string | null =>
   source === null && metrics.length > 0 ? '`prometheus` or `scrape`' : (source?.lacks?.(metrics) ?? null);

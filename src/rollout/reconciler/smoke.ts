@@ -1,9 +1,9 @@
-import { isReady } from '../../kube/objects/conditions.ts';
+import { isReadyConditionTrue } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache, ObjectRef } from '../../kube/objects/objects.ts';
-import { podPorts } from '../../kube/objects/pod-ports.ts';
+import { listPodPorts } from '../../kube/objects/pod-ports.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { formatDuration } from '../../util/format.ts';
-import type { Arm } from '../../util/units.ts';
+import type { VersionRole } from '../../util/units.ts';
 import type { SmokeOutcome } from '../model/checks.ts';
 import type { Plan, PlannedCheck } from '../model/plan.ts';
 import type { ReconcileContext } from './context.ts';
@@ -20,17 +20,19 @@ const PASSED: SmokeOutcome = { kind: 'passed' };
  * Runs all of the user's smoke tests in parallel against a version's ready pods. A test that could not be sent does not
  * count as a failure of that version.
  */
-export const askPods = async (
+export const runSmokeTests = async (
   context: SmokeContext,
   { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
-  version: Arm,
+  version: VersionRole,
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   const { cluster, workload } = context;
   const listResult = await cluster.list(workload.podsOf(cache, target, version), signal);
   if (listResult.kind !== 'ok') return toUnsentSmokeOutcome(listResult);
-  const pods = listResult.value.filter((pod) => pod.metadata.deletionTimestamp === undefined && isReady(pod));
+  const pods = listResult.value.filter(
+    (pod) => pod.metadata.deletionTimestamp === undefined && isReadyConditionTrue(pod),
+  );
   if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
   const readableRef = workload.canary(target);
   const outcomes = await Promise.all(
@@ -74,7 +76,7 @@ const sendSmokeTestRequest = async (
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   const { name, namespace = '' } = pod.metadata;
-  const port = portOn(pod, check.port);
+  const port = resolvePodPort(pod, check.port);
   if (port === null) return buildFailedSmokeOutcome(check, `the pods have no port named ${check.port}`);
   const timeoutSignal = AbortSignal.timeout(check.withinMs);
   const response = await cluster.podProxy(
@@ -114,7 +116,7 @@ const evaluateSmokeResponse = (check: PlannedCheck, status: number, body: string
   return PASSED;
 };
 
-export const portOn = (pod: KubeObject, portNameOrNumber: string): number | null =>
+export const resolvePodPort = (pod: KubeObject, portNameOrNumber: string): number | null =>
   /^\d+$/.test(portNameOrNumber)
     ? Number(portNameOrNumber)
-    : (podPorts(pod).find(({ name }) => name === portNameOrNumber)?.port ?? null);
+    : (listPodPorts(pod).find(({ name }) => name === portNameOrNumber)?.port ?? null);

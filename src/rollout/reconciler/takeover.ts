@@ -1,19 +1,19 @@
 import type { StateStore } from '../../ports/state-store.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
 import type { Failover } from '../machine/phases/failover.ts';
-import { reopen } from '../machine/reopen.ts';
-import { isTerminal } from '../machine/stage.ts';
-import { failOver, isStableGone } from '../machine/transitions.ts';
-import type { Command } from '../model/command.ts';
+import { reopenSavedRollout } from '../machine/reopen.ts';
+import { isTerminalPhase } from '../machine/stage.ts';
+import { isStableUnableToTakeTraffic, startFailover } from '../machine/transitions.ts';
+import type { RolloutCommand } from '../model/command.ts';
 import type { Reason } from '../model/reason.ts';
-import type { Event, Observation, Rollout } from '../model/rollout.ts';
+import type { Observation, Rollout, RolloutEvent } from '../model/rollout.ts';
 import type { Until } from '../model/spec.ts';
-import { kindOf } from '../model/workload-kind.ts';
-import { contextOf, type Dependencies, type ReconcileContext, workloadFor } from './context.ts';
-import { holdsLock, releaseLock } from './lease.ts';
-import { EMPTY_CACHE, readAll } from './observe.ts';
-import { retry } from './retry.ts';
-import { write } from './write.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
+import { createReconcileContext, findWorkloadAdapter, type JobDependencies, type ReconcileContext } from './context.ts';
+import { isLockStillValid, releaseLock } from './lease.ts';
+import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';
+import { retryUntilOk } from './retry.ts';
+import { executeWriteIntent } from './write.ts';
 
 /** The time limit for acquiring the lock. A dead run's Lease is watched for its whole duration before it is taken. */
 const ACQUIRE_TIMEOUT_MS = 120_000;
@@ -22,13 +22,13 @@ const CLAIM_RETRIES = { tries: 3, pauseMs: 1_000 } as const;
 const READ_TIMEOUT_MS = 10_000;
 
 /** Describes how to continue a rollout that is taken over. It is decided once the saved state has been read. */
-export interface Opening {
+export interface TakeoverOptions {
   /** Why the rollout must not continue, or null if it may. */
   readonly why: Reason | null;
   /** True if the rollout is opened only to sample its metrics once. */
   readonly checks?: boolean;
   /** The command that this job was started to apply. */
-  readonly command?: Command | null;
+  readonly command?: RolloutCommand | null;
   /** The point at which this job pauses the rollout. If null, the rollout's saved `until` applies. */
   readonly until?: Until | null;
   /** With `checks`, the cause to record for the pause if the rollout is not paused yet. */
@@ -37,7 +37,7 @@ export interface Opening {
   readonly failover?: { readonly stage: Failover; readonly arms: VersionStatuses };
 }
 
-export interface Held {
+export interface LockHeldResult {
   readonly kind: 'held';
   readonly by: string;
   readonly runUrl: string | null;
@@ -45,39 +45,39 @@ export interface Held {
   readonly step: string | null;
 }
 
-export interface Taken {
+export interface SuccessfulTakeover {
   readonly kind: 'taken';
   readonly context: ReconcileContext;
   readonly rollout: Rollout;
   /** The events for pending commands, which the reconcile loop handles first. */
-  readonly first: readonly Event[];
+  readonly first: readonly RolloutEvent[];
 }
 
-export type TakenOver =
+export type TakeoverResult =
   | { readonly kind: 'none' }
-  | Held
+  | LockHeldResult
   /** The takeover failed. `canRetry` is true if a later attempt may succeed. */
   | { readonly kind: 'failed'; readonly why: string; readonly canRetry: boolean }
   /** The rollout was deliberately not reopened, and is unchanged. */
   | { readonly kind: 'declined'; readonly why: string }
-  | Taken;
+  | SuccessfulTakeover;
 
 /** The decision to leave a rollout alone after reading its state, with the reason. */
-export interface Declined {
+export interface TakeoverRefusal {
   readonly declined: string;
 }
 
-type TakeoverInput = Pick<Dependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
+type TakeoverInput = Pick<JobDependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
 
 /**
  * Takes over a rollout that another run left open. It acquires the lock, loads the state, and writes the new holder's
  * fencing token on all objects before any other write. The state is untrusted until the state store has validated it.
  */
-export const takeOver = async <Input extends TakeoverInput>(
+export const takeOverRollout = async <Input extends TakeoverInput>(
   input: Input,
-  decideOptions: (saved: Rollout) => Opening | Declined,
+  decideOptions: (saved: Rollout) => TakeoverOptions | TakeoverRefusal,
   connect: (input: Input, saved: Rollout, token: string) => ReconcileContext | null,
-): Promise<TakenOver> => {
+): Promise<TakeoverResult> => {
   const acquired = await input.store.acquire(input.holder, AbortSignal.timeout(ACQUIRE_TIMEOUT_MS));
   if (acquired.kind === 'held') return acquired;
   if (acquired.kind === 'failed') return { kind: 'failed', why: acquired.problem.message, canRetry: true };
@@ -99,7 +99,7 @@ export const takeOver = async <Input extends TakeoverInput>(
     return { kind: 'declined', why: decision.declined };
   }
   const context = connect(input, rollout, acquired.token);
-  if (context === null || (isTerminal(rollout.phase) && rollout.reopensAs === null)) {
+  if (context === null || (isTerminalPhase(rollout.phase) && rollout.reopensAs === null)) {
     await releaseLockOnce('keep');
     return { kind: 'failed', why: describeUnusableRollout(rollout), canRetry: false };
   }
@@ -133,12 +133,12 @@ const withDefaultStableRequirement = (saved: Rollout, routers: TakeoverInput['ro
 const wouldRollBackToMissingStable = async (
   context: ReconcileContext,
   saved: Rollout,
-  { why, command }: Opening,
+  { why, command }: TakeoverOptions,
 ): Promise<boolean> => {
   const isForward = saved.committedAt === null && saved.reopensAs !== null && saved.reopensAs !== 'rolling-back';
-  if (!isForward || (why === null && command?.name !== 'abort') || !kindOf(saved.plan.target).updatesStable)
+  if (!isForward || (why === null && command?.name !== 'abort') || !getWorkloadKind(saved.plan.target).updatesStable)
     return false;
-  return isStableGone(saved, await peekArms(context, saved));
+  return isStableUnableToTakeTraffic(saved, await readVersionStatuses(context, saved));
 };
 
 const describeMissingStable = ({ plan: { target } }: Rollout): string =>
@@ -148,21 +148,21 @@ const describeMissingStable = ({ plan: { target } }: Rollout): string =>
  * Builds the context from the adapters that the saved plan names. Returns null if this version of the action lacks
  * them.
  */
-export const reconnect = (
-  dependencies: Dependencies & { readonly store: StateStore },
+export const createContextForSavedRollout = (
+  dependencies: JobDependencies & { readonly store: StateStore },
   { plan }: Rollout,
   token: string,
 ): ReconcileContext | null => {
   const router = dependencies.routers.find(({ name }) => name === plan.target.router);
-  if (router === undefined || workloadFor(dependencies, plan) === null) return null;
-  return contextOf(dependencies, dependencies.store, plan, router, token);
+  if (router === undefined || findWorkloadAdapter(dependencies, plan) === null) return null;
+  return createReconcileContext(dependencies, dependencies.store, plan, router, token);
 };
 
 const reopenAndClaimRollout = async (
   context: ReconcileContext,
   saved: Rollout,
-  options: Opening,
-): Promise<Taken | string> => {
+  options: TakeoverOptions,
+): Promise<SuccessfulTakeover | string> => {
   const { clock, store } = context;
   // A command that was sent while no job was running is applied before anything else.
   const pending = await store.pending(AbortSignal.timeout(READ_TIMEOUT_MS)).catch(() => null);
@@ -177,13 +177,13 @@ const reopenAndClaimRollout = async (
 
 const applyTakeoverOptions = (
   saved: Rollout,
-  { why, checks = false, until, pausedBy, failover }: Opening,
+  { why, checks = false, until, pausedBy, failover }: TakeoverOptions,
   now: Ms,
 ): Rollout => {
-  const reopenedRollout = reopen(saved, why, now);
+  const reopenedRollout = reopenSavedRollout(saved, why, now);
   const paused = reopenedRollout.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
   const rollout = { ...reopenedRollout, checks, paused };
-  if (failover !== undefined) return failOver(rollout, failover.stage, failover.arms, now);
+  if (failover !== undefined) return startFailover(rollout, failover.stage, failover.arms, now);
   return until == null ? rollout : withUntilGate(rollout, until);
 };
 
@@ -199,14 +199,14 @@ const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
  */
 const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
-  const result = await retry<string | null>(context.clock, CLAIM_RETRIES, async (isRetry) => {
+  const result = await retryUntilOk<string | null>(context.clock, CLAIM_RETRIES, async (isRetry) => {
     const signal = AbortSignal.timeout(CLAIM_TIMEOUT_MS);
     // The Lease is renewed before a retry. Three attempts can outlast it, and a claim after that could overwrite a
     // successor's token.
     const renewal = isRetry ? await context.store.renew(signal) : null;
     if (renewal?.kind === 'lost') return ok(renewal.how);
-    const options = { signal, remember: () => undefined, isWanted: () => holdsLock(context) };
-    const outcome = await write(context, rollout, { kind: intent }, EMPTY_CACHE, options);
+    const options = { signal, remember: () => undefined, isWanted: () => isLockStillValid(context) };
+    const outcome = await executeWriteIntent(context, rollout, { kind: intent }, EMPTY_CACHE, options);
     if (outcome.kind === 'done') return ok(null);
     return outcome.kind === 'refused' && outcome.final ? ok(outcome.reason) : problem(outcome.reason);
   });
@@ -214,7 +214,7 @@ const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout):
 };
 
 const describeUnusableRollout = ({ phase, plan }: Rollout): string =>
-  isTerminal(phase)
+  isTerminalPhase(phase)
     ? `An earlier rollout ended (${phase}) and left its state behind. Delete ConfigMap canary-rollout-${plan.target.deployment}`
     : 'An earlier rollout uses a router that this version of the action does not support';
 
@@ -223,10 +223,10 @@ const describeUnusableRollout = ({ phase, plan }: Rollout): string =>
 type VersionStatuses = Pick<Observation, 'stable' | 'canary'>;
 
 /** Reads the status of stable and the canary. Returns null if the cluster cannot be read. */
-export const peekArms = async (
+export const readVersionStatuses = async (
   { cluster, workload }: Pick<ReconcileContext, 'cluster' | 'workload'>,
   { plan: { target } }: Rollout,
 ): Promise<VersionStatuses | null> => {
-  const read = await readAll(cluster, workload.reads(target, true), AbortSignal.timeout(READ_TIMEOUT_MS));
+  const read = await readObjectsIntoCache(cluster, workload.reads(target, true), AbortSignal.timeout(READ_TIMEOUT_MS));
   return read.kind === 'read' ? workload.observe(read.seen, target) : null;
 };

@@ -1,10 +1,10 @@
 // Detects when only the canary's generated requests fail to get through. The canary could otherwise pass on the
 // remaining requests alone.
 import { formatCount } from '../../util/format.ts';
-import type { Arm } from '../../util/units.ts';
+import type { VersionRole } from '../../util/units.ts';
 
-export interface Attempt {
-  readonly arm: Arm;
+export interface LoadAttempt {
+  readonly arm: VersionRole;
   /** Why the request did not get through, or null if it did. */
   readonly why: string | null;
 }
@@ -21,7 +21,7 @@ const SIGNIFICANCE_LEVEL = 0.001;
  * Returns a message if too many of the canary's requests, and none of stable's, went missing for that to be chance.
  * Returns null otherwise.
  */
-export const describeOneSidedLoss = (attempts: readonly Attempt[]): string | null => {
+export const describeCanaryOnlyRequestLoss = (attempts: readonly LoadAttempt[]): string | null => {
   const lostAttempts = attempts.filter(({ why }) => why !== null);
   const canaryAttempts = attempts.filter(({ arm }) => arm === 'canary').length;
   if (lostAttempts.length === 0 || lostAttempts.some(({ arm }) => arm === 'stable')) return null;

@@ -1,13 +1,20 @@
-import { podsOfJob } from '../../kube/objects/check-job.ts';
-import { type ObjectCache, objectIn, objectRef, POD, type Request, refText } from '../../kube/objects/objects.ts';
+import { buildJobPodsRef } from '../../kube/objects/check-job.ts';
+import {
+  createObjectRef,
+  formatObjectRef,
+  getCachedObject,
+  type ObjectCache,
+  POD,
+  type WriteRequest,
+} from '../../kube/objects/objects.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasMatch } from '../model/cohort.ts';
+import { hasMatchCohort } from '../model/cohort.ts';
 import type { Plan } from '../model/plan.ts';
-import type { Progress, Rollout } from '../model/rollout.ts';
+import type { Rollout, StageProgress } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
-import { lastResortRequest } from './fencing.ts';
-import { readAll, refsOf } from './observe.ts';
+import { buildLastResortRequest } from './fencing.ts';
+import { listPollRefs, readObjectsIntoCache } from './observe.ts';
 
 const POLL_INTERVAL_MS: Ms = 30_000;
 const REQUEST_TIMEOUT_MS: Ms = 10_000;
@@ -17,21 +24,21 @@ const REQUEST_TIMEOUT_MS: Ms = 10_000;
 const UNREADY_WARNING_AFTER_MS: Ms = 90_000;
 
 /** Lists the objects that must be read, in addition to routes and Services, before a watchdog can be started. */
-export const watchdogReads = ({ watchdog }: ReconcileContext, { target }: Plan) => watchdog?.reads(target) ?? [];
+export const listWatchdogRefs = ({ watchdog }: ReconcileContext, { target }: Plan) => watchdog?.reads(target) ?? [];
 
 /**
  * Builds the requests that start the watchdog, or none if it is running. The cache must hold a full poll and the
  * objects from `listWatchdogRefs`.
  */
-export const watchdogRequests = (
+export const buildWatchdogStartRequests = (
   { watchdog, router, guard }: ReconcileContext,
   plan: Plan,
   cache: ObjectCache,
-): readonly Request[] => {
-  const lastResort = lastResortRequest(cache, plan.target, guard);
+): readonly WriteRequest[] => {
+  const lastResort = buildLastResortRequest(cache, plan.target, guard);
   // The watchdog's patches are fixed when it starts, but a cohort's route rule is added and removed later. So the
   // cohort is rolled back through the canary Service, which always exists.
-  const cohortRollback = hasMatch(plan.target) && lastResort !== null ? [lastResort] : [];
+  const cohortRollback = hasMatchCohort(plan.target) && lastResort !== null ? [lastResort] : [];
   const returns = [...router.returns(cache, plan.target, guard), ...cohortRollback];
   return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };
@@ -40,11 +47,11 @@ export const watchdogRequests = (
  * Builds the request that would create the watchdog Job, for dry runs and previews. No state ConfigMap exists yet to
  * own the Job.
  */
-export const watchdogCreation = (
+export const buildWatchdogDryRunRequests = (
   { watchdog, router, guard }: Pick<ReconcileContext, 'watchdog' | 'router' | 'guard'>,
   plan: Plan,
   cache: ObjectCache,
-): readonly Request[] => {
+): readonly WriteRequest[] => {
   const orders = { plan, guard, returns: router.returns(cache, plan.target, guard), lastResort: null };
   return watchdog?.creation(orders, 'dry-run') ?? [];
 };
@@ -59,31 +66,38 @@ const readWatchdogPods = async (
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<WatchdogPods> => {
-  const uid = watchdog === null ? undefined : objectIn(cache, watchdog.ref(target))?.metadata.uid;
+  const uid = watchdog === null ? undefined : getCachedObject(cache, watchdog.ref(target))?.metadata.uid;
   if (watchdog === null || uid === undefined) return { pods: [], log: '' };
-  const listResult = await cluster.list(podsOfJob(watchdog.ref(target)), signal);
+  const listResult = await cluster.list(buildJobPodsRef(watchdog.ref(target)), signal);
   const labelledPods = listResult.kind === 'ok' ? listResult.value : [];
   const pods = labelledPods.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
   const pod = pods.at(-1);
   if (pod === undefined || !readsLogs) return { pods, log: '' };
-  const log = await cluster.logs(objectRef(POD, target.namespace, pod.metadata.name), 'watchdog', 1, false, signal);
+  const log = await cluster.logs(
+    createObjectRef(POD, target.namespace, pod.metadata.name),
+    'watchdog',
+    1,
+    false,
+    signal,
+  );
   return { pods, log: log.kind === 'ok' ? log.value : '' };
 };
 
 /** Reports whether the watchdog has read the Lease, so that traffic may shift. `routes` is the cache of a full poll. */
-export const watchdogStartup = async (
+export const readWatchdogStartupProgress = async (
   context: ReconcileContext,
   plan: Plan,
   routes: ObjectCache,
   signal: AbortSignal,
-): Promise<Progress> => {
+): Promise<StageProgress> => {
   const { watchdog, cluster } = context;
   if (watchdog === null) return { kind: 'done' };
-  const read = await readAll(cluster, watchdogReads(context, plan), signal);
+  const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal);
   if (read.kind === 'failed') return { kind: 'pending', waitingFor: `${read.what}: ${read.problem.message}` };
   const health = watchdog.health(read.seen, plan.target);
   // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
-  const cannotStartWatchdog = health.kind !== 'unready' && watchdogCreation(context, plan, routes).length === 0;
+  const cannotStartWatchdog =
+    health.kind !== 'unready' && buildWatchdogDryRunRequests(context, plan, routes).length === 0;
   if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
   return watchdog.startup(plan, health, await readWatchdogPods(context, plan, read.seen, signal));
 };
@@ -96,7 +110,7 @@ const needsRunningWatchdog = ({ plan, phase, committedAt }: Rollout): boolean =>
  * Checks the watchdog at once and then every 30 s while the rollout runs. A dead watchdog causes a warning and is
  * restarted. Failed reads are retried at the next check. The loop ends when the signal fires, and never throws.
  */
-export const keepWatchdog = async (
+export const superviseWatchdog = async (
   context: ReconcileContext,
   getRollout: () => Rollout,
   signal: AbortSignal,
@@ -126,7 +140,7 @@ export const keepWatchdog = async (
 };
 
 const describeUnreadyWatchdog = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
-  `The watchdog (${watchdog === null ? '' : refText(watchdog.ref(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
+  `The watchdog (${watchdog === null ? '' : formatObjectRef(watchdog.ref(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
 
 /** Reads the watchdog's health, and restarts the watchdog if it is dead or missing. Returns null if the read failed. */
 const pollAndRestartWatchdog = async (
@@ -137,25 +151,25 @@ const pollAndRestartWatchdog = async (
 ): Promise<WatchdogHealth | null> => {
   const { watchdog, cluster } = context;
   const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
-  const read = await readAll(cluster, watchdogReads(context, plan), callSignal).catch(() => null);
+  const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), callSignal).catch(() => null);
   if (watchdog === null || read?.kind !== 'read') return null;
   const health = watchdog.health(read.seen, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
   const why = health.kind === 'dead' ? `failed: ${health.reason}` : 'was deleted';
   const restartError = await restartWatchdog(context, plan, callSignal);
   warn(
-    `The watchdog (${refText(watchdog.ref(plan.target))}) ${why}. ${restartError === null ? 'It was restarted' : `It could not be restarted: ${restartError}`}`,
+    `The watchdog (${formatObjectRef(watchdog.ref(plan.target))}) ${why}. ${restartError === null ? 'It was restarted' : `It could not be restarted: ${restartError}`}`,
   );
   return health;
 };
 
 /** Starts the watchdog again. Returns null on success, and otherwise the error message. */
 const restartWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
-  const refs = [...refsOf(context, plan, 'full'), ...watchdogReads(context, plan)];
-  const read = await readAll(context.cluster, refs, signal).catch(() => null);
+  const refs = [...listPollRefs(context, plan, 'full'), ...listWatchdogRefs(context, plan)];
+  const read = await readObjectsIntoCache(context.cluster, refs, signal).catch(() => null);
   if (read === null) return 'the API server did not respond';
   if (read.kind === 'failed') return `${read.what}: ${read.problem.message}`;
-  const requests = watchdogRequests(context, plan, read.seen);
+  const requests = buildWatchdogStartRequests(context, plan, read.seen);
   if (requests.length === 0) return 'the rollout state is missing, or this job has no `watchdog-image`';
   for (const request of requests) {
     const response = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
@@ -172,7 +186,7 @@ const restartWatchdog = async (context: ReconcileContext, plan: Plan, signal: Ab
 export const removeWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<void> => {
   const { watchdog, cluster } = context;
   if (watchdog === null || plan.watchdog === null) return;
-  const read = await readAll(cluster, watchdogReads(context, plan), signal).catch(() => null);
+  const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal).catch(() => null);
   if (read?.kind !== 'read') return;
   for (const request of watchdog.remove(read.seen, plan.target))
     await cluster.send(request, { dryRun: false, signal }).catch(() => undefined);

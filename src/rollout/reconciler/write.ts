@@ -1,35 +1,47 @@
-import { type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
-import { removeAt } from '../../kube/objects/json-patch.ts';
-import { MANAGED_BY, MANAGER, unmakeRequest } from '../../kube/objects/managed.ts';
+import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
+import { buildRemoveOperation } from '../../kube/objects/json-patch.ts';
+import { buildManagedDeleteRequest, MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import {
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
   isListRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type ReadRef,
-  type Request,
-  refKey,
-  refText,
   SERVICE,
+  toCacheKey,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { previewObjects } from '../../kube/objects/preview-objects.ts';
+import { listPreviewObjectRefs } from '../../kube/objects/preview-objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isRollbackWrite } from '../machine/effects.ts';
-import { isOldVersion, leavesAtPromotion } from '../machine/phases/in-place.ts';
+import { isStableOnOldVersion, shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
 import type { Target } from '../model/plan.ts';
 import type { ReasonCode } from '../model/reason.ts';
-import type { Intent, Rollout, WriteOutcome } from '../model/rollout.ts';
+import type { Rollout, WriteIntent, WriteOutcome } from '../model/rollout.ts';
 import type { Traffic } from '../model/traffic.ts';
 import type { ReconcileContext } from './context.ts';
-import { claimRequest, commitRequest, isRollbackClosed, lastResortRequest, unmarkRequest } from './fencing.ts';
-import { foreignChange, type Left } from './foreign-change.ts';
-import { withLastRelease } from './last-release.ts';
-import { lostRoute, mergeCaches, readAll, refsOf } from './observe.ts';
-import { madeRefs, mayClaimRoute, ownMade, strangeMade, withoutRollbackToken } from './router-objects.ts';
-import { watchdogReads, watchdogRequests } from './watchdog.ts';
+import {
+  buildClaimRequest,
+  buildLastResortRequest,
+  buildRollbackTokenRemoval,
+  buildUnclaimRequest,
+  isRollbackDisabled,
+} from './fencing.ts';
+import { findForeignRouteChange, type WrittenSplits } from './foreign-change.ts';
+import { withLastReleaseAnnotation } from './last-release.ts';
+import { findUnreadRoute, listPollRefs, mergeCaches, readObjectsIntoCache } from './observe.ts';
+import {
+  findForeignRouterObject,
+  listOwnedRouterObjects,
+  listRouterCreatedRefs,
+  mayClaimRoute,
+  withoutRollbackToken,
+} from './router-objects.ts';
+import { buildWatchdogStartRequests, listWatchdogRefs } from './watchdog.ts';
 
 // Executes one write effect: reads the cluster, plans the requests, and sends them.
 
@@ -46,68 +58,70 @@ const listFencedObjects = (
   cache: ObjectCache,
 ): readonly ObjectRef[] => {
   const { namespace, canaryService, canaryDeployment, routes, companions } = plan.target;
-  const service = canaryService === null ? [] : [objectRef(SERVICE, namespace, canaryService)];
-  const previewRefs = previewObjects(plan.target);
+  const service = canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)];
+  const previewRefs = listPreviewObjectRefs(plan.target);
   const createdRefs = [
-    objectRef(DEPLOYMENT, namespace, canaryDeployment),
+    createObjectRef(DEPLOYMENT, namespace, canaryDeployment),
     ...previewRefs,
     ...companions.map(({ ref }) => ref),
   ];
-  const routerObjects = ownMade(cache, plan.target, guard);
+  const routerObjects = listOwnedRouterObjects(cache, plan.target, guard);
   const claimableRoutes = routes.filter((ref) => mayClaimRoute(cache, ref, plan.target, { router, guard }));
   const refs = [...service, ...claimableRoutes, ...routerObjects, ...workload.marked(plan.target), ...createdRefs];
-  return [...new Map(refs.map((ref) => [refKey(ref), ref])).values()];
+  return [...new Map(refs.map((ref) => [toCacheKey(ref), ref])).values()];
 };
 
 /**
  * True for an object that the router creates. Such an object is deleted at the end, instead of only losing its tokens.
  */
 const isRouterCreatedRef = (target: Target, ref: ObjectRef): boolean =>
-  madeRefs(target).some((routerRef) => refKey(routerRef) === refKey(ref));
+  listRouterCreatedRefs(target).some((routerRef) => toCacheKey(routerRef) === toCacheKey(ref));
 
-const dropNullRequests = (requests: readonly (Request | null)[]): readonly Request[] =>
+const dropNullRequests = (requests: readonly (WriteRequest | null)[]): readonly WriteRequest[] =>
   requests.filter((request) => request !== null);
 
 /**
  * Builds the requests that carry out a write intent, from the cached objects and without I/O. The list is empty if
  * nothing needs to change.
  */
-export const requestsFor = (
+export const buildRequestsForIntent = (
   context: ReconcileContext,
   rollout: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   cache: ObjectCache,
-): Result<readonly Request[], string> => {
+): Result<readonly WriteRequest[], string> => {
   const { router, workload, guard } = context;
   const { target, original } = rollout.plan;
-  const planForFencedObjects = (buildRequest: (ref: ObjectRef) => Request | null): Result<readonly Request[], string> =>
+  const planForFencedObjects = (
+    buildRequest: (ref: ObjectRef) => WriteRequest | null,
+  ): Result<readonly WriteRequest[], string> =>
     ok(dropNullRequests(listFencedObjects(context, rollout, cache).map(buildRequest)));
   switch (intent.kind) {
     case 'claim':
-      return planForFencedObjects((ref) => claimRequest(cache, ref, [guard.holder, guard.wayBack]));
+      return planForFencedObjects((ref) => buildClaimRequest(cache, ref, [guard.holder, guard.wayBack]));
     case 'hold':
-      return planForFencedObjects((ref) => claimRequest(cache, ref, [guard.holder]));
+      return planForFencedObjects((ref) => buildClaimRequest(cache, ref, [guard.holder]));
     case 'commit':
-      return planForFencedObjects((ref) => commitRequest(cache, ref, guard));
+      return planForFencedObjects((ref) => buildRollbackTokenRemoval(cache, ref, guard));
     case 'unclaim':
       return planForFencedObjects((ref) => {
         const request = isRouterCreatedRef(target, ref)
-          ? unmakeRequest(cache, ref, guard)
-          : unmarkRequest(cache, ref, guard);
-        return request && withLastRelease(context, rollout, cache, request);
+          ? buildManagedDeleteRequest(cache, ref, guard)
+          : buildUnclaimRequest(cache, ref, guard);
+        return request && withLastReleaseAnnotation(context, rollout, cache, request);
       });
     case 'traffic':
       return buildTrafficRequests(context, rollout, intent.want, cache);
     case 'way-back':
       return ok(router.wayBack(cache, target, guard, original));
     case 'last-resort':
-      return ok(dropNullRequests([lastResortRequest(cache, target, guard)]));
+      return ok(dropNullRequests([buildLastResortRequest(cache, target, guard)]));
     case 'restore-route':
       return ok(router.restore(cache, target, original, guard));
     case 'application':
       return ok([]);
     case 'watchdog':
-      return ok(watchdogRequests(context, rollout.plan, cache));
+      return ok(buildWatchdogStartRequests(context, rollout.plan, cache));
     case 'workload':
       return workload.plan(cache, target, intent.stage, guard);
   }
@@ -118,7 +132,7 @@ const buildTrafficRequests = (
   { plan: { target, original }, committedAt }: Rollout,
   desiredTraffic: Traffic,
   cache: ObjectCache,
-): Result<readonly Request[], string> => {
+): Result<readonly WriteRequest[], string> => {
   const planned = router.plan(cache, target, desiredTraffic, guard, original);
   if (!planned.ok || committedAt === null) return planned;
   return ok(planned.value.map((request) => withoutRollbackToken(request, guard)));
@@ -135,20 +149,21 @@ const buildRejectedWriteOutcome = (code: ReasonCode, reason: string, final: bool
 const planWriteRequests = (
   context: ReconcileContext,
   rollout: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   {
     seen: cache,
     left,
     isWanted,
-  }: { readonly seen: ObjectCache; readonly left: Left; readonly isWanted: () => boolean },
-): Result<readonly Request[], WriteOutcome> => {
-  const foreignObject = intent.kind === 'traffic' ? strangeMade(cache, rollout.plan.target, context.guard) : null;
+  }: { readonly seen: ObjectCache; readonly left: WrittenSplits; readonly isWanted: () => boolean },
+): Result<readonly WriteRequest[], WriteOutcome> => {
+  const foreignObject =
+    intent.kind === 'traffic' ? findForeignRouterObject(cache, rollout.plan.target, context.guard) : null;
   if (foreignObject !== null) {
-    const why = `${refText(foreignObject)} already exists and does not belong to this rollout, but the canary route needs that name`;
+    const why = `${formatObjectRef(foreignObject)} already exists and does not belong to this rollout, but the canary route needs that name`;
     return problem(buildRejectedWriteOutcome('object-exists', why, true));
   }
-  const planned = requestsFor(context, rollout, intent, cache);
-  const changeMessage = foreignChange(context, rollout, intent, { seen: cache, left, planned });
+  const planned = buildRequestsForIntent(context, rollout, intent, cache);
+  const changeMessage = findForeignRouteChange(context, rollout, intent, { seen: cache, left, planned });
   if (changeMessage !== null)
     return problem(isWanted() ? buildRejectedWriteOutcome('route-changed', changeMessage, true) : CANCELLED_OUTCOME);
   return planned.ok
@@ -163,7 +178,7 @@ const planWriteRequests = (
 const listToleratedChangeWarnings = (
   { router, workload }: ReconcileContext,
   { plan, warnings }: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   cache: ObjectCache,
 ): readonly string[] => {
   if (intent.kind === 'workload')
@@ -180,10 +195,10 @@ const listToleratedChangeWarnings = (
  * nothing delays it, and reads only after a conflict or if it would have nothing to send. `remember` receives the
  * updated cache.
  */
-export const write = async (
+export const executeWriteIntent = async (
   context: ReconcileContext,
   rollout: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   cache: ObjectCache,
   options: {
     readonly signal: AbortSignal;
@@ -193,21 +208,21 @@ export const write = async (
     /**
      * The traffic splits that this run has written. If unset, changes to the route by other clients are not detected.
      */
-    readonly left?: Left;
+    readonly left?: WrittenSplits;
   },
 ): Promise<WriteOutcome> => {
   let latestCache = cache;
   for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt += 1) {
     if (attempt > 0 || !isRollbackWrite(intent) || !areRoutesCached(context, rollout, latestCache)) {
       const { routes } = rollout.plan.target;
-      const readResult = await readAll(
+      const readResult = await readObjectsIntoCache(
         context.cluster,
         listRefsForWrite(context, rollout, intent),
         options.signal,
         routes,
       );
       if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
-      const unreadRoute = intent.kind === 'last-resort' ? null : lostRoute(readResult.seen, routes);
+      const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.seen, routes);
       if (unreadRoute !== null)
         return buildRejectedWriteOutcome('refused-by-cluster', describeUnservedRoute(unreadRoute), false);
       latestCache = mergeCaches(latestCache, readResult.seen);
@@ -257,49 +272,49 @@ export const write = async (
 };
 
 const describeUnservedRoute = (route: ObjectRef): string =>
-  `${refText(route)} is no longer readable, because the cluster has stopped serving ${route.plural} in ${route.apiVersion}`;
+  `${formatObjectRef(route)} is no longer readable, because the cluster has stopped serving ${route.plural} in ${route.apiVersion}`;
 
 /**
  * True if the write needs the canary's copied objects. Other writes skip reading them, so that an unreadable policy
  * cannot block a traffic shift.
  */
-const touchesCopiedResources = (intent: Intent): boolean => {
+const touchesCopiedResources = (intent: WriteIntent): boolean => {
   if (intent.kind === 'workload')
     return intent.stage.kind === 'companions' || intent.stage.kind === 'remove-companions';
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 
-const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: Intent): readonly ReadRef[] => [
-  ...refsOf(context, plan, 'full'),
+const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: WriteIntent): readonly ReadRef[] => [
+  ...listPollRefs(context, plan, 'full'),
   ...(touchesCopiedResources(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
-  ...(intent.kind === 'watchdog' ? watchdogReads(context, plan) : []),
+  ...(intent.kind === 'watchdog' ? listWatchdogRefs(context, plan) : []),
 ];
 
 /** True if the routes have been read at least once. A rollback planned without them would write nothing. */
 const areRoutesCached = ({ router }: ReconcileContext, { plan }: Rollout, cache: ObjectCache): boolean =>
-  router.reads(plan.target).every((ref) => isListRef(ref) || cache.objects.has(refKey(ref)));
+  router.reads(plan.target).every((ref) => isListRef(ref) || cache.objects.has(toCacheKey(ref)));
 
 const findRollbackBlocker = (
   context: ReconcileContext,
   { plan: { target } }: Rollout,
-  requests: readonly Request[],
+  requests: readonly WriteRequest[],
   cache: ObjectCache,
 ): WriteOutcome | null => {
   const [unread] = requests.length > 0 ? [] : (context.router.unread?.(cache, target) ?? []);
   if (unread !== undefined)
     return buildRejectedWriteOutcome(
       'refused-by-cluster',
-      `${refText(unread)} is no longer readable and still points to the canary`,
+      `${formatObjectRef(unread)} is no longer readable and still points to the canary`,
       false,
     );
   const disabledRequest = requests.find(({ ref }) =>
-    isRollbackClosed(cache.objects.get(refKey(ref)) ?? null, context.guard),
+    isRollbackDisabled(cache.objects.get(toCacheKey(ref)) ?? null, context.guard),
   );
   if (disabledRequest === undefined) return null;
   return {
     kind: 'refused',
     code: 'lock-lost',
-    reason: `The rollback annotation on ${refText(disabledRequest.ref)} was removed`,
+    reason: `The rollback annotation on ${formatObjectRef(disabledRequest.ref)} was removed`,
     final: true,
   };
 };
@@ -321,7 +336,7 @@ const CANCELLED_OUTCOME: WriteOutcome = {
  */
 const sendWriteRequests = async (
   context: ReconcileContext,
-  requests: readonly Request[],
+  requests: readonly WriteRequest[],
   {
     atOnce,
     signal,
@@ -342,7 +357,7 @@ const sendWriteRequests = async (
 
 const sendWriteRequest = async (
   { cluster }: ReconcileContext,
-  request: Request,
+  request: WriteRequest,
   signal: AbortSignal,
 ): Promise<SendProblem | null> => {
   const response = await cluster.send(request, { dryRun: false, signal });
@@ -350,11 +365,11 @@ const sendWriteRequest = async (
   // Deleting a missing object counts as success. Patching one counts as a conflict, so that the write is planned again.
   if (response.kind === 'missing' && request.verb === 'delete') return null;
   if (response.kind === 'missing')
-    return { problem: { kind: 'conflict', message: response.message }, what: refText(request.ref) };
-  return { problem: response, what: `${request.verb} ${refText(request.ref)}` };
+    return { problem: { kind: 'conflict', message: response.message }, what: formatObjectRef(request.ref) };
+  return { problem: response, what: `${request.verb} ${formatObjectRef(request.ref)}` };
 };
 
-const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: Intent): WriteOutcome => {
+const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: WriteIntent): WriteOutcome => {
   const reason = `${subject}: ${problem.message}`;
   switch (problem.kind) {
     case 'forbidden':
@@ -376,23 +391,23 @@ const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: Int
  * fenced, so one sent before a run lost its lock may arrive after the next run has claimed all objects. No run would
  * then manage the new object.
  */
-const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: Guard): boolean => {
-  const object = objectIn(cache, ref);
+const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: FencingGuard): boolean => {
+  const object = getCachedObject(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
-  const token = markOn(object, holder);
+  const token = readFencingToken(object, holder);
   return (
-    object.metadata.labels?.[MANAGED_BY] === MANAGER &&
-    markOn(object, wayBack) === wayBack.value &&
+    object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
+    readFencingToken(object, wayBack) === wayBack.value &&
     token !== null &&
     token !== holder.value
   );
 };
 
 const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
-  ...madeRefs(target),
-  ...(target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)]),
-  objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
-  ...previewObjects(target),
+  ...listRouterCreatedRefs(target),
+  ...(target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)]),
+  createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
+  ...listPreviewObjectRefs(target),
   ...target.companions.map(({ ref }) => ref),
 ];
 
@@ -400,24 +415,29 @@ const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
  * Builds the patch that claims an object which an earlier holder created. Past the point of no return it also removes
  * the rollback token, because rollback is never re-enabled.
  */
-const buildAdoptionPatch = (cache: ObjectCache, ref: ObjectRef, guard: Guard, isCommitted: boolean): Request | null => {
-  const claim = claimRequest(cache, ref, [guard.holder]);
+const buildAdoptionPatch = (
+  cache: ObjectCache,
+  ref: ObjectRef,
+  guard: FencingGuard,
+  isCommitted: boolean,
+): WriteRequest | null => {
+  const claim = buildClaimRequest(cache, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
-  return { ...claim, body: [...claim.body, removeAt(markPath(ref.kind, guard.wayBack))] };
+  return { ...claim, body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.wayBack))] };
 };
 
-const ADOPTING_INTENTS: readonly Intent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
+const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
 
 /** Builds the claims for this rollout's objects that were created after the takeover had claimed all others. */
 const buildAdoptionRequests = (
   { guard }: Pick<ReconcileContext, 'guard'>,
   { plan: { target }, committedAt }: Rollout,
-  intent: Intent,
+  intent: WriteIntent,
   cache: ObjectCache,
-): readonly Request[] => {
+): readonly WriteRequest[] => {
   if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
   // At the final `unclaim` stage, only the router's objects can still be deleted, so only they are adopted.
-  const refs = intent.kind === 'unclaim' ? madeRefs(target) : listRolloutCreatedRefs(target);
+  const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
   return refs
     .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
     .flatMap((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null) ?? []);
@@ -430,7 +450,7 @@ const buildAdoptionRequests = (
  */
 const adoptLateCreatedObjects = async (
   { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
-  requests: readonly Request[],
+  requests: readonly WriteRequest[],
   { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
 ): Promise<boolean> => {
   const renewal = await store.renew(signal);
@@ -450,9 +470,10 @@ const canRollBack = (
   { plan: { target }, stage }: Rollout,
   cache: ObjectCache,
 ): boolean => {
-  const service = target.canaryService === null ? [] : [objectRef(SERVICE, target.namespace, target.canaryService)];
+  const service =
+    target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)];
   const refs = [...service, ...target.routes, workload.canary(target)];
-  return stage.attempts === 0 && refs.every((ref) => !isRollbackClosed(objectIn(cache, ref), guard));
+  return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(getCachedObject(cache, ref), guard));
 };
 
 /**
@@ -467,11 +488,12 @@ const findStableUpdateBlocker = async (
 ): Promise<string | null> => {
   const { workload, guard, cluster } = context;
   const { target } = rollout.plan;
-  if (workload.cannotUpdate === undefined || leavesAtPromotion(rollout) || !canRollBack(context, rollout, cache))
+  if (workload.cannotUpdate === undefined || shouldPauseAtPromotion(rollout) || !canRollBack(context, rollout, cache))
     return null;
   const blocker = workload.cannotUpdate(cache, target, guard);
   if (blocker !== null) return blocker;
-  if (!isOldVersion(rollout.plan, workload.observe(cache, target).stable)) return 'its pod template was changed';
+  if (!isStableOnOldVersion(rollout.plan, workload.observe(cache, target).stable))
+    return 'its pod template was changed';
   const planned = workload.plan(cache, target, { kind: 'update-stable' }, guard);
   if (!planned.ok) return planned.problem;
   const responses = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));

@@ -1,25 +1,25 @@
-import { follow } from '../../kube/client/follow-object.ts';
+import { followObjectChanges } from '../../kube/client/follow-object.ts';
 import {
-  COMMAND,
-  COMMAND_BY,
-  COMMAND_ID,
-  commandIn,
-  heardText,
-  isHeard,
-  lineOf,
-  rawOf,
-  textOf,
+  buildRawCommandKey,
+  COMMAND_ANNOTATION,
+  COMMAND_BY_ANNOTATION,
+  COMMAND_ID_ANNOTATION,
+  formatCommandAcknowledgement,
+  formatCommandAnnotation,
+  isCommandAcknowledged,
+  readCommandAnnotation,
+  sanitizeAnnotationText,
 } from '../../kube/objects/command-annotation.ts';
-import { annotationPath, jsonPatch, type Operation } from '../../kube/objects/json-patch.ts';
+import { buildAnnotationPointer, buildJsonPatchRequest, type PatchOperation } from '../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
-import type { Command, StateStore } from '../../ports/state-store.ts';
+import type { RolloutCommand, StateStore } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 
 const MAX_CONFLICTS = 5;
 const RETRY_DELAY_MS: Ms = 500;
-const COMMAND_ANNOTATIONS = [COMMAND, COMMAND_BY, COMMAND_ID] as const;
+const COMMAND_ANNOTATIONS = [COMMAND_ANNOTATION, COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION] as const;
 
 export type CommandChannel = Pick<StateStore, 'commands' | 'pending' | 'hand' | 'acknowledge'>;
 
@@ -32,7 +32,7 @@ interface ConfigMapAccess {
  * Creates the channel for commands, which are annotations on the state ConfigMap. Only one can be pending, and the last
  * write wins.
  */
-export const commandChannel = (cluster: Cluster, ref: ObjectRef, clock: Clock): CommandChannel => {
+export const createCommandChannel = (cluster: Cluster, ref: ObjectRef, clock: Clock): CommandChannel => {
   const channel = { cluster, ref };
   return {
     commands: (signal) => streamPendingCommands(channel, clock, signal),
@@ -58,10 +58,10 @@ async function* streamPendingCommands(
   channel: ConfigMapAccess,
   clock: Clock,
   signal: AbortSignal,
-): AsyncGenerator<Command> {
+): AsyncGenerator<RolloutCommand> {
   let lastRaw: string | null = null;
-  for await (const object of follow({ ...channel, clock, signal })) {
-    const pendingCommand = object === null ? null : commandIn(object);
+  for await (const object of followObjectChanges({ ...channel, clock, signal })) {
+    const pendingCommand = object === null ? null : readCommandAnnotation(object);
     if (pendingCommand?.raw === lastRaw) continue;
     lastRaw = pendingCommand?.raw ?? null;
     if (pendingCommand === null) continue;
@@ -84,7 +84,7 @@ const isRetryableResult = ({ kind }: CallResult<unknown>): boolean =>
 
 /** A JSON Patch, and the value to return once it is applied. If there are no operations, nothing is sent. */
 interface PlannedPatch<Value> {
-  readonly operations: readonly Operation[];
+  readonly operations: readonly PatchOperation[];
   readonly done: Value;
 }
 
@@ -104,7 +104,7 @@ const patchWithConflictRetry = async <Value>(
     if (readResult.kind !== 'ok') return readResult;
     const { operations, done } = planPatch(readResult.value);
     if (operations.length === 0) return { kind: 'ok', value: done };
-    const response = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
+    const response = await cluster.send(buildJsonPatchRequest(ref, operations), { dryRun: false, signal });
     if (response.kind === 'ok') return { kind: 'ok', value: done };
     if (response.kind !== 'conflict') return response;
     readResult = await cluster.read(ref, signal);
@@ -120,21 +120,21 @@ const receivePendingCommand = (
   channel: ConfigMapAccess,
   cachedObject: KubeObject | null,
   signal: AbortSignal,
-): Promise<CallResult<Command | null>> => {
-  const planPatch = (configMap: KubeObject): PlannedPatch<Command | null> => {
-    const pendingCommand = commandIn(configMap);
-    if (pendingCommand === null || isHeard(configMap)) return { operations: [], done: pendingCommand };
+): Promise<CallResult<RolloutCommand | null>> => {
+  const planPatch = (configMap: KubeObject): PlannedPatch<RolloutCommand | null> => {
+    const pendingCommand = readCommandAnnotation(configMap);
+    if (pendingCommand === null || isCommandAcknowledged(configMap)) return { operations: [], done: pendingCommand };
     const { resourceVersion = '', annotations } = configMap.metadata;
     const command = {
       ...pendingCommand,
       id: (pendingCommand.id ?? `by-hand-${resourceVersion}`).replaceAll(/\s/gu, '_'),
     };
-    const raw = heardText(command);
-    const operations: readonly Operation[] = [
+    const raw = formatCommandAcknowledgement(command);
+    const operations: readonly PatchOperation[] = [
       { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
-      { op: 'add', path: annotationPath(COMMAND), value: raw },
-      ...[COMMAND_BY, COMMAND_ID].flatMap((key) =>
-        annotations?.[key] === undefined ? [] : [{ op: 'remove', path: annotationPath(key) } as const],
+      { op: 'add', path: buildAnnotationPointer(COMMAND_ANNOTATION), value: raw },
+      ...[COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION].flatMap((key) =>
+        annotations?.[key] === undefined ? [] : [{ op: 'remove', path: buildAnnotationPointer(key) } as const],
       ),
     ];
     return { operations, done: { ...command, raw } };
@@ -145,23 +145,27 @@ const receivePendingCommand = (
 /** Writes a command to the state ConfigMap's annotations, overwriting any pending one. */
 const writePendingCommand = (
   channel: ConfigMapAccess,
-  command: Omit<Command, 'raw'>,
+  command: Omit<RolloutCommand, 'raw'>,
   signal: AbortSignal,
-): Promise<CallResult<Command>> => {
-  const [by, id] = [lineOf(command.by), lineOf(command.id)];
-  const desiredAnnotations = { [COMMAND]: textOf(command), [COMMAND_BY]: by, [COMMAND_ID]: id };
+): Promise<CallResult<RolloutCommand>> => {
+  const [by, id] = [sanitizeAnnotationText(command.by), sanitizeAnnotationText(command.id)];
+  const desiredAnnotations = {
+    [COMMAND_ANNOTATION]: formatCommandAnnotation(command),
+    [COMMAND_BY_ANNOTATION]: by,
+    [COMMAND_ID_ANNOTATION]: id,
+  };
   const annotationsToAdd = Object.entries(desiredAnnotations).flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],
   );
-  const done = { ...command, by, id, raw: rawOf(textOf(command), id) };
-  const planPatch = ({ metadata }: KubeObject): PlannedPatch<Command> => ({
+  const done = { ...command, by, id, raw: buildRawCommandKey(formatCommandAnnotation(command), id) };
+  const planPatch = ({ metadata }: KubeObject): PlannedPatch<RolloutCommand> => ({
     operations: [
       { op: 'test', path: '/metadata/uid', value: metadata.uid ?? '' },
       ...(metadata.annotations === undefined ? [{ op: 'add', path: '/metadata/annotations', value: {} } as const] : []),
       ...COMMAND_ANNOTATIONS.filter(
         (key) => desiredAnnotations[key] === null && metadata.annotations?.[key] !== undefined,
-      ).map((key) => ({ op: 'remove', path: annotationPath(key) }) as const),
-      ...annotationsToAdd.map(([key, value]) => ({ op: 'add', path: annotationPath(key), value }) as const),
+      ).map((key) => ({ op: 'remove', path: buildAnnotationPointer(key) }) as const),
+      ...annotationsToAdd.map(([key, value]) => ({ op: 'add', path: buildAnnotationPointer(key), value }) as const),
     ],
     done,
   });
@@ -171,11 +175,11 @@ const writePendingCommand = (
 /** Removes a command's annotations in one patch, unless they hold a different command by now. */
 const removeCommandAnnotations = (
   channel: ConfigMapAccess,
-  { raw, id }: Command,
+  { raw, id }: RolloutCommand,
   signal: AbortSignal,
 ): Promise<CallResult<null>> => {
   const planPatch = (configMap: KubeObject): PlannedPatch<null> => {
-    const pendingCommand = commandIn(configMap);
+    const pendingCommand = readCommandAnnotation(configMap);
     // The id is compared too, because a job's own command is not stored, and may have the same text as one that a user
     // wrote.
     if (pendingCommand?.raw !== raw || pendingCommand.id !== id) return { operations: [], done: null };
@@ -183,8 +187,8 @@ const removeCommandAnnotations = (
       const value = configMap.metadata.annotations?.[key];
       if (value === undefined) return [];
       return [
-        { op: 'test', path: annotationPath(key), value } as const,
-        { op: 'remove', path: annotationPath(key) } as const,
+        { op: 'test', path: buildAnnotationPointer(key), value } as const,
+        { op: 'remove', path: buildAnnotationPointer(key) } as const,
       ];
     });
     return { operations, done: null };

@@ -1,8 +1,14 @@
-import { annotationPath, jsonPatch, type Operation } from '../../kube/objects/json-patch.ts';
-import { type KubeObject, LEASE, type ObjectRef, objectRef, type Request } from '../../kube/objects/objects.ts';
+import { buildAnnotationPointer, buildJsonPatchRequest, type PatchOperation } from '../../kube/objects/json-patch.ts';
+import {
+  createObjectRef,
+  type KubeObject,
+  LEASE,
+  type ObjectRef,
+  type WriteRequest,
+} from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import type { Holder, Saved } from '../../ports/state-store.ts';
+import type { LockHolder, StateWriteResult } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** How long a Lease must go unrenewed, on the observer's own clock, before its holder counts as dead. */
@@ -15,28 +21,28 @@ const POLL_INTERVAL_MS: Ms = 1_000;
 const MAX_COUNTED_POLL_MS: Ms = 3 * POLL_INTERVAL_MS;
 const MAX_CONFLICTS = 5;
 
-export const RUN_URL = 'canary-rollout.github.io/run-url';
-export const TOKEN = 'canary-rollout.github.io/token';
-export const MANAGED_BY = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
+export const LOCK_RUN_URL_ANNOTATION = 'canary-rollout.github.io/run-url';
+export const LOCK_TOKEN_ANNOTATION = 'canary-rollout.github.io/token';
+export const STATE_LABELS = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
 
 /**
  * The time at which a successful Lease write was sent. No other run can take the Lease until its full duration has
  * passed since then.
  */
-export interface Proof {
+export interface LeaseProof {
   readonly sentAt: Ms;
 }
 
-export type Locked =
+export type LockAcquisition =
   /** The lock was acquired. `isNew` is true if no Lease existed before. */
-  | ({ readonly kind: 'acquired'; readonly isNew: boolean } & Proof)
+  | ({ readonly kind: 'acquired'; readonly isNew: boolean } & LeaseProof)
   | { readonly kind: 'held'; readonly lease: KubeObject }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
 /** The result of renewing a Lease. `gone` means that the Lease does not exist. */
-export type Renewed =
-  | ({ readonly kind: 'saved' } & Proof)
-  | Exclude<Saved, { kind: 'saved' }>
+export type LeaseRenewal =
+  | ({ readonly kind: 'saved' } & LeaseProof)
+  | Exclude<StateWriteResult, { kind: 'saved' }>
   | { readonly kind: 'gone' };
 
 /**
@@ -46,24 +52,24 @@ export type Renewed =
 export interface Lock {
   /** Reads the Lease. The value is null if it does not exist. */
   read(signal: AbortSignal): Promise<{ kind: 'ok'; value: KubeObject | null } | CallProblem>;
-  acquire(holder: Holder, token: string, signal: AbortSignal): Promise<Locked>;
-  renew(holder: Holder, token: string, signal: AbortSignal): Promise<Renewed>;
+  acquire(holder: LockHolder, token: string, signal: AbortSignal): Promise<LockAcquisition>;
+  renew(holder: LockHolder, token: string, signal: AbortSignal): Promise<LeaseRenewal>;
   /** Recreates a Lease that was deleted. If two runs create it at the same time, only one wins. */
-  restore(holder: Holder, token: string, signal: AbortSignal): Promise<Renewed>;
+  restore(holder: LockHolder, token: string, signal: AbortSignal): Promise<LeaseRenewal>;
   /** Clears the Lease's holder, and keeps the Lease. */
-  free(holder: Holder, token: string, signal: AbortSignal): Promise<Renewed>;
-  remove(holder: Holder, token: string, signal: AbortSignal): Promise<Saved>;
+  free(holder: LockHolder, token: string, signal: AbortSignal): Promise<LeaseRenewal>;
+  remove(holder: LockHolder, token: string, signal: AbortSignal): Promise<StateWriteResult>;
 }
 
-export const createLock = (cluster: Cluster, namespace: string, name: string, clock: Clock): Lock => {
-  const ref = objectRef(LEASE, namespace, name);
+export const createLeaseLock = (cluster: Cluster, namespace: string, name: string, clock: Clock): Lock => {
+  const ref = createObjectRef(LEASE, namespace, name);
   const readLease: Lock['read'] = async (signal) => {
     const readResult = await cluster.read(ref, signal);
     return readResult.kind === 'missing' ? { kind: 'ok', value: null } : readResult;
   };
-  const patchLease = async (operations: readonly Operation[], signal: AbortSignal): Promise<Renewed> => {
+  const patchLease = async (operations: readonly PatchOperation[], signal: AbortSignal): Promise<LeaseRenewal> => {
     const sentAt = clock.now();
-    const response = await cluster.send(jsonPatch(ref, operations), { dryRun: false, signal });
+    const response = await cluster.send(buildJsonPatchRequest(ref, operations), { dryRun: false, signal });
     if (response.kind === 'ok') return { kind: 'saved', sentAt };
     const isRefused = response.kind === 'conflict' || response.kind === 'missing';
     return isRefused ? diagnoseRejectedLeasePatch(readLease, signal) : { kind: 'failed', problem: response };
@@ -94,13 +100,13 @@ export const createLock = (cluster: Cluster, namespace: string, name: string, cl
 };
 
 interface LockClaim {
-  readonly holder: Holder;
+  readonly holder: LockHolder;
   readonly token: string;
 }
 
-const buildLeaseHolderTests = (holder: Holder, token: string): readonly Operation[] => [
+const buildLeaseHolderTests = (holder: LockHolder, token: string): readonly PatchOperation[] => [
   { op: 'test', path: '/spec/holderIdentity', value: holder.id },
-  { op: 'test', path: annotationPath(TOKEN), value: token },
+  { op: 'test', path: buildAnnotationPointer(LOCK_TOKEN_ANNOTATION), value: token },
 ];
 
 /** Formats a time as a Kubernetes MicroTime, which a Lease requires. */
@@ -112,7 +118,7 @@ const getLeaseSpec = (lease: KubeObject): Readonly<Record<string, unknown>> => {
 };
 
 /** Returns the Lease's `holderIdentity`, or null if it has no holder. */
-export const holderOf = (lease: KubeObject): string | null => {
+export const getLeaseHolder = (lease: KubeObject): string | null => {
   const identity = getLeaseSpec(lease)['holderIdentity'];
   return typeof identity === 'string' && identity !== '' ? identity : null;
 };
@@ -121,27 +127,27 @@ export const holderOf = (lease: KubeObject): string | null => {
  * Explains to a run how it lost the lock. The new holder is named by its run URL if possible, and not by the id that
  * proves its identity.
  */
-export const lossOf = (lease: KubeObject): string => {
-  const holder = holderOf(lease);
+export const describeLeaseLoss = (lease: KubeObject): string => {
+  const holder = getLeaseHolder(lease);
   return holder === null
     ? 'the Lease was released and has no holder'
-    : `${lease.metadata.annotations?.[RUN_URL] ?? holder} took over the Lease`;
+    : `${lease.metadata.annotations?.[LOCK_RUN_URL_ANNOTATION] ?? holder} took over the Lease`;
 };
 
 /** Returns the Lease's `acquireTime` in RFC 3339 format, by the holder's clock, or null. */
-export const acquiredAt = (lease: KubeObject): string | null => {
+export const getLeaseAcquireTime = (lease: KubeObject): string | null => {
   const time = getLeaseSpec(lease)['acquireTime'];
   return typeof time === 'string' ? time : null;
 };
 
-export const isHeldBy = (lease: KubeObject, holder: Holder, token: string): boolean =>
-  holderOf(lease) === holder.id && lease.metadata.annotations?.[TOKEN] === token;
+export const isLeaseHeldBy = (lease: KubeObject, holder: LockHolder, token: string): boolean =>
+  getLeaseHolder(lease) === holder.id && lease.metadata.annotations?.[LOCK_TOKEN_ANNOTATION] === token;
 
-const diagnoseRejectedLeasePatch = async (readLease: Lock['read'], signal: AbortSignal): Promise<Renewed> => {
+const diagnoseRejectedLeasePatch = async (readLease: Lock['read'], signal: AbortSignal): Promise<LeaseRenewal> => {
   const readResult = await readLease(signal);
   if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
   if (readResult.value === null) return { kind: 'gone' };
-  return { kind: 'lost', how: lossOf(readResult.value) };
+  return { kind: 'lost', how: describeLeaseLoss(readResult.value) };
 };
 
 const acquireLease = async (
@@ -151,14 +157,14 @@ const acquireLease = async (
   clock: Clock,
   claim: LockClaim,
   signal: AbortSignal,
-): Promise<Locked> => {
+): Promise<LockAcquisition> => {
   let lastProblem: CallProblem = { kind: 'conflict', message: 'too many conflicts while acquiring the Lease' };
   let isNew = false;
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; ) {
     const readResult = await readLease(signal);
     if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
     const lease = readResult.value;
-    const holder = lease === null ? null : holderOf(lease);
+    const holder = lease === null ? null : getLeaseHolder(lease);
     if (lease !== null && holder !== null && holder !== claim.holder.id) {
       const expiry = await waitForLeaseExpiry(lease, readLease, clock, signal);
       if (expiry.kind !== 'still') return expiry;
@@ -187,7 +193,7 @@ const waitForLeaseExpiry = async (
   readLease: Lock['read'],
   clock: Clock,
   signal: AbortSignal,
-): Promise<Locked | { readonly kind: 'still' }> => {
+): Promise<LockAcquisition | { readonly kind: 'still' }> => {
   let watchedMs = 0;
   let readAt = clock.now();
   while (watchedMs < LEASE_SECONDS * 1000) {
@@ -199,7 +205,7 @@ const waitForLeaseExpiry = async (
     const readResult = await readLease(signal);
     if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
     const currentLease = readResult.value;
-    if (currentLease === null || holderOf(currentLease) === null) return { kind: 'still' };
+    if (currentLease === null || getLeaseHolder(currentLease) === null) return { kind: 'still' };
     if (currentLease.metadata.resourceVersion !== lease.metadata.resourceVersion)
       return { kind: 'held', lease: currentLease };
     watchedMs += Math.min(clock.now() - readAt, MAX_COUNTED_POLL_MS);
@@ -209,11 +215,11 @@ const waitForLeaseExpiry = async (
 };
 
 const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Record<string, string>> => ({
-  [TOKEN]: token,
-  ...(holder.runUrl === null ? {} : { [RUN_URL]: holder.runUrl }),
+  [LOCK_TOKEN_ANNOTATION]: token,
+  ...(holder.runUrl === null ? {} : { [LOCK_RUN_URL_ANNOTATION]: holder.runUrl }),
 });
 
-const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): Request => ({
+const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): WriteRequest => ({
   verb: 'create',
   ref,
   contentType: 'application/json',
@@ -223,7 +229,7 @@ const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): Req
     metadata: {
       name: ref.name,
       namespace: ref.namespace,
-      labels: MANAGED_BY,
+      labels: STATE_LABELS,
       annotations: buildLockAnnotations(claim),
     },
     spec: {
@@ -240,7 +246,7 @@ const buildLeaseCreateRequest = (ref: ObjectRef, claim: LockClaim, now: Ms): Req
  * Builds the patch that takes over a Lease. It tests the `resourceVersion`, so only one of two runs that find the same
  * dead holder wins.
  */
-const buildLeaseTakeoverPatch = (ref: ObjectRef, lease: KubeObject, claim: LockClaim, now: Ms): Request => {
+const buildLeaseTakeoverPatch = (ref: ObjectRef, lease: KubeObject, claim: LockClaim, now: Ms): WriteRequest => {
   const transitions = getLeaseSpec(lease)['leaseTransitions'];
   const spec = {
     holderIdentity: claim.holder.id,
@@ -249,7 +255,7 @@ const buildLeaseTakeoverPatch = (ref: ObjectRef, lease: KubeObject, claim: LockC
     renewTime: formatMicroTime(now),
     leaseTransitions: (typeof transitions === 'number' ? transitions : 0) + 1,
   };
-  const { [RUN_URL]: _url, ...annotations } = lease.metadata.annotations ?? {};
+  const { [LOCK_RUN_URL_ANNOTATION]: _url, ...annotations } = lease.metadata.annotations ?? {};
   return {
     verb: 'patch',
     ref,
@@ -263,7 +269,7 @@ const buildLeaseTakeoverPatch = (ref: ObjectRef, lease: KubeObject, claim: LockC
   };
 };
 
-export const deletion = (ref: ObjectRef, object: KubeObject): Request => ({
+export const buildConditionalDeleteRequest = (ref: ObjectRef, object: KubeObject): WriteRequest => ({
   verb: 'delete',
   ref,
   contentType: 'application/json',
@@ -279,15 +285,18 @@ const deleteLease = async (
   readLease: Lock['read'],
   claim: LockClaim,
   signal: AbortSignal,
-): Promise<Saved> => {
+): Promise<StateWriteResult> => {
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     const readResult = await readLease(signal);
     if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
     if (readResult.value === null) return { kind: 'saved' };
-    if (!isHeldBy(readResult.value, claim.holder, claim.token)) {
-      return { kind: 'lost', how: lossOf(readResult.value) };
+    if (!isLeaseHeldBy(readResult.value, claim.holder, claim.token)) {
+      return { kind: 'lost', how: describeLeaseLoss(readResult.value) };
     }
-    const response = await cluster.send(deletion(ref, readResult.value), { dryRun: false, signal });
+    const response = await cluster.send(buildConditionalDeleteRequest(ref, readResult.value), {
+      dryRun: false,
+      signal,
+    });
     if (response.kind === 'ok' || response.kind === 'missing') return { kind: 'saved' };
     if (response.kind !== 'conflict') return { kind: 'failed', problem: response };
   }

@@ -1,17 +1,17 @@
-import { CONFIG_MAP, type KubeObject, LEASE, listRef } from '../../kube/objects/objects.ts';
-import { stateName } from '../../kube/objects/state-name.ts';
+import { CONFIG_MAP, createListRef, type KubeObject, LEASE } from '../../kube/objects/objects.ts';
+import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { OpenRollout } from '../../ports/state-store.ts';
-import { isFields, parseJson } from '../../util/shape.ts';
-import { MANAGED_BY } from './lock.ts';
+import { isRecord, parseJson } from '../../util/shape.ts';
+import { STATE_LABELS } from './lock.ts';
 
-const STATE_NAME_PREFIX = stateName('');
+const STATE_NAME_PREFIX = buildStateObjectName('');
 /**
  * Matches the object names that the API server accepts:
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
  */
 const OBJECT_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
-const STATE_LABEL_SELECTOR = Object.entries(MANAGED_BY)
+const STATE_LABEL_SELECTOR = Object.entries(STATE_LABELS)
   .map(([key, value]) => `${key}=${value}`)
   .join(',');
 
@@ -20,17 +20,17 @@ const STATE_LABEL_SELECTOR = Object.entries(MANAGED_BY)
  * permission to list ConfigMaps there. An unreadable state is listed too, under the name derived from its ConfigMap's
  * name. The result is sorted.
  */
-export const listOpen = async (
+export const listOpenRollouts = async (
   cluster: Cluster,
   namespace: string | null,
   signal: AbortSignal,
 ): Promise<CallResult<readonly OpenRollout[]>> => {
-  const configMaps = await cluster.list(listRef(CONFIG_MAP, namespace ?? '', STATE_LABEL_SELECTOR), signal);
+  const configMaps = await cluster.list(createListRef(CONFIG_MAP, namespace ?? '', STATE_LABEL_SELECTOR), signal);
   if (configMaps.kind !== 'ok') return configMaps;
   const rollouts = configMaps.value
     .map((object) => toOpenRollout(object, namespace))
     .filter((rollout) => rollout !== null);
-  const leases = await cluster.list(listRef(LEASE, namespace ?? '', STATE_LABEL_SELECTOR), signal);
+  const leases = await cluster.list(createListRef(LEASE, namespace ?? '', STATE_LABEL_SELECTOR), signal);
   const lockOnlyRollouts =
     leases.kind === 'ok' ? listLeasesWithoutState(leases.value, configMaps.value, namespace) : [];
   return { kind: 'ok', value: [...rollouts, ...lockOnlyRollouts].toSorted(compareByNamespaceAndName) };
@@ -72,15 +72,15 @@ const toOpenRollout = (configMap: KubeObject, listedNamespace: string | null): O
   // The saved name is used only if it matches the ConfigMap's name, so that one Deployment's state cannot direct a
   // sweep to another.
   const deployment =
-    savedName !== null && stateName(savedName) === name ? savedName : name.slice(STATE_NAME_PREFIX.length);
+    savedName !== null && buildStateObjectName(savedName) === name ? savedName : name.slice(STATE_NAME_PREFIX.length);
   return OBJECT_NAME_PATTERN.test(deployment) ? { namespace, deployment } : null;
 };
 
 /** Reads the Deployment's name from the saved state. The ConfigMap's own name may contain only a shortened form. */
 const readDeploymentNameFromState = ({ data }: KubeObject): string | null => {
-  const state = isFields(data) && typeof data['state'] === 'string' ? parseJson(data['state']) : null;
-  const plan = isFields(state) ? state['plan'] : null;
-  const target = isFields(plan) ? plan['target'] : null;
-  const deployment = isFields(target) ? target['deployment'] : null;
+  const state = isRecord(data) && typeof data['state'] === 'string' ? parseJson(data['state']) : null;
+  const plan = isRecord(state) ? state['plan'] : null;
+  const target = isRecord(plan) ? plan['target'] : null;
+  const deployment = isRecord(target) ? target['deployment'] : null;
   return typeof deployment === 'string' && OBJECT_NAME_PATTERN.test(deployment) ? deployment : null;
 };

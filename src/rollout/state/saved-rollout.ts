@@ -1,16 +1,16 @@
-import { withoutReadings } from '../../analysis/comparing.ts';
-import { NONE_UNSHARED } from '../../analysis/metric-state.ts';
-import { closed } from '../../analysis/overdispersion.ts';
-import { crossesNamespaces } from '../../kube/objects/cross-namespace.ts';
-import { withEnvDigests } from '../../kube/objects/env-digests.ts';
+import { withoutRecentReadings } from '../../analysis/comparing.ts';
+import { NO_PENDING_SHARE } from '../../analysis/metric-state.ts';
+import { closeOpenDispersionBlocks } from '../../analysis/overdispersion.ts';
+import { canRouteAcrossNamespaces } from '../../kube/objects/cross-namespace.ts';
+import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
-import { groupOf, refText, SERVICE } from '../../kube/objects/objects.ts';
+import { formatObjectRef, getApiGroup, SERVICE } from '../../kube/objects/objects.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
-import { fieldsOf, parseJson } from '../../util/shape.ts';
-import { type MetricState, type Rollout, rolloutSchema, type Stream } from '../model/rollout.ts';
+import { asRecord, parseJson } from '../../util/shape.ts';
+import { type EvidenceStream, type MetricState, type Rollout, rolloutSchema } from '../model/rollout.ts';
 
 /** The size limit of the saved state, which is half of a ConfigMap's limit. */
-export const LARGEST_STATE_BYTES = 512 * 1024;
+export const MAX_STATE_BYTES = 512 * 1024;
 
 /** The limits that a saved state must stay within, in addition to its schema, to be accepted for this Deployment. */
 export interface StateBounds {
@@ -32,7 +32,7 @@ const MAX_TEXT_LENGTH = 4_000;
  * polls again and drops each series' first sample. Long texts, old commands and old warnings are truncated. If the
  * state is still too large, the metrics of the oldest steps are dropped, and then the counts by HTTP route.
  */
-export const serialise = (
+export const serialiseRollout = (
   rollout: Rollout,
   holder: { readonly id: string; readonly runUrl: string | null },
 ): string => {
@@ -41,13 +41,13 @@ export const serialise = (
     ...rest,
     holder,
     open: [],
-    metrics: rest.metrics.map(withoutReadings).map((metric) => ({
+    metrics: rest.metrics.map(withoutRecentReadings).map((metric) => ({
       ...metric,
       streams: metric.streams.map(toSavedStream),
       cursors: {},
       lives: {},
       doubts: [],
-      unshared: NONE_UNSHARED,
+      unshared: NO_PENDING_SHARE,
     })),
     asked: keepNewestCommands(rest.asked),
     warnings: rest.warnings.slice(-MAX_LIST_ENTRIES),
@@ -57,18 +57,19 @@ export const serialise = (
   };
   const stepCount = rest.steps.length;
   const { application, template } = plan.target;
-  const savedTemplate = application === undefined || template === null ? template : withEnvDigests(fieldsOf(template));
+  const savedTemplate =
+    application === undefined || template === null ? template : withEnvValuesHashed(asRecord(template));
   const planText = JSON.stringify({ ...plan, target: { ...plan.target, template: savedTemplate } });
   let state = '';
   for (const strippedSteps of [0, Math.floor(stepCount / 2), Math.max(0, stepCount - 1), stepCount]) {
     const steps = rest.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
     state = `${JSON.stringify({ ...bounded, steps }, truncateLongStrings).slice(0, -1)},"plan":${planText}}`;
-    if (Buffer.byteLength(state) <= LARGEST_STATE_BYTES) return state;
+    if (Buffer.byteLength(state) <= MAX_STATE_BYTES) return state;
   }
   const hasRoutes = rest.metrics.some(
     ({ counts, responses, latency }) => (counts ?? responses ?? latency) !== undefined,
   );
-  return hasRoutes ? serialise({ ...rollout, metrics: rest.metrics.map(withoutPerRouteCounts) }, holder) : state;
+  return hasRoutes ? serialiseRollout({ ...rollout, metrics: rest.metrics.map(withoutPerRouteCounts) }, holder) : state;
 };
 
 const withoutPerRouteCounts = ({
@@ -78,8 +79,8 @@ const withoutPerRouteCounts = ({
   ...metric
 }: MetricState): MetricState => metric;
 
-const toSavedStream = (stream: Stream): Stream =>
-  stream.clumps === undefined ? stream : { ...stream, clumps: closed(stream.clumps) };
+const toSavedStream = (stream: EvidenceStream): EvidenceStream =>
+  stream.clumps === undefined ? stream : { ...stream, clumps: closeOpenDispersionBlocks(stream.clumps) };
 
 const truncateLongStrings = (_key: string, value: unknown): unknown =>
   typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : value;
@@ -98,9 +99,9 @@ const keepNewestCommands = (commands: Rollout['asked']): Rollout['asked'] => {
  * Parses a saved state, which anyone with write access to the ConfigMap may have written. The whole state is rejected
  * if it does not match the schema, or refers to objects that this rollout may not touch.
  */
-export const deserialise = (text: string | undefined, bounds: StateBounds): SavedRollout => {
+export const deserialiseRollout = (text: string | undefined, bounds: StateBounds): SavedRollout => {
   if (text === undefined || text === '') return buildUnreadableResult('the ConfigMap has no state');
-  if (Buffer.byteLength(text) > LARGEST_STATE_BYTES) return buildUnreadableResult('the state exceeds the size limit');
+  if (Buffer.byteLength(text) > MAX_STATE_BYTES) return buildUnreadableResult('the state exceeds the size limit');
   const content = parseJson(text);
   if (typeof content !== 'object' || content === null) return buildUnreadableResult('the state is not a JSON object');
   const version = 'schemaVersion' in content ? content.schemaVersion : undefined;
@@ -144,28 +145,28 @@ const findStateBoundsViolation = ({ plan, step, metrics }: Rollout, bounds: Stat
   const routeKinds = target.selectors === undefined ? bounds.routeKinds : [SERVICE];
   const route = target.routes.find(
     (ref) =>
-      (ref.namespace !== bounds.namespace && !crossesNamespaces(ref)) ||
+      (ref.namespace !== bounds.namespace && !canRouteAcrossNamespaces(ref)) ||
       !routeKinds.some((kind) => isSameGroupAndKind(kind, ref)),
   );
   if (route !== undefined) return `the state lists ${route.kind} ${route.namespace}/${route.name} as a route`;
   const unexpectedObject = (target.made ?? []).find(
-    (ref) => !bounds.routeKinds.some((kind) => groupOf(kind) === groupOf(ref)),
+    (ref) => !bounds.routeKinds.some((kind) => getApiGroup(kind) === getApiGroup(ref)),
   );
-  if (unexpectedObject !== undefined) return `the state lists ${refText(unexpectedObject)} as a router object`;
+  if (unexpectedObject !== undefined) return `the state lists ${formatObjectRef(unexpectedObject)} as a router object`;
   const { autoscaler, hpa, companions, made = [] } = target;
   const otherRefs = [...[autoscaler, hpa, ...companions].flatMap((entry) => entry?.ref ?? []), ...made];
   const foreignRef = otherRefs.find((ref) => ref.namespace !== bounds.namespace);
-  if (foreignRef !== undefined) return `the state lists ${refText(foreignRef)}, which is in another namespace`;
+  if (foreignRef !== undefined) return `the state lists ${formatObjectRef(foreignRef)}, which is in another namespace`;
   if (step >= plan.steps.length) return 'the state refers to a step that is not in its plan';
   const isPlanned = plan.metrics.every(({ name }, index) => metrics[index]?.name === name);
   return isPlanned && metrics.length === plan.metrics.length ? null : 'the metrics in the state do not match its plan';
 };
 
 const isSameGroupAndKind = (a: ResourceKind, b: ResourceKind): boolean =>
-  groupOf(a) === groupOf(b) && a.kind === b.kind && a.plural === b.plural;
+  getApiGroup(a) === getApiGroup(b) && a.kind === b.kind && a.plural === b.plural;
 
 /** Describes a rollout's position in a few words, such as `step 2/5 at 10%` or `rolling-back`. */
-export const stepText = ({ plan, phase, step }: Rollout): string => {
+export const describeRolloutPosition = ({ plan, phase, step }: Rollout): string => {
   const weight = plan.steps[step]?.weight;
   return phase === 'progressing' && weight !== undefined
     ? `step ${step + 1}/${plan.steps.length} at ${weight / 100}%`

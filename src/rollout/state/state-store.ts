@@ -1,36 +1,48 @@
-import { annotationPath, jsonPatch } from '../../kube/objects/json-patch.ts';
+import { buildAnnotationPointer, buildJsonPatchRequest } from '../../kube/objects/json-patch.ts';
 import {
   CONFIG_MAP,
+  createObjectRef,
   type KubeObject,
   type ObjectRef,
-  objectRef,
-  type Request,
   type ResourceKind,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { stateName } from '../../kube/objects/state-name.ts';
+import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import type { Acquired, Holder, Saved, SavedRollout, StateStore } from '../../ports/state-store.ts';
+import type {
+  AcquireLockResult,
+  LockHolder,
+  SavedRollout,
+  StateStore,
+  StateWriteResult,
+} from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { commandChannel } from './commands.ts';
+import { createCommandChannel } from './commands.ts';
 import {
-  acquiredAt,
-  createLock,
-  deletion,
-  holderOf,
-  isHeldBy,
+  buildConditionalDeleteRequest,
+  createLeaseLock,
+  describeLeaseLoss,
+  getLeaseAcquireTime,
+  getLeaseHolder,
+  isLeaseHeldBy,
   LEASE_SECONDS,
+  type LeaseRenewal,
+  LOCK_RUN_URL_ANNOTATION,
+  LOCK_TOKEN_ANNOTATION,
   type Lock,
-  lossOf,
-  MANAGED_BY,
-  type Renewed,
-  RUN_URL,
-  TOKEN,
+  STATE_LABELS,
 } from './lock.ts';
-import { deserialise, LARGEST_STATE_BYTES, type StateBounds, serialise, stepText } from './saved-rollout.ts';
+import {
+  describeRolloutPosition,
+  deserialiseRollout,
+  MAX_STATE_BYTES,
+  type StateBounds,
+  serialiseRollout,
+} from './saved-rollout.ts';
 
-export interface StoreOptions {
+export interface StateStoreOptions {
   readonly cluster: Cluster;
   readonly namespace: string;
   readonly deployment: string;
@@ -46,15 +58,15 @@ export interface StoreOptions {
  * a takeover replaces in the ConfigMap before it reads the state. A run that has lost the lock therefore cannot save,
  * even if it has not noticed the loss.
  */
-export const createStateStore = (options: StoreOptions): StateStore => {
+export const createStateStore = (options: StateStoreOptions): StateStore => {
   const { cluster, namespace, deployment, clock, routeKinds } = options;
-  const name = stateName(deployment);
-  const lock = createLock(cluster, namespace, name, clock);
+  const name = buildStateObjectName(deployment);
+  const lock = createLeaseLock(cluster, namespace, name, clock);
   const context: StoreContext = {
     cluster,
     clock,
     lock,
-    ref: objectRef(CONFIG_MAP, namespace, name),
+    ref: createObjectRef(CONFIG_MAP, namespace, name),
     bounds: { namespace, deployment, routeKinds },
   };
   let currentClaim: LockClaim | null = null;
@@ -62,12 +74,14 @@ export const createStateStore = (options: StoreOptions): StateStore => {
   // Saves run one at a time. Concurrent ones could arrive in any order, so that an older state overwrites the final
   // one.
   let lastSave: Promise<unknown> = Promise.resolve();
-  const runAfterPreviousSave = (operation: () => Promise<Saved>): Promise<Saved> => {
+  const runAfterPreviousSave = (operation: () => Promise<StateWriteResult>): Promise<StateWriteResult> => {
     const saved = lastSave.then(operation);
     lastSave = saved.catch(() => undefined);
     return saved;
   };
-  const runWithLock = async (operation: (claim: LockClaim) => Promise<Renewed | Saved>): Promise<Saved> => {
+  const runWithLock = async (
+    operation: (claim: LockClaim) => Promise<LeaseRenewal | StateWriteResult>,
+  ): Promise<StateWriteResult> => {
     if (currentClaim === null) return { kind: 'lost', how: 'the Lease was never acquired' };
     const result = await operation(currentClaim);
     // A renewal extends the lock's validity, and a loss ends it. A failed request leaves it unchanged.
@@ -94,11 +108,11 @@ export const createStateStore = (options: StoreOptions): StateStore => {
       validUntil = null;
       return runWithLock((claim) => releaseLockAndState(context, claim, keepState, signal));
     },
-    ...commandChannel(cluster, context.ref, clock),
+    ...createCommandChannel(cluster, context.ref, clock),
   };
 };
 
-const toSaveResult = (renewed: Renewed | Saved): Saved => {
+const toSaveResult = (renewed: LeaseRenewal | StateWriteResult): StateWriteResult => {
   if (renewed.kind === 'gone') return { kind: 'lost', how: LEASE_DELETED_MESSAGE };
   return renewed.kind === 'saved' ? { kind: 'saved' } : renewed;
 };
@@ -113,20 +127,23 @@ const loadStateAndLock = async (context: StoreContext, signal: AbortSignal): Ret
   return { kind: 'open', saved, lock: lease.value === null ? null : toLockHolderInfo(lease.value, saved) };
 };
 
-const toLockHolderInfo = (lease: KubeObject, saved: SavedRollout | null): (Acquired & { kind: 'held' }) | null => {
-  const by = holderOf(lease);
+const toLockHolderInfo = (
+  lease: KubeObject,
+  saved: SavedRollout | null,
+): (AcquireLockResult & { kind: 'held' }) | null => {
+  const by = getLeaseHolder(lease);
   if (by === null) return null;
   return {
     kind: 'held',
     by,
-    runUrl: lease.metadata.annotations?.[RUN_URL] ?? null,
-    since: acquiredAt(lease),
-    step: saved?.kind === 'rollout' ? stepText(saved.rollout) : null,
+    runUrl: lease.metadata.annotations?.[LOCK_RUN_URL_ANNOTATION] ?? null,
+    since: getLeaseAcquireTime(lease),
+    step: saved?.kind === 'rollout' ? describeRolloutPosition(saved.rollout) : null,
   };
 };
 
 /** The result of acquiring the lock. `sentAt` is when the request that took the Lease was sent. */
-type AcquireResult = { readonly acquired: Acquired; readonly sentAt: Ms | null };
+type AcquireResult = { readonly acquired: AcquireLockResult; readonly sentAt: Ms | null };
 
 const acquireLockAndState = async (
   context: StoreContext,
@@ -189,7 +206,7 @@ const releaseUnusedLock = (
     return { problem: result.kind === 'failed' ? result.problem : null };
   });
 
-const buildAcquireFailure = (problem: CallProblem): Acquired => ({ kind: 'failed', problem });
+const buildAcquireFailure = (problem: CallProblem): AcquireLockResult => ({ kind: 'failed', problem });
 
 /**
  * Renews the Lease, and recreates it if it was deleted. If it may have expired, it is read first, because another run
@@ -200,7 +217,7 @@ const renewOrRestoreLease = async (
   claim: LockClaim,
   validUntil: Ms | null,
   signal: AbortSignal,
-): Promise<Renewed> => {
+): Promise<LeaseRenewal> => {
   if (validUntil !== null && context.clock.now() >= validUntil) {
     const ownershipFailure = await checkLeaseOwnership(context, claim, signal);
     if (ownershipFailure !== null) return ownershipFailure;
@@ -214,7 +231,7 @@ const releaseLockAndState = async (
   claim: LockClaim,
   keepState: boolean,
   signal: AbortSignal,
-): Promise<Saved> => {
+): Promise<StateWriteResult> => {
   const { holder, token } = claim;
   const ownershipFailure = await checkLeaseOwnership(context, claim, signal);
   if (ownershipFailure !== null) return ownershipFailure;
@@ -227,7 +244,7 @@ const MAX_CONFLICTS = 5;
 
 /** The identity and the token with which this run acquired the lock. */
 interface LockClaim {
-  readonly holder: Holder;
+  readonly holder: LockHolder;
   readonly token: string;
 }
 
@@ -251,7 +268,7 @@ const readStateConfigMap = async ({ cluster, ref }: StoreContext, signal: AbortS
 const parseStateConfigMap = (configMap: KubeObject, bounds: StateBounds): SavedRollout => {
   const { data } = configMap;
   const state = typeof data === 'object' && data !== null && 'state' in data ? data.state : undefined;
-  return deserialise(typeof state === 'string' ? state : undefined, bounds);
+  return deserialiseRollout(typeof state === 'string' ? state : undefined, bounds);
 };
 
 /**
@@ -262,16 +279,16 @@ const restoreDeletedLease = async (
   context: StoreContext,
   { holder, token }: LockClaim,
   signal: AbortSignal,
-): Promise<Renewed> => {
+): Promise<LeaseRenewal> => {
   const state = await readStateConfigMap(context, signal);
   if (state.kind !== 'ok') return { kind: 'failed', problem: state };
-  const hasOwnToken = state.value?.metadata.annotations?.[TOKEN] === token;
+  const hasOwnToken = state.value?.metadata.annotations?.[LOCK_TOKEN_ANNOTATION] === token;
   return hasOwnToken ? context.lock.restore(holder, token, signal) : { kind: 'gone' };
 };
 
 const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Record<string, string>> => ({
-  [TOKEN]: token,
-  ...(holder.runUrl === null ? {} : { [RUN_URL]: holder.runUrl }),
+  [LOCK_TOKEN_ANNOTATION]: token,
+  ...(holder.runUrl === null ? {} : { [LOCK_RUN_URL_ANNOTATION]: holder.runUrl }),
 });
 
 /**
@@ -288,7 +305,7 @@ const claimStateConfigMap = async (
     if (readResult.kind !== 'ok' || readResult.value === null) return readResult;
     const { uid, resourceVersion, annotations } = readResult.value.metadata;
     const claimed = await context.cluster.send(
-      jsonPatch(context.ref, [
+      buildJsonPatchRequest(context.ref, [
         { op: 'test', path: '/metadata/uid', value: uid ?? '' },
         { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion ?? '' },
         { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...buildLockAnnotations(claim) } },
@@ -305,16 +322,16 @@ const saveRolloutState = async (
   claim: LockClaim,
   rollout: Rollout,
   signal: AbortSignal,
-): Promise<Saved> => {
-  const state = serialise(rollout, claim.holder);
+): Promise<StateWriteResult> => {
+  const state = serialiseRollout(rollout, claim.holder);
   const size = Buffer.byteLength(state);
-  if (size > LARGEST_STATE_BYTES) {
-    const message = `the state is ${size} bytes, which exceeds the limit of ${LARGEST_STATE_BYTES} for its ConfigMap`;
+  if (size > MAX_STATE_BYTES) {
+    const message = `the state is ${size} bytes, which exceeds the limit of ${MAX_STATE_BYTES} for its ConfigMap`;
     return { kind: 'failed', problem: { kind: 'invalid', message, causes: [] } };
   }
   const data = { state, ...buildWatchdogHoldData(rollout) };
-  const patch = jsonPatch(context.ref, [
-    { op: 'test', path: annotationPath(TOKEN), value: claim.token },
+  const patch = buildJsonPatchRequest(context.ref, [
+    { op: 'test', path: buildAnnotationPointer(LOCK_TOKEN_ANNOTATION), value: claim.token },
     { op: 'add', path: '/data', value: data },
   ]);
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
@@ -346,7 +363,7 @@ const buildWatchdogHoldData = ({ phase, paused, plan, finishedAt }: Rollout): Co
   return { hold: String(Math.max(0, Math.ceil(remainingMs / 1000))) };
 };
 
-type SaveFailure = Exclude<Saved, { kind: 'saved' }>;
+type SaveFailure = Exclude<StateWriteResult, { kind: 'saved' }>;
 
 const buildSaveFailure = (problem: CallProblem): SaveFailure => ({ kind: 'failed', problem });
 
@@ -366,13 +383,13 @@ const checkLeaseOwnership = async (
     if (restored.kind === 'gone') return { kind: 'lost', how: LEASE_DELETED_MESSAGE };
     return restored.kind === 'saved' ? null : restored;
   }
-  if (isHeldBy(lease.value, claim.holder, claim.token)) return null;
-  return { kind: 'lost', how: lossOf(lease.value) };
+  if (isLeaseHeldBy(lease.value, claim.holder, claim.token)) return null;
+  return { kind: 'lost', how: describeLeaseLoss(lease.value) };
 };
 
 const createStateConfigMap = (context: StoreContext, claim: LockClaim, data: ConfigMapData, signal: AbortSignal) => {
   const { ref } = context;
-  const request: Request = {
+  const request: WriteRequest = {
     verb: 'create',
     ref,
     contentType: 'application/json',
@@ -382,7 +399,7 @@ const createStateConfigMap = (context: StoreContext, claim: LockClaim, data: Con
       metadata: {
         name: ref.name,
         namespace: ref.namespace,
-        labels: MANAGED_BY,
+        labels: STATE_LABELS,
         annotations: buildLockAnnotations(claim),
       },
       data,
@@ -392,16 +409,23 @@ const createStateConfigMap = (context: StoreContext, claim: LockClaim, data: Con
 };
 
 /** Deletes the state ConfigMap. It is deleted before the Lease, so that no state is left without its Lease. */
-const deleteStateConfigMap = async (context: StoreContext, claim: LockClaim, signal: AbortSignal): Promise<Saved> => {
+const deleteStateConfigMap = async (
+  context: StoreContext,
+  claim: LockClaim,
+  signal: AbortSignal,
+): Promise<StateWriteResult> => {
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     const readResult = await readStateConfigMap(context, signal);
     if (readResult.kind !== 'ok') return buildSaveFailure(readResult);
     if (readResult.value === null) return { kind: 'saved' };
-    if (readResult.value.metadata.annotations?.[TOKEN] !== claim.token) {
+    if (readResult.value.metadata.annotations?.[LOCK_TOKEN_ANNOTATION] !== claim.token) {
       const ownershipFailure = await checkLeaseOwnership(context, claim, signal);
       if (ownershipFailure !== null) return ownershipFailure;
     }
-    const response = await context.cluster.send(deletion(context.ref, readResult.value), { dryRun: false, signal });
+    const response = await context.cluster.send(buildConditionalDeleteRequest(context.ref, readResult.value), {
+      dryRun: false,
+      signal,
+    });
     if (response.kind === 'ok' || response.kind === 'missing') return { kind: 'saved' };
     if (response.kind !== 'conflict') return buildSaveFailure(response);
   }

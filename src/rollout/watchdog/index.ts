@@ -1,32 +1,32 @@
-import { asKind } from '../../kube/objects/built-in.ts';
-import { conditionOf, isReady, isTrue } from '../../kube/objects/conditions.ts';
-import { fitName, markField } from '../../kube/objects/fencing-tokens.ts';
-import { podTrouble } from '../../kube/objects/job-outcome.ts';
-import { asGoWrites } from '../../kube/objects/json-patch.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { findStatusCondition, isConditionTrue, isReadyConditionTrue } from '../../kube/objects/conditions.ts';
+import { getFencingTokenField, truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import { describeWhyPodIsPending } from '../../kube/objects/job-outcome.ts';
+import { toGoEscapedJson } from '../../kube/objects/json-patch.ts';
 import {
   CONFIG_MAP,
+  createObjectRef,
   DEPLOYMENT,
-  groupOf,
+  formatObjectRef,
+  getApiGroup,
+  getCachedObject,
   JOB,
   type KubeObject,
   LEASE,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
-  type Request,
-  refText,
   SERVICE,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { cannotStart } from '../../kube/objects/pod-start.ts';
-import { stateName } from '../../kube/objects/state-name.ts';
+import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
+import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import type { Watchdog, WatchdogHealth, WatchdogOrders, WatchdogPods } from '../../ports/watchdog.ts';
-import { countOf, textOf } from '../../util/shape.ts';
+import { asCount, asString } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import type { Plan, Target } from '../model/plan.ts';
-import type { Progress } from '../model/rollout.ts';
+import type { StageProgress } from '../model/rollout.ts';
 import type { WatchdogSpec } from '../model/spec.ts';
-import { SEES_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
+import { READINESS_PROBE_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
 
 const isManagedByAction = (job: KubeObject): boolean =>
   Object.entries(MANAGED_BY_LABELS).every(([key, value]) => job.metadata.labels?.[key] === value);
@@ -36,13 +36,13 @@ const isManagedByAction = (job: KubeObject): boolean =>
  * rollout, or is being deleted.
  */
 const findCurrentWatchdogJob = (cache: ObjectCache, target: Target): KubeObject | null => {
-  const job = objectIn(cache, getWatchdogJobRef(target));
-  const uid = objectIn(cache, getStateConfigMapRef(target))?.metadata.uid;
+  const job = getCachedObject(cache, getWatchdogJobRef(target));
+  const uid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
   const isOwned = job?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false;
   return job !== null && isManagedByAction(job) && isOwned && job.metadata.deletionTimestamp === undefined ? job : null;
 };
 
-const buildJobDeleteRequest = (job: KubeObject, target: Target): Request => ({
+const buildJobDeleteRequest = (job: KubeObject, target: Target): WriteRequest => ({
   verb: 'delete',
   ref: getWatchdogJobRef(target),
   contentType: 'application/json',
@@ -55,9 +55,9 @@ const buildJobDeleteRequest = (job: KubeObject, target: Target): Request => ({
 
 /** Returns the reason and message of a Job condition whose status is true, and otherwise null. */
 const describeTrueCondition = (job: KubeObject, type: string): string | null => {
-  const condition = conditionOf(asKind('Job', job).status, type);
-  if (condition === null || !isTrue(condition)) return null;
-  return [textOf(condition['reason']), textOf(condition['message'])]
+  const condition = findStatusCondition(asBuiltInKind('Job', job).status, type);
+  if (condition === null || !isConditionTrue(condition)) return null;
+  return [asString(condition['reason']), asString(condition['message'])]
     .filter((part) => part !== null && part !== '')
     .join(': ');
 };
@@ -66,11 +66,11 @@ const getWatchdogHealth = (job: KubeObject): WatchdogHealth => {
   const failure = describeTrueCondition(job, 'Failed');
   if (failure !== null) return { kind: 'dead', reason: failure === '' ? 'the Job failed' : failure };
   if (describeTrueCondition(job, 'Complete') !== null) return { kind: 'dead', reason: 'it exited unexpectedly' };
-  return { kind: (countOf(asKind('Job', job).status?.ready) ?? 0) > 0 ? 'alive' : 'unready' };
+  return { kind: (asCount(asBuiltInKind('Job', job).status?.ready) ?? 0) > 0 ? 'alive' : 'unready' };
 };
 
-const buildWatchdogRemovalRequests = (cache: ObjectCache, target: Target): readonly Request[] => {
-  const job = objectIn(cache, getWatchdogJobRef(target));
+const buildWatchdogRemovalRequests = (cache: ObjectCache, target: Target): readonly WriteRequest[] => {
+  const job = getCachedObject(cache, getWatchdogJobRef(target));
   return job === null || !isManagedByAction(job) || job.metadata.deletionTimestamp !== undefined
     ? []
     : [buildJobDeleteRequest(job, target)];
@@ -89,7 +89,7 @@ const createWatchdogStarter =
   (configuredSpec: WatchdogSpec | null): Watchdog['start'] =>
   (cache, orders) => {
     const { target } = orders.plan;
-    const stateUid = objectIn(cache, getStateConfigMapRef(target))?.metadata.uid;
+    const stateUid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
     if (stateUid === undefined) return [];
     const job = findCurrentWatchdogJob(cache, target);
     if (job !== null && getWatchdogHealth(job).kind !== 'dead') return [];
@@ -102,7 +102,7 @@ const createWatchdogStarter =
  * cluster. Its image and ServiceAccount come from this job's inputs (`configuredSpec`), never from a saved plan.
  * Otherwise anyone who can write a ConfigMap could run any image as any ServiceAccount in the namespace.
  */
-export const jobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog => ({
+export const createJobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog => ({
   permissions: [
     { group: 'batch', resource: 'jobs', verbs: ['get', 'create', 'delete'], why: 'create and delete the watchdog Job' },
   ],
@@ -115,8 +115,8 @@ export const jobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog => ({
     const job = findCurrentWatchdogJob(cache, target);
     return job === null ? { kind: 'absent' } : getWatchdogHealth(job);
   },
-  startup: startupOf,
-  role: roleOf,
+  startup: evaluateWatchdogStartup,
+  role: formatWatchdogRole,
 });
 
 /**
@@ -131,19 +131,21 @@ const listRollbackPatchTargets = ({
   canaryDeployment,
 }: Target): readonly ObjectRef[] =>
   routes.length === 0
-    ? [objectRef(DEPLOYMENT, namespace, canaryDeployment)]
-    : [...routes, ...made, ...(canaryService === null ? [] : [objectRef(SERVICE, namespace, canaryService)])];
+    ? [createObjectRef(DEPLOYMENT, namespace, canaryDeployment)]
+    : [...routes, ...made, ...(canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)])];
 
 const formatPolicyRule = (ref: ObjectRef, verbs: string): string =>
-  `  - { apiGroups: ["${groupOf(ref)}"], resources: ["${ref.plural}"], resourceNames: [${JSON.stringify(ref.name)}], verbs: [${verbs}] }`;
+  `  - { apiGroups: ["${getApiGroup(ref)}"], resources: ["${ref.plural}"], resourceNames: [${JSON.stringify(ref.name)}], verbs: [${verbs}] }`;
 
 /**
  * Formats the watchdog's Role and RoleBinding as YAML, limited to named objects. The action never creates them itself.
  */
-export const roleOf: Watchdog['role'] = ({ target, watchdog }) => {
+export const formatWatchdogRole: Watchdog['role'] = ({ target, watchdog }) => {
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
-  const stateRefs = [LEASE, CONFIG_MAP].map((type) => objectRef(type, namespace, stateName(deployment)));
+  const stateRefs = [LEASE, CONFIG_MAP].map((type) =>
+    createObjectRef(type, namespace, buildStateObjectName(deployment)),
+  );
   const rules = [
     ...stateRefs.map((ref) => [ref, 'get'] as const),
     ...listRollbackPatchTargets(target).map((ref) => [ref, 'get, patch'] as const),
@@ -182,7 +184,7 @@ const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObjec
   if (pods.length === 0)
     return `the Job has no pod. Check that the ServiceAccount ${watchdog?.serviceAccount} exists, and that no quota or admission policy rejects the pod`;
   return toShortSingleLine(
-    podTrouble(pods) ?? (lastLine === '' ? 'its pod is not ready' : `its log ends with: ${lastLine}`),
+    describeWhyPodIsPending(pods) ?? (lastLine === '' ? 'its pod is not ready' : `its log ends with: ${lastLine}`),
   );
 };
 
@@ -190,12 +192,17 @@ const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObjec
  * Reports whether the watchdog has read the Lease, is still starting, or has failed. Its readiness probe passes only
  * after a successful read.
  */
-export const startupOf = (plan: Plan, health: WatchdogHealth, { pods, log }: WatchdogPods): Progress => {
+export const evaluateWatchdogStartup = (
+  plan: Plan,
+  health: WatchdogHealth,
+  { pods, log }: WatchdogPods,
+): StageProgress => {
   // The pods are checked too, because a Job reports its ready pods only from Kubernetes 1.24 on (feature gate
   // JobReadyPods, KEP-2879).
-  if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReady))) return { kind: 'done' };
-  const name = `watchdog (${refText(getWatchdogJobRef(plan.target))})`;
-  const buildStartupFailure = (text: string): Progress => ({
+  if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReadyConditionTrue)))
+    return { kind: 'done' };
+  const name = `watchdog (${formatObjectRef(getWatchdogJobRef(plan.target))})`;
+  const buildStartupFailure = (text: string): StageProgress => ({
     kind: 'failed',
     code: 'watchdog-not-ready',
     reason: `The ${name} ${text}`,
@@ -203,7 +210,7 @@ export const startupOf = (plan: Plan, health: WatchdogHealth, { pods, log }: Wat
   if (health.kind === 'absent') return buildStartupFailure('was deleted before it read the Lease');
   if (health.kind === 'dead')
     return buildStartupFailure(`stopped before it read the Lease: ${toShortSingleLine(health.reason)}`);
-  const startError = cannotStart(pods);
+  const startError = findPermanentStartFailure(pods);
   if (startError !== null) return buildStartupFailure(`cannot start: ${toShortSingleLine(startError)}`);
   const lastLine = toShortSingleLine(log.trimEnd().split('\n').at(-1) ?? '');
   if (lastLine.includes('(Forbidden)'))
@@ -253,13 +260,14 @@ const NO_MESH_ANNOTATIONS = {
   'openservicemesh.io/sidecar-injection': 'disabled',
 } as const;
 
-const buildWatchdogName = (deployment: string): string => fitName(`${deployment}-canary-watchdog`, MAX_JOB_NAME_LENGTH);
+const buildWatchdogName = (deployment: string): string =>
+  truncateNameWithHash(`${deployment}-canary-watchdog`, MAX_JOB_NAME_LENGTH);
 
 const getWatchdogJobRef = ({ namespace, deployment }: Target): ObjectRef =>
-  objectRef(JOB, namespace, buildWatchdogName(deployment));
+  createObjectRef(JOB, namespace, buildWatchdogName(deployment));
 
 const getStateConfigMapRef = ({ namespace, deployment }: Target): ObjectRef =>
-  objectRef(CONFIG_MAP, namespace, stateName(deployment));
+  createObjectRef(CONFIG_MAP, namespace, buildStateObjectName(deployment));
 
 /**
  * Escapes `$` in a container's arguments and environment. Kubernetes would otherwise expand `$(NAME)`, and replace `$$`
@@ -273,24 +281,27 @@ const escapeDollarSigns = (text: string): string => text.replaceAll('$', '$$$$')
  */
 const formatQualifiedResource = (ref: ObjectRef): string => {
   const version = ref.apiVersion.split('/').at(-1) ?? '';
-  return groupOf(ref) === '' ? ref.plural : `${ref.plural}.${version}.${groupOf(ref)}`;
+  return getApiGroup(ref) === '' ? ref.plural : `${ref.plural}.${version}.${getApiGroup(ref)}`;
 };
 
 const buildFencingTokenJsonPath = (kind: string, key: string): string =>
-  `{.metadata.${markField(kind)}.${key.replaceAll('.', '\\.')}}`;
+  `{.metadata.${getFencingTokenField(kind)}.${key.replaceAll('.', '\\.')}}`;
 
 const buildWatchdogScriptArguments = ({ returns, guard, plan }: WatchdogOrders): readonly string[] =>
   returns.flatMap(({ ref, body }) => [
     formatQualifiedResource(ref),
     ref.namespace === plan.target.namespace ? ref.name : `${ref.namespace}/${ref.name}`,
     buildFencingTokenJsonPath(ref.kind, guard.wayBack.key),
-    asGoWrites(body),
+    toGoEscapedJson(body),
   ]);
 
-const buildLastResortEnv = (request: Request | null, { guard }: WatchdogOrders): Readonly<Record<string, string>> => ({
+const buildLastResortEnv = (
+  request: WriteRequest | null,
+  { guard }: WatchdogOrders,
+): Readonly<Record<string, string>> => ({
   LAST_NAME: request?.ref.name ?? '',
   LAST_MARK: request === null ? '' : buildFencingTokenJsonPath(request.ref.kind, guard.wayBack.key),
-  LAST_PATCH: request === null ? '' : asGoWrites(request.body),
+  LAST_PATCH: request === null ? '' : toGoEscapedJson(request.body),
 });
 
 const buildWatchdogScriptEnv = (
@@ -299,7 +310,7 @@ const buildWatchdogScriptEnv = (
   afterMs: Ms,
 ): Readonly<Record<string, string>> => ({
   NAMESPACE: orders.plan.target.namespace,
-  STORE: stateName(orders.plan.target.deployment),
+  STORE: buildStateObjectName(orders.plan.target.deployment),
   STATE: stateUid,
   ROLLOUT: orders.guard.wayBack.value,
   AFTER: String(toWholeSeconds(afterMs)),
@@ -323,7 +334,7 @@ const buildWatchdogContainer = (orders: WatchdogOrders, stateUid: string, { imag
     value: escapeDollarSigns(value),
   })),
   readinessProbe: {
-    exec: { command: ['sh', '-c', SEES_SCRIPT] },
+    exec: { command: ['sh', '-c', READINESS_PROBE_SCRIPT] },
     periodSeconds: PROBE_INTERVAL_SECONDS,
     timeoutSeconds: 5,
   },

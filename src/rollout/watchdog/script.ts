@@ -138,4 +138,4 @@ done
 `;
 
 /** The readiness probe's script. It succeeds if the watchdog's last poll could read the Lease. */
-export const SEES_SCRIPT = 'read -r sees < "$HOME/sees" && [ "$sees" = yes ]';
+export const READINESS_PROBE_SCRIPT = 'read -r sees < "$HOME/sees" && [ "$sees" = yes ]';

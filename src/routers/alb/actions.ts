@@ -1,12 +1,17 @@
 import type { IngressBackend } from '../../kube/objects/built-in.ts';
-import { pointerPart } from '../../kube/objects/json-patch.ts';
+import { escapePointerSegment } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, type Fields, fieldsOf, isFields, textOf } from '../../util/shape.ts';
+import { asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
-import { type PathEntry, pathsOf, specOf } from '../base/ingress.ts';
-import { DECODED, decodedFrom } from '../base/weighted/annotation.ts';
-import type { Backend, Rule, Sides } from '../base/weighted/dialect.ts';
-import { type Described, NONE_IF_ABSENT, readEntries, roleOf } from '../base/weighted/entries.ts';
+import { getIngressSpec, type IngressPathEntry, listIngressPaths } from '../base/ingress.ts';
+import { DECODED_POINTER_PREFIX, parseAnnotationObject } from '../base/weighted/annotation.ts';
+import type { Backend, RouteRule, ServiceNames } from '../base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  classifyBackendService,
+  DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
+  parseBackendList,
+} from '../base/weighted/entries.ts';
 
 /**
  * The annotation prefix of the AWS Load Balancer Controller. The controller is written in Go, so it reads JSON keys
@@ -14,8 +19,8 @@ import { type Described, NONE_IF_ABSENT, readEntries, roleOf } from '../base/wei
  * https://kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/ingress/annotations/#actions
  * https://github.com/kubernetes-sigs/aws-load-balancer-controller/blob/main/pkg/ingress/config_types.go
  */
-export const PREFIX = 'alb.ingress.kubernetes.io/';
-export const ACTIONS = `${PREFIX}actions.`;
+export const ALB_ANNOTATION_PREFIX = 'alb.ingress.kubernetes.io/';
+export const ALB_ACTIONS_PREFIX = `${ALB_ANNOTATION_PREFIX}actions.`;
 const USE_ANNOTATION = 'use-annotation';
 /**
  * Limits the size of an action annotation, because its text is saved in the rollout state. Five target groups need less
@@ -25,7 +30,7 @@ const MAX_ACTION_LENGTH = 10_000;
 const MAX_QUOTED_LENGTH = 100;
 
 /** The backend of an Ingress path, or the Ingress's default backend. */
-export interface Use {
+export interface AlbIngressBackend {
   /** The backend's location for messages, such as `spec.rules[0].http.paths[1]`. */
   readonly text: string;
   readonly service: string;
@@ -35,44 +40,44 @@ export interface Use {
   readonly isAction: boolean;
   readonly signature: string;
   /** The Ingress path of this backend. Undefined for the default backend. */
-  readonly path: PathEntry | undefined;
+  readonly path: IngressPathEntry | undefined;
 }
 
 const parseIngressBackend = (
   text: string,
   backend: IngressBackend | undefined,
   match: readonly unknown[],
-  path?: PathEntry,
-): readonly Use[] => {
+  path?: IngressPathEntry,
+): readonly AlbIngressBackend[] => {
   if (backend?.service === undefined) return [];
   const { name: service, port: { name, number } = {} } = backend.service;
-  const signature = canonical([...match, service]);
+  const signature = toCanonicalJson([...match, service]);
   return [{ text, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, signature, path }];
 };
 
 /** The name prefix of the ALB actions that route preview requests. */
-export const PREVIEW = 'canary-rollout-preview-';
+export const PREVIEW_ACTION_PREFIX = 'canary-rollout-preview-';
 
 /** Lists the backends of an Ingress in order, except those that the rollout added for previews. */
-export const usesOf = (object: KubeObject): readonly Use[] =>
+export const listAlbIngressBackends = (object: KubeObject): readonly AlbIngressBackend[] =>
   [
-    ...pathsOf(object).flatMap((path) =>
+    ...listIngressPaths(object).flatMap((path) =>
       parseIngressBackend(path.text, path.fields.backend, [path.host, path.fields.path, path.fields.pathType], path),
     ),
-    ...parseIngressBackend('spec.defaultBackend', specOf(object).defaultBackend, []),
-  ].filter(({ service }) => !service.startsWith(PREVIEW));
+    ...parseIngressBackend('spec.defaultBackend', getIngressSpec(object).defaultBackend, []),
+  ].filter(({ service }) => !service.startsWith(PREVIEW_ACTION_PREFIX));
 
 /** Lists the names of the ALB actions that the Ingress uses, without duplicates. */
-export const actionNames = (object: KubeObject): readonly string[] => [
-  ...new Set(usesOf(object).flatMap(({ isAction, service }) => (isAction ? [service] : []))),
+export const listAlbActionNames = (object: KubeObject): readonly string[] => [
+  ...new Set(listAlbIngressBackends(object).flatMap(({ isAction, service }) => (isAction ? [service] : []))),
 ];
 
 /** Returns the key as it is spelled in the object, ignoring case. Returns null if there is no such key. */
-export const spellingOf = (fields: Fields, name: string): string | null =>
+export const findKeyIgnoringCase = (fields: UnknownRecord, name: string): string | null =>
   Object.keys(fields).find((key) => key.toLowerCase() === name.toLowerCase()) ?? null;
 
-export const memberOf = (fields: Fields, name: string): unknown => {
-  const key = spellingOf(fields, name);
+export const getFieldIgnoringCase = (fields: UnknownRecord, name: string): unknown => {
+  const key = findKeyIgnoringCase(fields, name);
   return key === null ? undefined : fields[key];
 };
 
@@ -81,17 +86,17 @@ export const memberOf = (fields: Fields, name: string): unknown => {
  */
 const hasCaseInsensitiveDuplicateKey = (value: unknown): boolean => {
   if (Array.isArray(value)) return value.some(hasCaseInsensitiveDuplicateKey);
-  if (!isFields(value)) return false;
+  if (!isRecord(value)) return false;
   const keys = Object.keys(value).map((key) => key.toLowerCase());
   return new Set(keys).size < keys.length || Object.values(value).some(hasCaseInsensitiveDuplicateKey);
 };
 
 const TARGET_GROUP_FIELDS = { serviceName: '', servicePort: '', targetGroupARN: '', targetGroupName: '', weight: '' };
 const normaliseTargetGroupKeys = (entry: unknown): unknown =>
-  isFields(entry)
+  isRecord(entry)
     ? Object.fromEntries(
         Object.keys(TARGET_GROUP_FIELDS).flatMap((name) => {
-          const value = memberOf(entry, name);
+          const value = getFieldIgnoringCase(entry, name);
           return value === undefined ? [] : [[name, value]];
         }),
       )
@@ -105,56 +110,61 @@ const parseTargetGroupName = (arn: string): string =>
   arn.split('/')[1]?.slice(0, MAX_QUOTED_LENGTH) ?? 'a target group';
 
 const createTargetGroupParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
     const { serviceName, servicePort, targetGroupARN, targetGroupName } = entry;
-    const service = textOf(serviceName);
-    const group = textOf(targetGroupARN) ?? textOf(targetGroupName);
+    const service = asString(serviceName);
+    const group = asString(targetGroupARN) ?? asString(targetGroupName);
     if (service === null && group === null) return null;
     return {
-      role: roleOf(service === null ? null : { name: service, namespace }, serviceNames),
+      role: classifyBackendService(service === null ? null : { name: service, namespace }, serviceNames),
       name: service ?? parseTargetGroupName(group ?? ''),
       // The port is compared as a string, because `80` and `"80"` are the same port.
       pair: String(servicePort),
-      key: canonical([service, group, servicePort === undefined ? null : String(servicePort)]),
+      key: toCanonicalJson([service, group, servicePort === undefined ? null : String(servicePort)]),
       // No identity tests are needed, because the patch tests the annotation's whole text.
       identity: [],
     };
   };
 
 /** Returns the JSON Pointer prefix for operations on a parsed action annotation, before it is serialised again. */
-export const pointerOf = (key: string): string => `${DECODED}/${pointerPart(key)}`;
+export const buildAlbActionJsonPointer = (key: string): string =>
+  `${DECODED_POINTER_PREFIX}/${escapePointerSegment(key)}`;
 
 const parseTargetGroups = (
-  forwardConfig: Fields,
+  forwardConfig: UnknownRecord,
   pointer: string,
-  describeEntry: (entry: Fields) => Described | null,
+  describeEntry: (entry: UnknownRecord) => BackendDescription | null,
 ): readonly Backend[] | null => {
-  const name = spellingOf(forwardConfig, 'targetGroups');
+  const name = findKeyIgnoringCase(forwardConfig, 'targetGroups');
   const list = name === null ? null : forwardConfig[name];
   if (name === null || !Array.isArray(list)) return null;
-  const backends = readEntries(
+  const backends = parseBackendList(
     list.map(normaliseTargetGroupKeys),
-    `${pointer}/${pointerPart(name)}`,
+    `${pointer}/${escapePointerSegment(name)}`,
     describeEntry,
-    NONE_IF_ABSENT,
+    DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
   );
   return (
     backends?.map((backend, index) => {
-      const fields = fieldsOf(list[index]);
-      return { ...backend, fields, weightAt: `${backend.at}/${pointerPart(spellingOf(fields, 'weight') ?? 'weight')}` };
+      const fields = asRecord(list[index]);
+      return {
+        ...backend,
+        fields,
+        weightAt: `${backend.at}/${escapePointerSegment(findKeyIgnoringCase(fields, 'weight') ?? 'weight')}`,
+      };
     }) ?? null
   );
 };
 
 /** The key and original text of an ALB action annotation, which are saved to restore it. */
-export interface Form {
+export interface ActionAnnotation {
   readonly key: string;
   readonly text: string;
 }
 
-export const formOf = (form: Json): Form | null => {
-  const { key, text } = fieldsOf(form);
+export const parseActionAnnotationForm = (form: Json): ActionAnnotation | null => {
+  const { key, text } = asRecord(form);
   return typeof key === 'string' && typeof text === 'string' ? { key, text } : null;
 };
 
@@ -162,31 +172,31 @@ export const formOf = (form: Json): Form | null => {
  * Parses an ALB action annotation into a route rule. The rule is null if the action does not forward to a list of
  * target groups. Error messages name the annotation.
  */
-export const actionRule = (
+export const parseAlbActionRule = (
   object: KubeObject,
   name: string,
   index: number,
-  serviceNames: Sides,
-): Result<Rule | null, string> => {
-  const key = `${ACTIONS}${name}`;
+  serviceNames: ServiceNames,
+): Result<RouteRule | null, string> => {
+  const key = `${ALB_ACTIONS_PREFIX}${name}`;
   const text = object.metadata.annotations?.[key];
   // If the action annotation is missing, the controller returns 503 for that path, and the other paths still work.
   if (text === undefined) return ok(null);
   const title = `annotation actions.${name.slice(0, MAX_QUOTED_LENGTH)}`;
   if (text.length > MAX_ACTION_LENGTH) return problem(`${title} is longer than ${MAX_ACTION_LENGTH} characters`);
-  const action = decodedFrom(object, key);
+  const action = parseAnnotationObject(object, key);
   if (action === null) return problem(`${title} is not a JSON object`);
   if (hasCaseInsensitiveDuplicateKey(action)) return problem(`${title} has a duplicate key that differs only in case`);
-  const forwardKey = spellingOf(action, 'forwardConfig');
-  if (memberOf(action, 'type') !== 'forward' || forwardKey === null) return ok(null);
+  const forwardKey = findKeyIgnoringCase(action, 'forwardConfig');
+  if (getFieldIgnoringCase(action, 'type') !== 'forward' || forwardKey === null) return ok(null);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  const pointer = `${pointerOf(key)}/${pointerPart(forwardKey)}`;
+  const pointer = `${buildAlbActionJsonPointer(key)}/${escapePointerSegment(forwardKey)}`;
   const backends = parseTargetGroups(
-    fieldsOf(action[forwardKey]),
+    asRecord(action[forwardKey]),
     pointer,
     createTargetGroupParser(namespace, serviceNames),
   );
   if (backends === null)
     return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with integer weights`);
-  return ok({ index, text: title, signature: canonical(['action', name]), backends, form: { key, text } });
+  return ok({ index, text: title, signature: toCanonicalJson(['action', name]), backends, form: { key, text } });
 };

@@ -1,44 +1,76 @@
 import type { Finding } from '../../findings/finding.ts';
-import { fitName } from '../../kube/objects/fencing-tokens.ts';
-import { addAt, annotationPath, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
+import {
+  createObjectRef,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
-  objectIn,
-  objectRef,
-  refKey,
-  refText,
   SERVICE,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
-import { isClaimed } from '../base/findings.ts';
-import { hasClass, ingressKind, type PathEntry, pathsOf } from '../base/ingress.ts';
-import { existingRoutes } from '../base/kinds.ts';
-import { type PreviewRule, type PreviewRules, previewSides, publicAddress } from '../base/preview/dialect.ts';
-import { withPreviewRules } from '../base/preview/inline-rules.ts';
-import { DECODED, decodedFrom, encodeAnnotation, listFrom, textBack, weightBack } from '../base/weighted/annotation.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { addAfter, copyOf, removeEntry } from '../base/weighted/entries.ts';
-import { weightedRouter } from '../base/weighted/router.ts';
+import { isClaimedByRollout } from '../base/findings.ts';
+import { createIngressKind, hasIngressClass, type IngressPathEntry, listIngressPaths } from '../base/ingress.ts';
+import { listExistingRoutes } from '../base/kinds.ts';
 import {
-  ACTIONS,
-  actionNames,
-  actionRule,
-  formOf,
-  memberOf,
-  PREFIX,
-  PREVIEW,
-  pointerOf,
-  spellingOf,
-  type Use,
-  usesOf,
+  formatPublicAddress,
+  type PreviewRule,
+  type PreviewRulesAdapter,
+  toPreviewServiceNames,
+} from '../base/preview/dialect.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
+import {
+  buildOriginalWeightOperations,
+  buildRestoreAnnotationOperations,
+  DECODED_POINTER_PREFIX,
+  encodeAnnotationOperations,
+  parseAnnotationList,
+  parseAnnotationObject,
+} from '../base/weighted/annotation.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import {
+  buildInsertAfterOperation,
+  buildRemoveBackendOperations,
+  cloneJsonWithChanges,
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter } from '../base/weighted/router.ts';
+import {
+  ALB_ACTIONS_PREFIX,
+  ALB_ANNOTATION_PREFIX,
+  type AlbIngressBackend,
+  buildAlbActionJsonPointer,
+  findKeyIgnoringCase,
+  getFieldIgnoringCase,
+  listAlbActionNames,
+  listAlbIngressBackends,
+  PREVIEW_ACTION_PREFIX,
+  parseActionAnnotationForm,
+  parseAlbActionRule,
 } from './actions.ts';
-import { checkActions, losingAuth, portFindings, singleGroupFindings, targetTypeFindings } from './check.ts';
-import { carriedBy, carry, removeCarried } from './service-annotations.ts';
+import {
+  checkActionServicePorts,
+  checkAlbIngress,
+  checkAlbTargetType,
+  checkSingleTargetGroupActions,
+  listRulesLosingAuth,
+} from './check.ts';
+import {
+  collectAnnotationsForCanary,
+  copyServiceAnnotationsToIngress,
+  removeCopiedAnnotations,
+} from './service-annotations.ts';
 
 /**
  * The AWS limit on both the match values and the wildcards (`*` and `?`) in one listener rule. If a rule exceeds it,
@@ -51,22 +83,22 @@ const MAX_MATCH_EVALUATIONS = 5;
  * Builds the path patterns that the AWS Load Balancer Controller derives from an Ingress path
  * (model_build_listener_rules.go, buildPathPatterns).
  */
-const buildAlbPathPatterns = ({ path: text = '', pathType }: PathEntry['fields']): readonly string[] => {
+const buildAlbPathPatterns = ({ path: text = '', pathType }: IngressPathEntry['fields']): readonly string[] => {
   if (text === '') return [];
   if (pathType !== 'Prefix') return [text];
   const trimmedPath = text.replace(/\/$/, '');
   return trimmedPath === '' ? ['/*'] : [trimmedPath, `${trimmedPath}/*`];
 };
 
-const listConditionValues = (condition: Fields): readonly string[] =>
+const listConditionValues = (condition: UnknownRecord): readonly string[] =>
   Object.values(condition)
-    .filter(isFields)
+    .filter(isRecord)
     .flatMap((config) => Object.values(config))
-    .flatMap(listOf)
-    .map((value) => textOf(value) ?? JSON.stringify(fieldsOf(value)));
+    .flatMap(asArray)
+    .map((value) => asString(value) ?? JSON.stringify(asRecord(value)));
 
 /** Counts a listener rule's match values and its wildcards, and returns the larger count. */
-const countMatchEvaluations = ({ host, fields }: PathEntry, conditions: readonly Fields[]): number => {
+const countMatchEvaluations = ({ host, fields }: IngressPathEntry, conditions: readonly UnknownRecord[]): number => {
   const matchValues = [
     ...(host ? [host] : []),
     ...buildAlbPathPatterns(fields),
@@ -75,15 +107,16 @@ const countMatchEvaluations = ({ host, fields }: PathEntry, conditions: readonly
   return Math.max(matchValues.length, matchValues.join('').replace(/[^*?]/g, '').length);
 };
 
-const CONDITIONS_PREFIX = `${PREFIX}conditions.`;
-const TRANSFORMS_PREFIX = `${PREFIX}transforms.`;
+const CONDITIONS_PREFIX = `${ALB_ANNOTATION_PREFIX}conditions.`;
+const TRANSFORMS_PREFIX = `${ALB_ANNOTATION_PREFIX}transforms.`;
 
 /**
  * Limits the length of an action's name, so that an annotation name with the longest prefix stays within 63 characters.
  */
 const MAX_ACTION_NAME_LENGTH = 48;
 
-const buildPreviewActionBaseName = (service: string): string => fitName(`${PREVIEW}${service}`, MAX_ACTION_NAME_LENGTH);
+const buildPreviewActionBaseName = (service: string): string =>
+  truncateNameWithHash(`${PREVIEW_ACTION_PREFIX}${service}`, MAX_ACTION_NAME_LENGTH);
 const isPreviewActionName = (name: string, service: string): boolean =>
   name.startsWith(`${buildPreviewActionBaseName(service)}-`) &&
   /^\d+$/.test(name.slice(buildPreviewActionBaseName(service).length + 1));
@@ -92,7 +125,7 @@ const isPreviewActionName = (name: string, service: string): boolean =>
  * Builds the ALB header conditions that match a cohort, with `*` as a wildcard. A cookie takes four patterns, depending
  * on its position in the header. A condition allows only three values, so a cookie needs two conditions.
  */
-const buildCohortHeaderConditions = ({ kind, name, value }: Cohort): readonly Fields[] => {
+const buildCohortHeaderConditions = ({ kind, name, value }: Cohort): readonly UnknownRecord[] => {
   const [header, matchValues] =
     kind === 'header'
       ? [name, [[value]]]
@@ -106,12 +139,14 @@ const buildCohortHeaderConditions = ({ kind, name, value }: Cohort): readonly Fi
   return matchValues.map((values) => ({ field: 'http-header', httpHeaderConfig: { httpHeaderName: header, values } }));
 };
 
-const readActionConditions = (object: KubeObject, name: string): readonly Fields[] | null =>
-  listFrom(object, `${CONDITIONS_PREFIX}${name}`)?.map(fieldsOf) ?? null;
+const readActionConditions = (object: KubeObject, name: string): readonly UnknownRecord[] | null =>
+  parseAnnotationList(object, `${CONDITIONS_PREFIX}${name}`)?.map(asRecord) ?? null;
 
-const hasHeaderCondition = (conditions: readonly Fields[], header: string): boolean =>
+const hasHeaderCondition = (conditions: readonly UnknownRecord[], header: string): boolean =>
   conditions.some((condition) => {
-    const name = textOf(memberOf(fieldsOf(memberOf(condition, 'httpHeaderConfig')), 'httpHeaderName'));
+    const name = asString(
+      getFieldIgnoringCase(asRecord(getFieldIgnoringCase(condition, 'httpHeaderConfig')), 'httpHeaderName'),
+    );
     return name?.toLowerCase() === header.toLowerCase();
   });
 
@@ -120,16 +155,16 @@ const buildForwardActionJson = (serviceName: string, servicePort: unknown): stri
 
 /** Returns the port on which the action forwards to stable, or null if the action sends stable no traffic. */
 const findStablePortInAction = (object: KubeObject, name: string, service: string): unknown => {
-  const rule = actionRule(object, name, 0, previewSides(object, service, ''));
+  const rule = parseAlbActionRule(object, name, 0, toPreviewServiceNames(object, service, ''));
   const entry = rule.ok ? rule.value?.backends.find(({ role, weight }) => role === 'stable' && weight > 0) : undefined;
-  return entry === undefined ? null : (memberOf(entry.fields, 'servicePort') ?? null);
+  return entry === undefined ? null : (getFieldIgnoringCase(entry.fields, 'servicePort') ?? null);
 };
 
 interface StablePath {
-  readonly use: Use;
-  readonly path: PathEntry;
+  readonly use: AlbIngressBackend;
+  readonly path: IngressPathEntry;
   readonly port: unknown;
-  readonly conditions: readonly Fields[];
+  readonly conditions: readonly UnknownRecord[];
 }
 
 /**
@@ -142,7 +177,7 @@ const listPathsForPreview = (
   cohort: Cohort,
 ): Result<readonly StablePath[], string> => {
   const stablePaths: StablePath[] = [];
-  for (const backend of usesOf(object)) {
+  for (const backend of listAlbIngressBackends(object)) {
     const port = backend.isAction ? findStablePortInAction(object, backend.service, service) : null;
     if (port === null) continue;
     const { path } = backend;
@@ -150,7 +185,7 @@ const listPathsForPreview = (
     if (path === undefined) return problem(`${backend.text} cannot have conditions. Use a path instead`);
     if (conditions === null) return problem(`the annotation ${CONDITIONS_PREFIX}${backend.service} is not a list`);
     const [header] = buildCohortHeaderConditions(cohort);
-    const name = String(fieldsOf(header?.['httpHeaderConfig'])['httpHeaderName']);
+    const name = String(asRecord(header?.['httpHeaderConfig'])['httpHeaderName']);
     if (hasHeaderCondition(conditions, name)) return problem(`${backend.text} already matches on the header ${name}`);
     const evaluationCounts = buildCohortHeaderConditions(cohort).map((condition) =>
       countMatchEvaluations(path, [...conditions, condition]),
@@ -167,29 +202,44 @@ const buildPreviewAnnotationOperations = (
   stablePath: StablePath,
   name: string,
   targetService: string,
-  header: Fields,
+  header: UnknownRecord,
 ) => {
   const transforms = object.metadata.annotations?.[`${TRANSFORMS_PREFIX}${stablePath.use.service}`];
   return [
-    addAt(annotationPath(`${ACTIONS}${name}`), buildForwardActionJson(targetService, stablePath.port)),
-    addAt(annotationPath(`${CONDITIONS_PREFIX}${name}`), JSON.stringify([...stablePath.conditions, header])),
-    ...(transforms === undefined ? [] : [addAt(annotationPath(`${TRANSFORMS_PREFIX}${name}`), transforms)]),
+    buildAddOperation(
+      buildAnnotationPointer(`${ALB_ACTIONS_PREFIX}${name}`),
+      buildForwardActionJson(targetService, stablePath.port),
+    ),
+    buildAddOperation(
+      buildAnnotationPointer(`${CONDITIONS_PREFIX}${name}`),
+      JSON.stringify([...stablePath.conditions, header]),
+    ),
+    ...(transforms === undefined
+      ? []
+      : [buildAddOperation(buildAnnotationPointer(`${TRANSFORMS_PREFIX}${name}`), transforms)]),
   ];
 };
 
-const withUseAnnotationBackend = (path: Fields, name: string): Json =>
-  copyOf({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
+const withUseAnnotationBackend = (path: UnknownRecord, name: string): Json =>
+  cloneJsonWithChanges({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
 
 /**
  * Represents all preview paths of the Ingress as one preview rule. They are removed starting from the last, so that the
  * indexes stay valid.
  */
 const readPreviewIngressPaths = (object: KubeObject, service: string): readonly PreviewRule[] => {
-  const previewPaths = pathsOf(object).filter((path) => isPreviewActionName(path.service ?? '', service));
+  const previewPaths = listIngressPaths(object).filter((path) => isPreviewActionName(path.service ?? '', service));
   if (previewPaths.length === 0) return [];
-  const identity = previewPaths.map((path) => testOf(`${path.at}/backend/service/name`, path.service ?? ''));
+  const identity = previewPaths.map((path) =>
+    buildTestOperation(`${path.at}/backend/service/name`, path.service ?? ''),
+  );
   return [
-    { service: null, identity, point: () => [], remove: [...previewPaths].reverse().map(({ at }) => removeAt(at)) },
+    {
+      service: null,
+      identity,
+      point: () => [],
+      remove: [...previewPaths].reverse().map(({ at }) => buildRemoveOperation(at)),
+    },
   ];
 };
 
@@ -199,7 +249,7 @@ const readPreviewIngressPaths = (object: KubeObject, service: string): readonly 
  * (pkg/ingress/model_build_listener_rules.go, sortIngressPaths). A separate Ingress would have to be in the same
  * IngressGroup, and be ordered before all others in it.
  */
-const previewRules: PreviewRules = {
+const previewRules: PreviewRulesAdapter = {
   open: (object, service, targetService, cohort) => {
     const stablePaths = listPathsForPreview(object, service, cohort);
     if (!stablePaths.ok) return stablePaths;
@@ -223,7 +273,7 @@ const previewRules: PreviewRules = {
       .reverse()
       .flatMap((stablePath) =>
         headers.map((_header, conditionIndex) =>
-          addAt(
+          buildAddOperation(
             stablePath.path.at,
             withUseAnnotationBackend(stablePath.path.fields, buildPreviewActionName(stablePath, conditionIndex)),
           ),
@@ -232,47 +282,56 @@ const previewRules: PreviewRules = {
     return ok([...annotations, ...paths]);
   },
   address: (object, service) => {
-    const backend = usesOf(object).find(
+    const backend = listAlbIngressBackends(object).find(
       (candidate) => candidate.isAction && findStablePortInAction(object, candidate.service, service) !== null,
     );
-    return backend?.path === undefined ? null : publicAddress(backend.path.host, backend.path.fields.path);
+    return backend?.path === undefined ? null : formatPublicAddress(backend.path.host, backend.path.fields.path);
   },
   rules: (object, service) => {
     const keys = Object.keys(object.metadata.annotations ?? {});
     const actions = keys.filter(
-      (key) => key.startsWith(ACTIONS) && isPreviewActionName(key.slice(ACTIONS.length), service),
+      (key) => key.startsWith(ALB_ACTIONS_PREFIX) && isPreviewActionName(key.slice(ALB_ACTIONS_PREFIX.length), service),
     );
     return [
       ...readPreviewIngressPaths(object, service),
       ...actions.map((key): PreviewRule => {
-        const name = key.slice(ACTIONS.length);
-        const config = fieldsOf(decodedFrom(object, key)?.['forwardConfig']);
-        const entry = listOf(config['targetGroups'])
-          .map(fieldsOf)
+        const name = key.slice(ALB_ACTIONS_PREFIX.length);
+        const config = asRecord(parseAnnotationObject(object, key)?.['forwardConfig']);
+        const entry = asArray(config['targetGroups'])
+          .map(asRecord)
           .find(({ weight }) => weight !== 0);
-        const annotationKeys = [ACTIONS, CONDITIONS_PREFIX, TRANSFORMS_PREFIX].map((prefix) => `${prefix}${name}`);
+        const annotationKeys = [ALB_ACTIONS_PREFIX, CONDITIONS_PREFIX, TRANSFORMS_PREFIX].map(
+          (prefix) => `${prefix}${name}`,
+        );
         // Without its conditions annotation, the preview path would match all requests, so it may then only be pointed
         // at stable.
         const hasConditions = keys.includes(`${CONDITIONS_PREFIX}${name}`);
         return {
-          service: hasConditions ? (textOf(entry?.['serviceName']) ?? '') : '',
+          service: hasConditions ? (asString(entry?.['serviceName']) ?? '') : '',
           identity: [],
           point: (targetService) =>
             hasConditions || targetService === service
-              ? [addAt(annotationPath(key), buildForwardActionJson(targetService, entry?.['servicePort']))]
+              ? [
+                  buildAddOperation(
+                    buildAnnotationPointer(key),
+                    buildForwardActionJson(targetService, entry?.['servicePort']),
+                  ),
+                ]
               : [],
           remove: annotationKeys
             .filter((annotationKey) => keys.includes(annotationKey))
-            .map((annotationKey) => removeAt(annotationPath(annotationKey))),
+            .map((annotationKey) => buildRemoveOperation(buildAnnotationPointer(annotationKey))),
         };
       }),
     ];
   },
   fields: (object, service) => {
-    const names = actionNames(object).filter((name) => findStablePortInAction(object, name, service) !== null);
+    const names = listAlbActionNames(object).filter((name) => findStablePortInAction(object, name, service) !== null);
     return [
       'spec.rules[].http.paths[]',
-      ...names.map((_name, index) => `metadata.annotations[${ACTIONS}${buildPreviewActionBaseName(service)}-${index}]`),
+      ...names.map(
+        (_name, index) => `metadata.annotations[${ALB_ACTIONS_PREFIX}${buildPreviewActionBaseName(service)}-${index}]`,
+      ),
     ];
   },
 };
@@ -281,7 +340,7 @@ const previewRules: PreviewRules = {
  * Represents a path that routes directly to stable, without an action annotation. Such a path cannot hold a weight, so
  * the pre-flight check rejects it.
  */
-const toDirectBackendRule = ({ text, signature, service }: Use, index: number): Rule => ({
+const toDirectBackendRule = ({ text, signature, service }: AlbIngressBackend, index: number): RouteRule => ({
   index,
   text,
   signature,
@@ -289,8 +348,8 @@ const toDirectBackendRule = ({ text, signature, service }: Use, index: number): 
     {
       role: 'stable',
       name: service,
-      at: `${DECODED}/path`,
-      weightAt: `${DECODED}/path`,
+      at: `${DECODED_POINTER_PREFIX}/path`,
+      weightAt: `${DECODED_POINTER_PREFIX}/path`,
       weight: 1,
       written: null,
       key: text,
@@ -302,11 +361,11 @@ const toDirectBackendRule = ({ text, signature, service }: Use, index: number): 
   form: null,
 });
 
-const parseAlbIngressRules = (object: KubeObject, serviceNames: Sides): Result<readonly Rule[], string> => {
-  const actionRules: Rule[] = [];
-  const backends = usesOf(object);
-  for (const name of actionNames(object)) {
-    const rule = actionRule(object, name, actionRules.length, serviceNames);
+const parseAlbIngressRules = (object: KubeObject, serviceNames: ServiceNames): Result<readonly RouteRule[], string> => {
+  const actionRules: RouteRule[] = [];
+  const backends = listAlbIngressBackends(object);
+  for (const name of listAlbActionNames(object)) {
+    const rule = parseAlbActionRule(object, name, actionRules.length, serviceNames);
     if (!rule.ok) return rule;
     if (rule.value !== null) actionRules.push(rule.value);
   }
@@ -321,12 +380,13 @@ const parseAlbIngressRules = (object: KubeObject, serviceNames: Sides): Result<r
 };
 
 const isAlbIngress = (object: KubeObject): boolean =>
-  hasClass(object, 'alb') || Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith(ACTIONS));
+  hasIngressClass(object, 'alb') ||
+  Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith(ALB_ACTIONS_PREFIX));
 
 /** Restores the action annotation's exact original text, if it differs only in the canary backends and the weights. */
-const restoreActionAnnotation: NonNullable<Dialect['close']> = (rule, record, object) => {
-  const currentAnnotation = formOf(rule.form);
-  const originalAnnotation = formOf(record.form);
+const restoreActionAnnotation: NonNullable<RouteAdapter['close']> = (rule, record, object) => {
+  const currentAnnotation = parseActionAnnotationForm(rule.form);
+  const originalAnnotation = parseActionAnnotationForm(record.form);
   if (currentAnnotation === null || originalAnnotation?.key !== currentAnnotation.key) return null;
   const stables = rule.backends.filter(({ role }) => role === 'stable');
   const weights = rule.backends.flatMap((backend) => {
@@ -334,39 +394,46 @@ const restoreActionAnnotation: NonNullable<Dialect['close']> = (rule, record, ob
       backend.role === 'stable'
         ? record.stable[stables.indexOf(backend)]
         : record.foreign.find(({ key }) => key === backend.key);
-    return originalWeight === undefined ? [] : weightBack(backend, originalWeight);
+    return originalWeight === undefined ? [] : buildOriginalWeightOperations(backend, originalWeight);
   });
   const canaries = rule.backends.filter(({ role }) => role === 'canary');
-  const changes = [...weights, ...[...canaries].reverse().map(({ at }) => removeAt(at))];
-  return textBack(
+  const changes = [...weights, ...[...canaries].reverse().map(({ at }) => buildRemoveOperation(at))];
+  return buildRestoreAnnotationOperations(
     object,
-    { key: currentAnnotation.key, root: pointerOf(currentAnnotation.key), before: originalAnnotation.text },
+    {
+      key: currentAnnotation.key,
+      root: buildAlbActionJsonPointer(currentAnnotation.key),
+      before: originalAnnotation.text,
+    },
     changes,
   );
 };
 
 /** Writes the operations for each ALB action back into the text of that action's own annotation. */
 const encodeActionOperations = (
-  { object, rules: actionRules }: Route,
-  operations: readonly Operation[],
+  { object, rules: actionRules }: WeightedRoute,
+  operations: readonly PatchOperation[],
   shouldTestOldText: boolean,
-): readonly Operation[] => {
-  const objectOperations = operations.filter(({ path }) => !path.startsWith(`${DECODED}/`));
+): readonly PatchOperation[] => {
+  const objectOperations = operations.filter(({ path }) => !path.startsWith(`${DECODED_POINTER_PREFIX}/`));
   const annotationOperations = actionRules.flatMap(({ form }) => {
-    const key = formOf(form)?.key;
+    const key = parseActionAnnotationForm(form)?.key;
     if (key === undefined) return [];
-    const actionPointer = `${pointerOf(key)}/`;
+    const actionPointer = `${buildAlbActionJsonPointer(key)}/`;
     const actionOperations = operations
       .filter(({ path }) => path.startsWith(actionPointer))
-      .map((operation) => ({ ...operation, path: `${DECODED}/${operation.path.slice(actionPointer.length)}` }));
-    return encodeAnnotation(object, key, actionOperations, shouldTestOldText);
+      .map((operation) => ({
+        ...operation,
+        path: `${DECODED_POINTER_PREFIX}/${operation.path.slice(actionPointer.length)}`,
+      }));
+    return encodeAnnotationOperations(object, key, actionOperations, shouldTestOldText);
   });
   return [...objectOperations, ...annotationOperations];
 };
 
 /** Creates the route adapter for ALB Ingresses. `service` is stable's Service, or null if it was not read. */
-const createAlbRouteAdapter = (service: KubeObject | null): Dialect => ({
-  kind: ingressKind('alb'),
+const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
+  kind: createIngressKind('alb'),
   // ALB weights range from 0 to 999, so only whole percentages are possible. Tenths of a percent would need a total of
   // 1000.
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/application/rule-action-types.html#forward-actions
@@ -376,29 +443,34 @@ const createAlbRouteAdapter = (service: KubeObject | null): Dialect => ({
   rules: parseAlbIngressRules,
   isOf: isAlbIngress,
   insert: (_rule, stable, { canary }, { canaryService }) => {
-    const name = spellingOf(stable.fields, 'serviceName');
+    const name = findKeyIgnoringCase(stable.fields, 'serviceName');
     if (name === null) return [];
-    const weight = spellingOf(stable.fields, 'weight') ?? 'weight';
-    return [addAfter(stable, copyOf(stable.fields, { [name]: canaryService, [weight]: canary }))];
+    const weight = findKeyIgnoringCase(stable.fields, 'weight') ?? 'weight';
+    return [
+      buildInsertAfterOperation(
+        stable,
+        cloneJsonWithChanges(stable.fields, { [name]: canaryService, [weight]: canary }),
+      ),
+    ];
   },
-  remove: removeEntry,
+  remove: buildRemoveBackendOperations,
   close: restoreActionAnnotation,
   rename: ({ at, fields }, { service }) => {
-    const name = spellingOf(fields, 'serviceName');
-    return service === null || name === null ? [] : [addAt(`${at}/${name}`, service)];
+    const name = findKeyIgnoringCase(fields, 'serviceName');
+    return service === null || name === null ? [] : [buildAddOperation(`${at}/${name}`, service)];
   },
-  define: (route, serviceNames) => carry(route, service, serviceNames),
-  undefine: removeCarried,
+  define: (route, serviceNames) => copyServiceAnnotationsToIngress(route, service, serviceNames),
+  undefine: removeCopiedAnnotations,
   encode: encodeActionOperations,
-  check: checkActions,
-  fields: ({ form }: Rule) => {
-    const key = formOf(form)?.key;
+  check: checkAlbIngress,
+  fields: ({ form }: RouteRule) => {
+    const key = parseActionAnnotationForm(form)?.key;
     return key === undefined ? [] : [`metadata.annotations[${key}]`];
   },
 });
 
 const findStableService = (cache: ObjectCache, { namespace, service }: Target): KubeObject | null =>
-  service === null ? null : objectIn(cache, objectRef(SERVICE, namespace, service));
+  service === null ? null : getCachedObject(cache, createObjectRef(SERVICE, namespace, service));
 
 /**
  * Before the first write, checks the settings that the AWS Load Balancer Controller also reads from stable's Service.
@@ -406,19 +478,19 @@ const findStableService = (cache: ObjectCache, { namespace, service }: Target): 
 const checkIngressAgainstService = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const service = findStableService(cache, target);
   if (service === null) return [];
-  const unclaimedRoutes = existingRoutes(cache, target).filter((route) => !isClaimed(route, target));
+  const unclaimedRoutes = listExistingRoutes(cache, target).filter((route) => !isClaimedByRollout(route, target));
   return [
-    ...unclaimedRoutes.flatMap((route) => targetTypeFindings(route, service)),
+    ...unclaimedRoutes.flatMap((route) => checkAlbTargetType(route, service)),
     ...unclaimedRoutes.flatMap(({ ref, object }) => {
       const parsedRules = createAlbRouteAdapter(service).rules(object, target);
-      return parsedRules.ok ? portFindings({ ref, rules: parsedRules.value }, service) : [];
+      return parsedRules.ok ? checkActionServicePorts({ ref, rules: parsedRules.value }, service) : [];
     }),
-    ...unclaimedRoutes.flatMap((route) => singleGroupFindings(route, service, target)),
+    ...unclaimedRoutes.flatMap((route) => checkSingleTargetGroupActions(route, service, target)),
   ];
 };
 
 const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
-  weightedRouter({
+  createWeightedRouter({
     name: 'alb',
     title: 'AWS Load Balancer Controller: Ingress with an action annotation',
     dialects: [createAlbRouteAdapter(service)],
@@ -428,7 +500,7 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     // several minutes.
     // https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/3588
     settleMs: 120_000,
-    reads: ({ namespace, service: name }) => (name === null ? [] : [objectRef(SERVICE, namespace, name)]),
+    reads: ({ namespace, service: name }) => (name === null ? [] : [createObjectRef(SERVICE, namespace, name)]),
     checkRelated: checkIngressAgainstService,
     writes: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
@@ -441,12 +513,12 @@ const albWeightedRouter: TrafficRouter = {
   plan: (cache, target, ...rest) => {
     const service = findStableService(cache, target);
     // Authentication annotations may have been added to the Service since the pre-flight check.
-    const routeLosingAuth = existingRoutes(cache, target).find(
-      ({ object }) => service !== null && losingAuth(object, service, target).length > 0,
+    const routeLosingAuth = listExistingRoutes(cache, target).find(
+      ({ object }) => service !== null && listRulesLosingAuth(object, service, target).length > 0,
     );
     if (routeLosingAuth !== undefined)
       return problem(
-        `${refText(routeLosingAuth.ref)}: a second target group would change the authentication configured on Service ${target.service}`,
+        `${formatObjectRef(routeLosingAuth.ref)}: a second target group would change the authentication configured on Service ${target.service}`,
       );
     return createAlbWeightedRouter(service).plan(cache, target, ...rest);
   },
@@ -454,12 +526,12 @@ const albWeightedRouter: TrafficRouter = {
     const service = findStableService(cache, target);
     const weightFields = createAlbWeightedRouter(service).fields(cache, target);
     const fieldsByRoute = target.routes.flatMap((ref) => {
-      const object = objectIn(cache, ref);
-      const keys = object === null ? [] : Object.keys(carriedBy(object, service, target));
+      const object = getCachedObject(cache, ref);
+      const keys = object === null ? [] : Object.keys(collectAnnotationsForCanary(object, service, target));
       return [
         [
-          refKey(ref),
-          [...(weightFields[refKey(ref)] ?? []), ...keys.map((key) => `metadata.annotations[${key}]`)],
+          toCacheKey(ref),
+          [...(weightFields[toCacheKey(ref)] ?? []), ...keys.map((key) => `metadata.annotations[${key}]`)],
         ] as const,
       ];
     });
@@ -468,4 +540,4 @@ const albWeightedRouter: TrafficRouter = {
 };
 
 /** The router for the AWS Load Balancer Controller. It sets weights in the JSON of an Ingress's action annotations. */
-export const alb: TrafficRouter = withPreviewRules(albWeightedRouter, previewRules);
+export const albRouter: TrafficRouter = withPreviewRules(albWeightedRouter, previewRules);

@@ -1,20 +1,29 @@
 import type { Finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { someOf } from '../../util/nearest.ts';
-import { countOf, fieldsOf } from '../../util/shape.ts';
-import { routeFinding } from '../base/findings.ts';
-import { shortened } from '../base/status.ts';
-import { decodedFrom } from '../base/weighted/annotation.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { ACTIONS, actionNames, actionRule, formOf, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
-import { annotationsOf, authConfigOf, carriedAuth } from './service-annotations.ts';
+import { formatNameList } from '../../util/nearest.ts';
+import { asCount, asRecord } from '../../util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import { truncateQuotedText } from '../base/status.ts';
+import { parseAnnotationObject } from '../base/weighted/annotation.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import {
+  ALB_ACTIONS_PREFIX,
+  ALB_ANNOTATION_PREFIX,
+  type AlbIngressBackend,
+  getFieldIgnoringCase,
+  listAlbActionNames,
+  listAlbIngressBackends,
+  parseActionAnnotationForm,
+  parseAlbActionRule,
+} from './actions.ts';
+import { findAuthAnnotationsToCopy, getAlbAnnotations, resolveAlbAuthConfig } from './service-annotations.ts';
 
-const TARGET_TYPE_ANNOTATION = `${PREFIX}target-type`;
+const TARGET_TYPE_ANNOTATION = `${ALB_ANNOTATION_PREFIX}target-type`;
 const MAX_QUOTED_LENGTH = 100;
 
-const truncateForMessage = (text: string): string => shortened(text, MAX_QUOTED_LENGTH);
+const truncateForMessage = (text: string): string => truncateQuotedText(text, MAX_QUOTED_LENGTH);
 
 /** Formats text as a single-quoted YAML string. */
 const quoteYamlString = (text: string): string => `'${text.replaceAll("'", "''")}'`;
@@ -30,8 +39,8 @@ const ANNOTATIONS_KEYED_BY_BACKEND = ['conditions', 'transforms'] as const;
  * target group.
  */
 const formatForwardActionAdvice = (
-  route: Route,
-  { service, port }: Use,
+  route: WeightedRoute,
+  { service, port }: AlbIngressBackend,
   isFirstPort: boolean,
   paths: string,
 ): string => {
@@ -39,10 +48,12 @@ const formatForwardActionAdvice = (
   // An action has one port, so a second port needs an action with a different name. Otherwise it would replace the
   // first.
   const baseName = isFirstPort ? service : `${service}-${port}`;
-  const name = annotations[`${ACTIONS}${baseName}`] === undefined ? baseName : `${baseName}-weighted`;
+  const name = annotations[`${ALB_ACTIONS_PREFIX}${baseName}`] === undefined ? baseName : `${baseName}-weighted`;
   const renamedAnnotations = ANNOTATIONS_KEYED_BY_BACKEND.flatMap((annotationName) => {
-    const text = name === service ? undefined : annotations[`${PREFIX}${annotationName}.${service}`];
-    return text === undefined ? [] : [`    ${PREFIX}${annotationName}.${name}: ${quoteYamlString(text)}`];
+    const text = name === service ? undefined : annotations[`${ALB_ANNOTATION_PREFIX}${annotationName}.${service}`];
+    return text === undefined
+      ? []
+      : [`    ${ALB_ANNOTATION_PREFIX}${annotationName}.${name}: ${quoteYamlString(text)}`];
   });
   const targetGroups = [{ serviceName: service, servicePort: port ?? 80, weight: 100 }];
   const action = JSON.stringify({ type: 'forward', forwardConfig: { targetGroups } });
@@ -50,59 +61,64 @@ const formatForwardActionAdvice = (
     `Add a forward action for ${paths}. It does not change routing:`,
     'metadata:',
     '  annotations:',
-    `    ${ACTIONS}${name}: ${quoteYamlString(action)}`,
+    `    ${ALB_ACTIONS_PREFIX}${name}: ${quoteYamlString(action)}`,
     ...renamedAnnotations,
     `and in ${paths}:`,
     `  backend: { service: { name: ${name}, port: { name: use-annotation } } }`,
   ].join('\n');
 };
 
-const checkPathsWithoutAction = (route: Route, { service }: Sides): readonly Finding[] => {
-  const isDirectStableRule = (rule: Rule): boolean => formOf(rule.form) === null && hasStable(rule);
+const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
+  const isDirectStableRule = (rule: RouteRule): boolean =>
+    parseActionAnnotationForm(rule.form) === null && hasStableBackend(rule);
   const directRules = route.rules.filter(isDirectStableRule);
-  const backends = usesOf(route.object).filter(({ text }) => directRules.some((rule) => rule.text === text));
+  const backends = listAlbIngressBackends(route.object).filter(({ text }) =>
+    directRules.some((rule) => rule.text === text),
+  );
   const firstBackendPerPort = backends.filter(
     (backend) => backends.find(({ port }) => port === backend.port) === backend,
   );
   return firstBackendPerPort.map((backend, index) => {
     const paths = backends.filter(({ port }) => port === backend.port).map(({ text }) => text);
-    return routeFinding(
+    return createRouteFinding(
       'alb-no-action',
       route,
-      `: ${someOf(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`,
+      `: ${formatNameList(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`,
       formatForwardActionAdvice(route, backend, index === 0, paths.length === 1 ? 'the path' : 'each of these paths'),
     );
   });
 };
 
 /** Reports a path whose action annotation exists only under a different prefix. */
-const checkActionAnnotationPrefix = (route: Route): readonly Finding[] => {
+const checkActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] => {
   const keys = Object.keys(route.object.metadata.annotations ?? {});
-  return actionNames(route.object).flatMap((name) => {
-    const misprefixedKey = keys.includes(`${ACTIONS}${name}`)
+  return listAlbActionNames(route.object).flatMap((name) => {
+    const misprefixedKey = keys.includes(`${ALB_ACTIONS_PREFIX}${name}`)
       ? undefined
       : keys.find((key) => key.endsWith(`/actions.${name}`));
     if (misprefixedKey === undefined) return [];
     return [
-      routeFinding(
+      createRouteFinding(
         'alb-annotation-prefix',
         route,
-        ` defines its action in the annotation ${truncateForMessage(misprefixedKey)}, but only the prefix ${PREFIX} is supported`,
+        ` defines its action in the annotation ${truncateForMessage(misprefixedKey)}, but only the prefix ${ALB_ANNOTATION_PREFIX} is supported`,
         'If the prefix is a typo, fix it. If your controller uses a custom prefix, use `route: replicas`.',
       ),
     ];
   });
 };
 
-const checkTargetGroupStickiness = (route: Route, rule: Rule): readonly Finding[] => {
-  const form = formOf(rule.form);
-  if (form === null || ofRole(rule, 'stable').length === 0) return [];
-  const forwardConfig = fieldsOf(memberOf(decodedFrom(route.object, form.key) ?? {}, 'forwardConfig'));
-  const stickiness = fieldsOf(memberOf(forwardConfig, 'targetGroupStickinessConfig'));
-  const seconds = countOf(memberOf(stickiness, 'durationSeconds'));
-  if (memberOf(stickiness, 'enabled') !== true) return [];
+const checkTargetGroupStickiness = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+  const form = parseActionAnnotationForm(rule.form);
+  if (form === null || listBackendsByRole(rule, 'stable').length === 0) return [];
+  const forwardConfig = asRecord(
+    getFieldIgnoringCase(parseAnnotationObject(route.object, form.key) ?? {}, 'forwardConfig'),
+  );
+  const stickiness = asRecord(getFieldIgnoringCase(forwardConfig, 'targetGroupStickinessConfig'));
+  const seconds = asCount(getFieldIgnoringCase(stickiness, 'durationSeconds'));
+  if (getFieldIgnoringCase(stickiness, 'enabled') !== true) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-version-affinity',
       route,
       `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds}s`}. Clients stay on the version that served their first request, even at weight 0`,
@@ -111,11 +127,11 @@ const checkTargetGroupStickiness = (route: Route, rule: Rule): readonly Finding[
   ];
 };
 
-const checkIngressGroup = (route: Route): readonly Finding[] => {
-  const group = route.object.metadata.annotations?.[`${PREFIX}group.name`];
+const checkIngressGroup = (route: WeightedRoute): readonly Finding[] => {
+  const group = route.object.metadata.annotations?.[`${ALB_ANNOTATION_PREFIX}group.name`];
   if (group === undefined) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'alb-ingress-group',
       route,
       ` is in IngressGroup ${truncateForMessage(group)}. An error in any Ingress of the group blocks weight changes for all of them`,
@@ -124,11 +140,11 @@ const checkIngressGroup = (route: Route): readonly Finding[] => {
   ];
 };
 
-export const checkActions: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) =>
+export const checkAlbIngress: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) =>
   isRolloutStarted
     ? []
     : [
-        ...(route.rules.some(hasStable) ? [] : checkActionAnnotationPrefix(route)),
+        ...(route.rules.some(hasStableBackend) ? [] : checkActionAnnotationPrefix(route)),
         ...checkPathsWithoutAction(route, serviceNames),
         ...route.rules.flatMap((rule) => checkTargetGroupStickiness(route, rule)),
         ...checkIngressGroup(route),
@@ -139,34 +155,42 @@ export const checkActions: NonNullable<Dialect['check']> = (route, serviceNames,
  * reconciling. The Service's annotation overrides the Ingress's. A ClusterIP Service works only with target type `ip`.
  * https://kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/ingress/annotations/#target-type
  */
-export const targetTypeFindings = (route: Pick<Route, 'ref' | 'object'>, service: KubeObject): readonly Finding[] => {
+export const checkAlbTargetType = (
+  route: Pick<WeightedRoute, 'ref' | 'object'>,
+  service: KubeObject,
+): readonly Finding[] => {
   const type =
     service.metadata.annotations?.[TARGET_TYPE_ANNOTATION] ??
     route.object.metadata.annotations?.[TARGET_TYPE_ANNOTATION];
-  if ((asKind('Service', service).spec?.type ?? 'ClusterIP') === 'ClusterIP' || type === 'ip') return [];
+  if ((asBuiltInKind('Service', service).spec?.type ?? 'ClusterIP') === 'ClusterIP' || type === 'ip') return [];
   const clause = type === undefined ? 'does not set a target type' : `has target type ${truncateForMessage(type)}`;
   const text = ` ${clause}. Target type \`instance\` needs a node port, and the canary Service has none`;
   const advice = `Set the annotation ${TARGET_TYPE_ANNOTATION}: ip, so that the load balancer sends requests to pods directly.`;
-  return [routeFinding('alb-target-type', route, text, advice)];
+  return [createRouteFinding('alb-target-type', route, text, advice)];
 };
 
 /**
  * Reports an action whose `servicePort` is not a port of the Service. The controller builds nothing for it
  * (pkg/k8s/service_utils.go, `LookupServicePort`).
  */
-export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeObject): readonly Finding[] => {
-  const ports = asKind('Service', service).spec?.ports ?? [];
-  const backends = route.rules.filter(({ form }) => formOf(form) !== null).flatMap((rule) => ofRole(rule, 'stable'));
+export const checkActionServicePorts = (
+  route: Pick<WeightedRoute, 'ref' | 'rules'>,
+  service: KubeObject,
+): readonly Finding[] => {
+  const ports = asBuiltInKind('Service', service).spec?.ports ?? [];
+  const backends = route.rules
+    .filter(({ form }) => parseActionAnnotationForm(form) !== null)
+    .flatMap((rule) => listBackendsByRole(rule, 'stable'));
   const unknownPortBackend = backends.find(
     ({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name),
   );
   if (unknownPortBackend === undefined || ports.length === 0) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'alb-unknown-port',
       route,
       ` has an action for port ${truncateForMessage(unknownPortBackend.pair)}, which Service ${service.metadata.name} does not expose. The controller ignores the action and its weights`,
-      `Set \`servicePort\` to a port of the Service: ${someOf(ports.map(({ port }) => String(port)))}.`,
+      `Set \`servicePort\` to a port of the Service: ${formatNameList(ports.map(({ port }) => String(port)))}.`,
     ),
   ];
 };
@@ -176,9 +200,9 @@ export const portFindings = (route: Pick<Route, 'ref' | 'rules'>, service: KubeO
  * the canary adds a second even at weight 0. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445
  * (3.5), pkg/ingress
  */
-const listSingleTargetGroupRules = (object: KubeObject, serviceNames: Sides): readonly Rule[] =>
-  actionNames(object).flatMap((name, index) => {
-    const rule = actionRule(object, name, index, serviceNames);
+const listSingleTargetGroupRules = (object: KubeObject, serviceNames: ServiceNames): readonly RouteRule[] =>
+  listAlbActionNames(object).flatMap((name, index) => {
+    const rule = parseAlbActionRule(object, name, index, serviceNames);
     if (!rule.ok || rule.value === null) return [];
     const [firstBackend, ...others] = rule.value.backends;
     return firstBackend?.role === 'stable' && others.length === 0 ? [rule.value] : [];
@@ -189,8 +213,14 @@ const listSingleTargetGroupRules = (object: KubeObject, serviceNames: Sides): re
  * the Service's auth annotations only with a single target group (enhanced_backend_builder.go, buildAuthConfig), and
  * they cannot be copied to this Ingress.
  */
-export const losingAuth = (object: KubeObject, service: KubeObject, serviceNames: Sides): readonly Rule[] =>
-  carriedAuth(object, service, serviceNames) === null ? listSingleTargetGroupRules(object, serviceNames) : [];
+export const listRulesLosingAuth = (
+  object: KubeObject,
+  service: KubeObject,
+  serviceNames: ServiceNames,
+): readonly RouteRule[] =>
+  findAuthAnnotationsToCopy(object, service, serviceNames) === null
+    ? listSingleTargetGroupRules(object, serviceNames)
+    : [];
 
 /**
  * An Ingress's annotations apply to all of its paths, and paths that already have authentication must keep it. Adding a
@@ -199,25 +229,25 @@ export const losingAuth = (object: KubeObject, service: KubeObject, serviceNames
  */
 const formatServiceAuthAdvice = (hasIngressAuth: boolean): string =>
   hasIngressAuth
-    ? `Use \`route: replicas\`. Or, if the Ingress already has the annotation ${PREFIX}group.name, move the path to its own Ingress in that group and configure authentication there.`
-    : `Copy the annotations to the Ingress, where they apply to all paths. To keep a path public, set ${PREFIX}auth-type: none on its Service. Or use \`route: replicas\`.`;
+    ? `Use \`route: replicas\`. Or, if the Ingress already has the annotation ${ALB_ANNOTATION_PREFIX}group.name, move the path to its own Ingress in that group and configure authentication there.`
+    : `Copy the annotations to the Ingress, where they apply to all paths. To keep a path public, set ${ALB_ANNOTATION_PREFIX}auth-type: none on its Service. Or use \`route: replicas\`.`;
 
-const buildServiceAuthFinding = (route: Route, { text }: Rule, service: KubeObject): Finding => {
-  const effectiveAuth = authConfigOf(annotationsOf(service), annotationsOf(route.object));
-  const ingressAuth = authConfigOf(annotationsOf(route.object));
+const buildServiceAuthFinding = (route: WeightedRoute, { text }: RouteRule, service: KubeObject): Finding => {
+  const effectiveAuth = resolveAlbAuthConfig(getAlbAnnotations(service), getAlbAnnotations(route.object));
+  const ingressAuth = resolveAlbAuthConfig(getAlbAnnotations(route.object));
   const change = effectiveAuth === null ? 'require authentication from everyone' : 'change how users authenticate';
   const outcome = ingressAuth === null ? 'disable authentication' : change;
   const reason =
     ingressAuth === null ? 'they would apply to its other paths' : 'it has different authentication settings';
-  return routeFinding(
+  return createRouteFinding(
     'alb-service-auth',
     route,
-    `: ${text} gets its authentication from the ${PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${reason}`,
+    `: ${text} gets its authentication from the ${ALB_ANNOTATION_PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${reason}`,
     formatServiceAuthAdvice(ingressAuth !== null),
   );
 };
 
-const TARGET_GROUP_ATTRIBUTES_ANNOTATION = `${PREFIX}target-group-attributes`;
+const TARGET_GROUP_ATTRIBUTES_ANNOTATION = `${ALB_ANNOTATION_PREFIX}target-group-attributes`;
 /**
  * The default duration of an ALB's stickiness cookie:
  * https://docs.aws.amazon.com/elasticloadbalancing/latest/application/edit-target-group-attributes.html
@@ -246,19 +276,19 @@ const readStickinessSeconds = (attributes: ReadonlyMap<string, string>): number 
  * https://docs.aws.amazon.com/elasticloadbalancing/latest/application/sticky-sessions.html
  */
 const checkStickyTargets = (
-  route: Route,
-  rule: Pick<Rule, 'text' | 'form'>,
+  route: WeightedRoute,
+  rule: Pick<RouteRule, 'text' | 'form'>,
   service: KubeObject,
 ): readonly Finding[] => {
-  const serviceAttributes = annotationsOf(service)[TARGET_GROUP_ATTRIBUTES_ANNOTATION];
+  const serviceAttributes = getAlbAnnotations(service)[TARGET_GROUP_ATTRIBUTES_ANNOTATION];
   const attributes = parseTargetGroupAttributes(
-    serviceAttributes ?? annotationsOf(route.object)[TARGET_GROUP_ATTRIBUTES_ANNOTATION] ?? '',
+    serviceAttributes ?? getAlbAnnotations(route.object)[TARGET_GROUP_ATTRIBUTES_ANNOTATION] ?? '',
   );
   if (attributes.get('stickiness.enabled') !== 'true') return [];
   const where = serviceAttributes === undefined ? 'the Ingress' : `Service ${service.metadata.name}`;
   if (attributes.get('stickiness.type') === 'app_cookie')
     return [
-      routeFinding(
+      createRouteFinding(
         'alb-app-cookie',
         route,
         `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.type=app_cookie, which AWS ignores with multiple target groups. Adding the canary would break sticky sessions, on stable too`,
@@ -266,14 +296,14 @@ const checkStickyTargets = (
         { allow: 'app_cookie' },
       ),
     ];
-  const form = formOf(rule.form);
-  const action = (form === null ? null : decodedFrom(route.object, form.key)) ?? {};
-  const groupStickiness = fieldsOf(
-    memberOf(fieldsOf(memberOf(action, 'forwardConfig')), 'targetGroupStickinessConfig'),
+  const form = parseActionAnnotationForm(rule.form);
+  const action = (form === null ? null : parseAnnotationObject(route.object, form.key)) ?? {};
+  const groupStickiness = asRecord(
+    getFieldIgnoringCase(asRecord(getFieldIgnoringCase(action, 'forwardConfig')), 'targetGroupStickinessConfig'),
   );
-  if (memberOf(groupStickiness, 'enabled') === true) return [];
+  if (getFieldIgnoringCase(groupStickiness, 'enabled') === true) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'alb-sticky-targets',
       route,
       `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.enabled=true, but ${rule.text} has no targetGroupStickinessConfig. AWS rejects that with two target groups, which would block changes to every Ingress of this load balancer`,
@@ -286,19 +316,19 @@ const checkStickyTargets = (
  * Checks the authentication and stickiness of each action that forwards only to stable. If a path has no action, it
  * checks the action that the advice would suggest.
  */
-export const singleGroupFindings = (
-  route: Pick<Route, 'ref' | 'object'>,
+export const checkSingleTargetGroupActions = (
+  route: Pick<WeightedRoute, 'ref' | 'object'>,
   service: KubeObject,
-  serviceNames: Sides,
+  serviceNames: ServiceNames,
 ): readonly Finding[] => {
   const rules = listSingleTargetGroupRules(route.object, serviceNames);
   const routeWithRules = { ...route, rules };
-  const hasDirectBackend = usesOf(route.object).some(
+  const hasDirectBackend = listAlbIngressBackends(route.object).some(
     (backend) => !backend.isAction && backend.service === serviceNames.service,
   );
   const actions = rules.length === 0 && hasDirectBackend ? [{ text: 'the suggested action', form: null }] : rules;
   return [
-    ...losingAuth(route.object, service, serviceNames).map((rule) =>
+    ...listRulesLosingAuth(route.object, service, serviceNames).map((rule) =>
       buildServiceAuthFinding(routeWithRules, rule, service),
     ),
     ...actions.flatMap((rule) => checkStickyTargets(routeWithRules, rule, service)),

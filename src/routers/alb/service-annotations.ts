@@ -1,23 +1,35 @@
-import { MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import { addAt, annotationPath, type Operation, removeAt } from '../../kube/objects/json-patch.ts';
+import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildRemoveOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
-import { decodedFrom } from '../base/weighted/annotation.ts';
-import type { Route, Sides } from '../base/weighted/dialect.ts';
-import { ofRole } from '../base/weighted/rules.ts';
-import { ACTIONS, actionRule, memberOf, PREFIX, type Use, usesOf } from './actions.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import { parseAnnotationObject } from '../base/weighted/annotation.ts';
+import type { ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import {
+  ALB_ACTIONS_PREFIX,
+  ALB_ANNOTATION_PREFIX,
+  type AlbIngressBackend,
+  getFieldIgnoringCase,
+  listAlbIngressBackends,
+  parseAlbActionRule,
+} from './actions.ts';
 
 /**
  * The Ingress needs some extra annotations while it has the canary target group. The controller reads them from the
  * stable Service only for a single target group, or looks them up by stable's name. They are written in the same patch
  * as the canary backend. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
-export type Annotations = Readonly<Record<string, string>>;
+export type AlbAnnotations = Readonly<Record<string, string>>;
 
-export const annotationsOf = ({ metadata }: KubeObject): Annotations => metadata.annotations ?? {};
+export const getAlbAnnotations = ({ metadata }: KubeObject): AlbAnnotations => metadata.annotations ?? {};
 
 /** The ALB authentication annotations, each with the controller's default value (auth_config_builder.go). */
-const AUTH_DEFAULTS: Annotations = {
+const AUTH_DEFAULTS: AlbAnnotations = {
   'auth-type': 'none',
   'auth-idp-cognito': '',
   'auth-idp-oidc': '',
@@ -31,13 +43,14 @@ const AUTH_DEFAULTS: Annotations = {
  * Returns the effective ALB authentication settings, or null if authentication is off. The first source that has an
  * annotation wins.
  */
-export const authConfigOf = (...sources: readonly Annotations[]): string | null => {
+export const resolveAlbAuthConfig = (...sources: readonly AlbAnnotations[]): string | null => {
   const values = Object.entries(AUTH_DEFAULTS).map(
     ([name, defaultValue]) =>
-      sources.map((annotations) => annotations[`${PREFIX}${name}`]).find((value) => value !== undefined) ??
-      defaultValue,
+      sources
+        .map((annotations) => annotations[`${ALB_ANNOTATION_PREFIX}${name}`])
+        .find((value) => value !== undefined) ?? defaultValue,
   );
-  return values[0] === AUTH_DEFAULTS['auth-type'] ? null : canonical(values);
+  return values[0] === AUTH_DEFAULTS['auth-type'] ? null : toCanonicalJson(values);
 };
 
 /**
@@ -45,39 +58,55 @@ export const authConfigOf = (...sources: readonly Annotations[]): string | null 
  * (rule_optimizer.go).
  */
 const isHttpsRedirectAction = (object: KubeObject, name: string): boolean => {
-  const action = decodedFrom(object, `${ACTIONS}${name}`) ?? {};
-  const config = fieldsOf(memberOf(action, 'redirectConfig'));
-  const changesUrl = ['host', 'path', 'query'].some((member) => memberOf(config, member) !== undefined);
-  return memberOf(action, 'type') === 'redirect' && memberOf(config, 'protocol') === 'HTTPS' && !changesUrl;
+  const action = parseAnnotationObject(object, `${ALB_ACTIONS_PREFIX}${name}`) ?? {};
+  const config = asRecord(getFieldIgnoringCase(action, 'redirectConfig'));
+  const changesUrl = ['host', 'path', 'query'].some((member) => getFieldIgnoringCase(config, member) !== undefined);
+  return (
+    getFieldIgnoringCase(action, 'type') === 'redirect' &&
+    getFieldIgnoringCase(config, 'protocol') === 'HTTPS' &&
+    !changesUrl
+  );
 };
 
 /**
  * Returns true if copying the stable Service's auth annotations to the Ingress would not change this path's
  * authentication.
  */
-const isPathAuthUnaffected = (object: KubeObject, { isAction, service }: Use, serviceNames: Sides): boolean => {
+const isPathAuthUnaffected = (
+  object: KubeObject,
+  { isAction, service }: AlbIngressBackend,
+  serviceNames: ServiceNames,
+): boolean => {
   if (!isAction) return service === serviceNames.service;
   if (isHttpsRedirectAction(object, service)) return true;
-  const rule = actionRule(object, service, 0, serviceNames);
+  const rule = parseAlbActionRule(object, service, 0, serviceNames);
   if (!rule.ok || rule.value === null) return false;
-  return ofRole(rule.value, 'stable').length === 1 && ofRole(rule.value, 'foreign').length === 0;
+  return (
+    listBackendsByRole(rule.value, 'stable').length === 1 && listBackendsByRole(rule.value, 'foreign').length === 0
+  );
 };
 
 /**
  * Returns the Service's auth annotations that the Ingress lacks. Returns null if they cannot be copied, because the
  * Ingress has different values or they would change the authentication of other paths.
  */
-export const carriedAuth = (ingress: KubeObject, service: KubeObject, serviceNames: Sides): Annotations | null => {
-  const [ingressAnnotations, serviceAnnotations] = [annotationsOf(ingress), annotationsOf(service)];
-  if (authConfigOf(serviceAnnotations, ingressAnnotations) === authConfigOf(ingressAnnotations)) return {};
+export const findAuthAnnotationsToCopy = (
+  ingress: KubeObject,
+  service: KubeObject,
+  serviceNames: ServiceNames,
+): AlbAnnotations | null => {
+  const [ingressAnnotations, serviceAnnotations] = [getAlbAnnotations(ingress), getAlbAnnotations(service)];
+  if (resolveAlbAuthConfig(serviceAnnotations, ingressAnnotations) === resolveAlbAuthConfig(ingressAnnotations))
+    return {};
   const missingAnnotations = Object.keys(AUTH_DEFAULTS)
-    .map((name) => `${PREFIX}${name}`)
+    .map((name) => `${ALB_ANNOTATION_PREFIX}${name}`)
     .flatMap((key) => {
       const value = serviceAnnotations[key];
       return value === undefined || value === ingressAnnotations[key] ? [] : [[key, value] as const];
     });
   const hasNoConflict = missingAnnotations.every(([key]) => ingressAnnotations[key] === undefined);
-  return hasNoConflict && usesOf(ingress).every((backend) => isPathAuthUnaffected(ingress, backend, serviceNames))
+  return hasNoConflict &&
+    listAlbIngressBackends(ingress).every((backend) => isPathAuthUnaffected(ingress, backend, serviceNames))
     ? Object.fromEntries(missingAnnotations)
     : null;
 };
@@ -89,12 +118,12 @@ export const carriedAuth = (ingress: KubeObject, service: KubeObject, serviceNam
 const buildControlPortAnnotations = (
   ingress: KubeObject,
   service: KubeObject,
-  { canaryService }: Sides,
-): Annotations => {
+  { canaryService }: ServiceNames,
+): AlbAnnotations => {
   const [stablePrefix, canaryPrefix] = [service.metadata.name, canaryService].map(
-    (name) => `${PREFIX}target-control-port.${name}.`,
+    (name) => `${ALB_ANNOTATION_PREFIX}target-control-port.${name}.`,
   );
-  const mergedAnnotations = { ...annotationsOf(ingress), ...annotationsOf(service) };
+  const mergedAnnotations = { ...getAlbAnnotations(ingress), ...getAlbAnnotations(service) };
   return Object.fromEntries(
     Object.entries(mergedAnnotations).flatMap(([key, value]) => {
       const name = key.startsWith(`${stablePrefix}`) ? `${canaryPrefix}${key.slice(`${stablePrefix}`.length)}` : null;
@@ -107,21 +136,21 @@ const buildControlPortAnnotations = (
  * An Ingress annotation that records which annotations were copied for the canary, so that cleanup can remove them. It
  * survives an outside edit that resets the weights.
  */
-const COPIED_ANNOTATIONS_KEY = `${MARK_PREFIX}carried`;
+const COPIED_ANNOTATIONS_KEY = `${ANNOTATION_PREFIX}carried`;
 
-const readCopiedAnnotationsRecord = (object: KubeObject): Annotations | null => {
-  const record = decodedFrom(object, COPIED_ANNOTATIONS_KEY);
+const readCopiedAnnotationsRecord = (object: KubeObject): AlbAnnotations | null => {
+  const record = parseAnnotationObject(object, COPIED_ANNOTATIONS_KEY);
   if (record === null) return null;
   const entries = Object.entries(record).flatMap(([key, value]) => {
-    const text = textOf(value);
-    return key.startsWith(PREFIX) && text !== null ? [[key, text]] : [];
+    const text = asString(value);
+    return key.startsWith(ALB_ANNOTATION_PREFIX) && text !== null ? [[key, text]] : [];
   });
   return Object.fromEntries(entries);
 };
 
 /** Returns the annotations that were copied to the Ingress and have not been edited since. */
-const listUnmodifiedCopiedAnnotations = (object: KubeObject): Annotations => {
-  const ingressAnnotations = annotationsOf(object);
+const listUnmodifiedCopiedAnnotations = (object: KubeObject): AlbAnnotations => {
+  const ingressAnnotations = getAlbAnnotations(object);
   return Object.fromEntries(
     Object.entries(readCopiedAnnotationsRecord(object) ?? {}).filter(
       ([key, value]) => ingressAnnotations[key] === value,
@@ -130,12 +159,16 @@ const listUnmodifiedCopiedAnnotations = (object: KubeObject): Annotations => {
 };
 
 /** Returns the annotations that the Ingress has, or will get, for the canary backend. */
-export const carriedBy = (ingress: KubeObject, service: KubeObject | null, serviceNames: Sides): Annotations => ({
+export const collectAnnotationsForCanary = (
+  ingress: KubeObject,
+  service: KubeObject | null,
+  serviceNames: ServiceNames,
+): AlbAnnotations => ({
   ...listUnmodifiedCopiedAnnotations(ingress),
   ...(service === null
     ? {}
     : {
-        ...carriedAuth(ingress, service, serviceNames),
+        ...findAuthAnnotationsToCopy(ingress, service, serviceNames),
         ...buildControlPortAnnotations(ingress, service, serviceNames),
       }),
 });
@@ -144,22 +177,22 @@ export const carriedBy = (ingress: KubeObject, service: KubeObject | null, servi
  * Builds the operations that add the canary's annotations together with its first backend, and that re-add any that
  * were removed since.
  */
-export const carry = (
-  { object, rules }: Route,
+export const copyServiceAnnotationsToIngress = (
+  { object, rules }: WeightedRoute,
   service: KubeObject | null,
-  serviceNames: Sides,
-): readonly Operation[] => {
-  const hasCanaryBackend = rules.some((rule) => ofRole(rule, 'canary').length > 0);
+  serviceNames: ServiceNames,
+): readonly PatchOperation[] => {
+  const hasCanaryBackend = rules.some((rule) => listBackendsByRole(rule, 'canary').length > 0);
   const requiredAnnotations = hasCanaryBackend
     ? (readCopiedAnnotationsRecord(object) ?? {})
-    : carriedBy(object, service, serviceNames);
-  const ingressAnnotations = annotationsOf(object);
+    : collectAnnotationsForCanary(object, service, serviceNames);
+  const ingressAnnotations = getAlbAnnotations(object);
   const missingAnnotations = Object.entries(requiredAnnotations).filter(
     ([key]) => ingressAnnotations[key] === undefined,
   );
   if (missingAnnotations.length === 0) return [];
-  return [...missingAnnotations, [COPIED_ANNOTATIONS_KEY, canonical(requiredAnnotations)] as const].map(
-    ([key, value]) => addAt(annotationPath(key), value),
+  return [...missingAnnotations, [COPIED_ANNOTATIONS_KEY, toCanonicalJson(requiredAnnotations)] as const].map(
+    ([key, value]) => buildAddOperation(buildAnnotationPointer(key), value),
   );
 };
 
@@ -167,9 +200,9 @@ export const carry = (
  * Builds the operations that remove the copied annotations from the Ingress. Annotations that were edited since are
  * left alone.
  */
-export const removeCarried = ({ object }: Route): readonly Operation[] => {
-  if (annotationsOf(object)[COPIED_ANNOTATIONS_KEY] === undefined) return [];
+export const removeCopiedAnnotations = ({ object }: WeightedRoute): readonly PatchOperation[] => {
+  if (getAlbAnnotations(object)[COPIED_ANNOTATIONS_KEY] === undefined) return [];
   return [...Object.keys(listUnmodifiedCopiedAnnotations(object)), COPIED_ANNOTATIONS_KEY].map((key) =>
-    removeAt(annotationPath(key)),
+    buildRemoveOperation(buildAnnotationPointer(key)),
   );
 };

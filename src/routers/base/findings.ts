@@ -1,12 +1,12 @@
 // Builds the pre-flight findings that all routers share.
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { guardOf, MARK_PREFIX } from '../../kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, refText } from '../../kube/objects/objects.ts';
-import { cohortText } from '../../rollout/model/cohort-text.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { ANNOTATION_PREFIX, createFencingGuard } from '../../kube/objects/fencing-tokens.ts';
+import { formatObjectRef, type KubeObject, type ObjectRef } from '../../kube/objects/objects.ts';
+import { describeCohort } from '../../rollout/model/cohort-text.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { someOf } from '../../util/nearest.ts';
+import { formatNameList } from '../../util/nearest.ts';
 
 interface RouteObject {
   readonly ref: ObjectRef;
@@ -14,16 +14,16 @@ interface RouteObject {
 }
 
 /** Creates a finding whose message is the route's name followed by `text`. */
-export const routeFinding = (
+export const createRouteFinding = (
   rule: RuleId,
   { ref }: Pick<RouteObject, 'ref'>,
   text: string,
   advice: string | null = null,
-  options: Parameters<typeof finding>[4] = {},
-): Finding => finding(rule, refText(ref), `${refText(ref)}${text}`, advice, options);
+  options: Parameters<typeof createFinding>[4] = {},
+): Finding => createFinding(rule, formatObjectRef(ref), `${formatObjectRef(ref)}${text}`, advice, options);
 
 /** Reports a route that has no backend for stable's Service. `backends` names the backends that it has instead. */
-export const leadsElsewhere = (
+export const buildNoStableBackendFinding = (
   route: Pick<RouteObject, 'ref'>,
   service: string | null,
   backends: readonly string[],
@@ -36,17 +36,17 @@ export const leadsElsewhere = (
   const advice = backends.some((name) => name === service)
     ? `check the ${fields} of its backend ${service}, which only shares the Service's name`
     : `add Service ${service} to ${backendsLabel} of a rule`;
-  return routeFinding(
+  return createRouteFinding(
     'route-no-stable-backend',
     route,
-    ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${someOf(names)}`}`,
+    ` has no rule that routes to Service ${service}. It ${names.length === 0 ? 'has no backends' : `routes to ${formatNameList(names)}`}`,
     `If this is the right route, ${advice}. Otherwise omit \`route\` to auto-detect it.`,
   );
 };
 
 /** Reports a route that splits connections instead of requests. */
-export const splitsConnections = (route: Pick<RouteObject, 'ref'>): Finding =>
-  routeFinding(
+export const buildSplitsConnectionsFinding = (route: Pick<RouteObject, 'ref'>): Finding =>
+  createRouteFinding(
     'route-splits-connections',
     route,
     ' splits new connections only. Open connections stay on their current version',
@@ -68,10 +68,10 @@ const describeRouteOwner = ({ object }: Pick<RouteObject, 'object'>): string | n
 };
 
 const listFencingTokenKeys = ({ object }: Pick<RouteObject, 'object'>): readonly string[] =>
-  Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(MARK_PREFIX));
+  Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ANNOTATION_PREFIX));
 
 const listRolloutTokenKeys = (target: Target): readonly string[] => {
-  const { holder, wayBack } = guardOf(target.namespace, target.deployment, '', '');
+  const { holder, wayBack } = createFencingGuard(target.namespace, target.deployment, '', '');
   return [holder.key, wayBack.key];
 };
 
@@ -79,21 +79,21 @@ const listRolloutTokenKeys = (target: Target): readonly string[] => {
  * Returns true if the route carries this rollout's fencing token, which means that its canary backends belong to this
  * rollout.
  */
-export const isClaimed = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+export const isClaimedByRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
   listFencingTokenKeys(route).some((key) => listRolloutTokenKeys(target).includes(key));
 
 /** Returns true if the route carries the fencing token of another Deployment's rollout. */
-export const isShared = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
+export const isClaimedByOtherRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
   listFencingTokenKeys(route).some((key) => !listRolloutTokenKeys(target).includes(key));
 
 /** Reports a route that is managed by another controller or is being deleted. */
-export const objectFindings = (route: RouteObject): readonly Finding[] => {
+export const checkRouteMetadata = (route: RouteObject): readonly Finding[] => {
   const owner = describeRouteOwner(route);
   return [
-    ...(owner === null ? [] : [routeFinding('route-owned-by-controller', route, ` is managed by ${owner}`)]),
+    ...(owner === null ? [] : [createRouteFinding('route-owned-by-controller', route, ` is managed by ${owner}`)]),
     ...(route.object.metadata.deletionTimestamp === undefined
       ? []
-      : [routeFinding('route-terminating', route, ' is being deleted')]),
+      : [createRouteFinding('route-terminating', route, ' is being deleted')]),
   ];
 };
 
@@ -101,8 +101,8 @@ export const objectFindings = (route: RouteObject): readonly Finding[] => {
  * Reports session affinity that pins users to a pod but not to a version, because the weights choose the Service first.
  * `setting` names the affinity setting.
  */
-export const stickyFinding = (route: { readonly ref: ObjectRef }, setting: string): Finding =>
-  routeFinding(
+export const buildPodAffinityFinding = (route: { readonly ref: ObjectRef }, setting: string): Finding =>
+  createRouteFinding(
     'route-pod-affinity',
     route,
     `: ${setting} pins a user to a pod but not to a version. While traffic is split, each request can go to either version`,
@@ -110,10 +110,10 @@ export const stickyFinding = (route: { readonly ref: ObjectRef }, setting: strin
   );
 
 /** Reports a route that cannot send preview requests to the canary. `reason` is a clause about the route. */
-export const cannotPreview = (ref: ObjectRef, reason: string, cohort: Cohort): Finding =>
-  finding(
+export const buildPreviewUnsupportedFinding = (ref: ObjectRef, reason: string, cohort: Cohort): Finding =>
+  createFinding(
     'preview-route-unsupported',
-    refText(ref),
-    `${refText(ref)} cannot route requests with ${cohortText(cohort)} to the canary: ${reason}`,
+    formatObjectRef(ref),
+    `${formatObjectRef(ref)} cannot route requests with ${describeCohort(cohort)} to the canary: ${reason}`,
     'Use another header or cookie, or remove `preview` or `match`.',
   );

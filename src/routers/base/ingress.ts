@@ -1,21 +1,23 @@
-import { asKind, type IngressPath } from '../../kube/objects/built-in.ts';
+import { asBuiltInKind, type IngressPath } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RouteKind } from '../../ports/traffic-router.ts';
-import { routeKind } from './kinds.ts';
+import type { SupportedRouteKind } from '../../ports/traffic-router.ts';
+import { createRouteKind } from './kinds.ts';
 
 /**
  * Several routers use Ingresses, so `ingress` would be ambiguous in the `route` input. Each router has its own alias
  * instead.
  */
-export const ingressKind = (alias: string): RouteKind =>
-  routeKind('networking.k8s.io/v1', 'Ingress', 'ingresses', [alias]);
+export const createIngressKind = (alias: string): SupportedRouteKind =>
+  createRouteKind('networking.k8s.io/v1', 'Ingress', 'ingresses', [alias]);
 
-export const specOf = (ingress: KubeObject) => asKind('Ingress', ingress).spec ?? {};
+export const getIngressSpec = (ingress: KubeObject) => asBuiltInKind('Ingress', ingress).spec ?? {};
 
-export const hasClass = (ingress: KubeObject, name: string): boolean =>
-  [specOf(ingress).ingressClassName, ingress.metadata.annotations?.['kubernetes.io/ingress.class']].includes(name);
+export const hasIngressClass = (ingress: KubeObject, name: string): boolean =>
+  [getIngressSpec(ingress).ingressClassName, ingress.metadata.annotations?.['kubernetes.io/ingress.class']].includes(
+    name,
+  );
 
-export interface PathEntry {
+export interface IngressPathEntry {
   /** The index of the Ingress rule that contains this path. */
   readonly rule: number;
   /** The JSON Pointer to this path in the Ingress. */
@@ -28,8 +30,8 @@ export interface PathEntry {
 }
 
 /** Lists the paths of all rules of an Ingress, in order. */
-export const pathsOf = (ingress: KubeObject): readonly PathEntry[] =>
-  (specOf(ingress).rules ?? []).flatMap(({ host, http }, rule) =>
+export const listIngressPaths = (ingress: KubeObject): readonly IngressPathEntry[] =>
+  (getIngressSpec(ingress).rules ?? []).flatMap(({ host, http }, rule) =>
     (http?.paths ?? []).map((fields, index) => {
       const [at, text] = [`/spec/rules/${rule}/http/paths/${index}`, `spec.rules[${rule}].http.paths[${index}]`];
       return { rule, at, text, host, service: fields.backend.service?.name, fields };

@@ -1,44 +1,44 @@
 import {
-  groupOf,
+  getApiGroup,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
   type Permission,
 } from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
-import type { RouteKind, UnsplitKind } from '../../ports/traffic-router.ts';
+import type { SupportedRouteKind, UnsplittableKind } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 
 /** A kind that cannot split traffic, with a function that detects whether one of its objects routes to a Service. */
-export interface Unsplit {
-  readonly kind: UnsplitKind;
+export interface UnsplittableKindAdapter {
+  readonly kind: UnsplittableKind;
   readonly leads: (object: KubeObject, service: ServiceHost) => boolean;
 }
 
 /** Creates a route kind. `aliases` are the names that users may write for it in the `route` input. */
-export const routeKind = (
+export const createRouteKind = (
   apiVersion: string,
   kind: string,
   plural: string,
   aliases: readonly string[] = [kind.toLowerCase(), plural],
-): RouteKind => ({ apiVersion, kind, plural, aliases, versions: apiVersion.split('/').slice(1) });
+): SupportedRouteKind => ({ apiVersion, kind, plural, aliases, versions: apiVersion.split('/').slice(1) });
 
 /** Lists the rollout's routes that exist in the cache, each with its object. */
-export const existingRoutes = (
+export const listExistingRoutes = (
   cache: ObjectCache,
   { routes }: Pick<Target, 'routes'>,
 ): readonly { readonly ref: ObjectRef; readonly object: KubeObject }[] =>
   routes.flatMap((ref) => {
-    const object = objectIn(cache, ref);
+    const object = getCachedObject(cache, ref);
     return object === null ? [] : [{ ref, object }];
   });
 
-export const isOfKind = (object: KubeObject, kind: UnsplitKind): boolean =>
-  object.kind === kind.kind && groupOf(object) === groupOf(kind);
+export const matchesGroupAndKind = (object: KubeObject, kind: UnsplittableKind): boolean =>
+  object.kind === kind.kind && getApiGroup(object) === getApiGroup(kind);
 
 /** Builds a reference to a route object, in the API version in which it was read. */
-export const refIn = (object: KubeObject, { kind, plural }: RouteKind, namespace: string): ObjectRef => ({
+export const toRouteRef = (object: KubeObject, { kind, plural }: SupportedRouteKind, namespace: string): ObjectRef => ({
   apiVersion: object.apiVersion,
   kind,
   plural,
@@ -47,9 +47,9 @@ export const refIn = (object: KubeObject, { kind, plural }: RouteKind, namespace
 });
 
 /** Returns the RBAC permissions for route kinds: get and patch to set weights, and list to auto-detect routes. */
-export const kindPermissions = (kinds: readonly RouteKind[]): readonly Permission[] =>
+export const listRouteKindPermissions = (kinds: readonly SupportedRouteKind[]): readonly Permission[] =>
   kinds.flatMap((type) => {
-    const resource = { group: groupOf(type), resource: type.plural };
+    const resource = { group: getApiGroup(type), resource: type.plural };
     return [
       { ...resource, verbs: ['get', 'patch'], why: 'set traffic weights' },
       { ...resource, verbs: ['list'], why: 'auto-detect the route when `route` is not set' },

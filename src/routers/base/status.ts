@@ -1,24 +1,24 @@
 import type { Verification } from '../../rollout/model/traffic.ts';
-import { type Fields, textOf } from '../../util/shape.ts';
+import { asString, type UnknownRecord } from '../../util/shape.ts';
 
 const MAX_QUOTED_LENGTH = 200;
 
 /** Truncates text from the cluster. A controller's messages can quote user input of any length. */
-export const shortened = (text: string, limit: number = MAX_QUOTED_LENGTH): string =>
+export const truncateQuotedText = (text: string, limit: number = MAX_QUOTED_LENGTH): string =>
   text.length > limit ? `${text.slice(0, limit - 1)}…` : text;
 
 /**
  * Formats the reason and message of a controller's condition or status, such as `NoMatchingListener: no listener
  * matches`.
  */
-export const complaint = ({ reason, message }: Fields): string =>
-  shortened([textOf(reason), textOf(message)].filter((part) => part).join(': '));
+export const formatControllerMessage = ({ reason, message }: UnknownRecord): string =>
+  truncateQuotedText([asString(reason), asString(message)].filter((part) => part).join(': '));
 
 /**
  * Selects the least certain of several routes' verifications. A rejected route comes first, then a pending one, and
  * then a confirmed one.
  */
-export const leastSure = (verifications: readonly Verification[]): Verification | undefined =>
+export const selectWeakestVerification = (verifications: readonly Verification[]): Verification | undefined =>
   verifications.find(({ kind }) => kind === 'refused') ??
   verifications.find((verification) => verification.kind === 'pending' && verification.taken !== true) ??
   verifications.find(({ kind }) => kind === 'pending') ??

@@ -1,15 +1,20 @@
 // Checks F5 VirtualServer routes. Many checks cover the ways in which NGINX behaves differently, for stable too, once
 // an `action` is rewritten as `splits`.
 import type { Finding } from '../../findings/finding.ts';
-import { refText } from '../../kube/objects/objects.ts';
+import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
-import { someOf } from '../../util/nearest.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { routeFinding } from '../base/findings.ts';
-import { complaint } from '../base/status.ts';
-import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
-import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { canaryCookie, canaryUpstream, upstreamsOf, usedUpstreams } from './upstreams.ts';
+import { formatNameList } from '../../util/nearest.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import { formatControllerMessage } from '../base/status.ts';
+import type { RouteAdapter, RouteRule, WeightedRoute } from '../base/weighted/dialect.ts';
+import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import {
+  getCanarySessionCookieName,
+  listUpstreams,
+  listUsedStableUpstreams,
+  toCanaryUpstreamName,
+} from './upstreams.ts';
 
 /**
  * A route whose single `action` the rollout rewrites as `splits`. The controller then generates two NGINX locations:
@@ -21,25 +26,28 @@ import { canaryCookie, canaryUpstream, upstreamsOf, usedUpstreams } from './upst
  * (InternalRedirectLocations)
  */
 interface ConvertedRule {
-  readonly rule: Rule;
+  readonly rule: RouteRule;
   readonly path: string;
-  readonly fields: Fields;
+  readonly fields: UnknownRecord;
   /** The upstream that routes to stable. */
-  readonly upstream: Fields;
+  readonly upstream: UnknownRecord;
 }
 
-const listRulesConvertedToSplits = (route: Route, stableRules: readonly Rule[]): readonly ConvertedRule[] =>
+const listRulesConvertedToSplits = (
+  route: WeightedRoute,
+  stableRules: readonly RouteRule[],
+): readonly ConvertedRule[] =>
   stableRules.flatMap((rule) =>
-    ofRole(rule, 'stable').flatMap(({ fields, pair }) => {
-      const path = textOf(fields['path']);
-      if (path === null || fields['splits'] !== undefined || listOf(fields['matches']).length > 0) return [];
-      const upstream = upstreamsOf(route.object).find(({ name }) => name === pair) ?? {};
+    listBackendsByRole(rule, 'stable').flatMap(({ fields, pair }) => {
+      const path = asString(fields['path']);
+      if (path === null || fields['splits'] !== undefined || asArray(fields['matches']).length > 0) return [];
+      const upstream = listUpstreams(route.object).find(({ name }) => name === pair) ?? {};
       return [{ rule, path, fields, upstream }];
     }),
   );
 
 const getActionRewritePath = (action: unknown): string | null =>
-  textOf(fieldsOf(fieldsOf(action)['proxy'])['rewritePath']);
+  asString(asRecord(asRecord(action)['proxy'])['rewritePath']);
 
 /** Matches characters that are valid in a path but have a special meaning in a regular expression. */
 const REGEX_METACHARACTERS = /[$()*+?[\]^|]/;
@@ -57,7 +65,7 @@ type RewriteOutcome = 'followed' | 'fails' | 'partly' | 'encoded' | 'alike';
  * Tested with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * internal/configs/virtualserver.go (generateRewrites, generateProxyPassRewrite)
  */
-const predictRewriteWithSplits = (path: string, rewritePath: string, { type }: Fields): RewriteOutcome => {
+const predictRewriteWithSplits = (path: string, rewritePath: string, { type }: UnknownRecord): RewriteOutcome => {
   const isRegexPath = path.startsWith('~');
   if (!isRegexPath && type === 'grpc') return 'followed';
   if (!isRegexPath) return /^(=|\^~)/.test(path) || REGEX_METACHARACTERS.test(path) ? 'fails' : 'encoded';
@@ -94,10 +102,10 @@ const ALLOWABLE_REWRITE_OUTCOMES: readonly RewriteOutcome[] = ['partly', 'encode
  * The controller validates a `rewritePath` differently in a split than in a plain action:
  * https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#actionproxy
  */
-const checkRewritePathQuotes = (route: Route, rule: Rule): readonly Finding[] =>
-  ofRole(rule, 'stable').some(({ fields: { action } }) => /["\\]/.test(getActionRewritePath(action) ?? ''))
+const checkRewritePathQuotes = (route: WeightedRoute, rule: RouteRule): readonly Finding[] =>
+  listBackendsByRole(rule, 'stable').some(({ fields: { action } }) => /["\\]/.test(getActionRewritePath(action) ?? ''))
     ? [
-        routeFinding(
+        createRouteFinding(
           'f5-rewrite-path',
           route,
           `: ${rule.text} has a rewritePath with a quote or a backslash, which the controller may reject in splits`,
@@ -107,7 +115,7 @@ const checkRewritePathQuotes = (route: Route, rule: Rule): readonly Finding[] =>
     : [];
 
 const checkRewritePathWithSplits = (
-  route: Route,
+  route: WeightedRoute,
   { rule, path, fields, upstream }: ConvertedRule,
 ): readonly Finding[] => {
   const rewritePath = getActionRewritePath(fields['action']);
@@ -115,11 +123,11 @@ const checkRewritePathWithSplits = (
   if (outcome !== 'alike') {
     const [text, advice] = REWRITE_MESSAGES[outcome];
     const options = ALLOWABLE_REWRITE_OUTCOMES.includes(outcome) ? { allow: 'rewritePath' } : {};
-    return [routeFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, options)];
+    return [createRouteFinding('f5-rewrite-path', route, `: ${rule.text} ${text}`, advice, options)];
   }
   if (!rewritePath || !path.startsWith('~*')) return [];
   const text = `: ${rule.text} has a rewritePath and a case-insensitive path. With splits, requests in a different case get a 500 instead of reaching the application unrewritten`;
-  return [routeFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
+  return [createRouteFinding('f5-rewrite-path', route, text, null, { severity: 'warning' })];
 };
 
 interface RegexPathPrefix {
@@ -146,8 +154,8 @@ const parseRegexPathPrefix = (path: string): RegexPathPrefix | null => {
  * Returns true for a route with a single action, which keeps its position in the NGINX configuration. Routes with
  * `matches` or `splits` are written first.
  */
-const isSingleActionRoute = ({ action, matches, splits }: Fields): boolean =>
-  action !== undefined && splits === undefined && listOf(matches).length === 0;
+const isSingleActionRoute = ({ action, matches, splits }: UnknownRecord): boolean =>
+  action !== undefined && splits === undefined && asArray(matches).length === 0;
 
 const getRouteIndex = ({ rule }: ConvertedRule): number => Number(/\[(\d+)\]/.exec(rule.text)?.[1] ?? 0);
 
@@ -157,19 +165,19 @@ const getRouteIndex = ({ rule }: ConvertedRule): number => Number(/\[(\d+)\]/.ex
  * 0eb3072 (5.5): internal/configs/version2/nginx.virtualserver.tmpl (InternalRedirectLocations, Locations)
  */
 const checkRegexPathOrder = (
-  route: Route,
+  route: WeightedRoute,
   convertedRule: ConvertedRule,
   convertedRules: readonly ConvertedRule[],
 ): readonly Finding[] => {
   const pathPrefix = parseRegexPathPrefix(convertedRule.path);
   if (pathPrefix === null) return [];
-  const { routes, subroutes } = fieldsOf(route.object['spec']);
+  const { routes, subroutes } = asRecord(route.object['spec']);
   const convertedIndexes = new Set(convertedRules.map(getRouteIndex));
-  const earlierRoutes = listOf(routes ?? subroutes)
+  const earlierRoutes = asArray(routes ?? subroutes)
     .slice(0, getRouteIndex(convertedRule))
-    .map(fieldsOf);
+    .map(asRecord);
   return earlierRoutes.flatMap((otherRoute, index): readonly Finding[] => {
-    const path = textOf(otherRoute['path']) ?? '';
+    const path = asString(otherRoute['path']) ?? '';
     const otherPrefix =
       convertedIndexes.has(index) || !isSingleActionRoute(otherRoute) ? null : parseRegexPathPrefix(path);
     if (
@@ -181,7 +189,9 @@ const checkRegexPathOrder = (
     const where = convertedRule.rule.text.replace(/\d+/, `${index}`);
     const text = `: ${where} is a regex path listed before ${convertedRule.rule.text}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;
     const advice = 'Use a prefix for the earlier path. `^~ /pay/cards` takes precedence in any position.';
-    return [routeFinding('f5-regex-order', route, text, advice, { severity: takesAllRequests ? 'error' : 'warning' })];
+    return [
+      createRouteFinding('f5-regex-order', route, text, advice, { severity: takesAllRequests ? 'error' : 'warning' }),
+    ];
   });
 };
 
@@ -200,21 +210,21 @@ const parseNginxSize = (size: string): number | null => {
  * NGINX checks a request's body size against the first location, which does not have the upstream's limit once the
  * route uses splits. https://github.com/nginx/kubernetes-ingress/issues/7937
  */
-const checkBodySizeLimit = (route: Route, { rule, upstream }: ConvertedRule): readonly Finding[] => {
-  const size = textOf(upstream['client-max-body-size']) ?? '';
-  const serverSnippets = textOf(fieldsOf(route.object['spec'])['server-snippets']) ?? '';
+const checkBodySizeLimit = (route: WeightedRoute, { rule, upstream }: ConvertedRule): readonly Finding[] => {
+  const size = asString(upstream['client-max-body-size']) ?? '';
+  const serverSnippets = asString(asRecord(route.object['spec'])['server-snippets']) ?? '';
   if ((parseNginxSize(size) ?? 0) <= DEFAULT_MAX_BODY_BYTES || serverSnippets.includes('client_max_body_size'))
     return [];
   const text = `: ${rule.text} accepts request bodies of ${size === '0' ? 'any size' : `up to ${size}`} through its upstream's client-max-body-size. With splits, the server limit (default 1m) applies first and larger requests get a 413, on stable too`;
   const advice = `Add \`server-snippets: client_max_body_size ${size};\` to the VirtualServer spec (the controller needs \`-enable-snippets\`), or use \`route: replicas\`.`;
-  return [routeFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
+  return [createRouteFinding('f5-body-size', route, text, advice, { allow: 'client-max-body-size' })];
 };
 
 /** With splits, `$uri` is the internal path of the split's location, so hashing it sends all requests to one pod. */
-const checkUriHashBalancing = (route: Route, { rule, upstream }: ConvertedRule): readonly Finding[] =>
-  /^\s*hash\s.*\$\{?(document_)?uri\b/.test(textOf(upstream['lb-method']) ?? '')
+const checkUriHashBalancing = (route: WeightedRoute, { rule, upstream }: ConvertedRule): readonly Finding[] =>
+  /^\s*hash\s.*\$\{?(document_)?uri\b/.test(asString(upstream['lb-method']) ?? '')
     ? [
-        routeFinding(
+        createRouteFinding(
           'f5-uri-hash',
           route,
           `: ${rule.text} uses an upstream whose lb-method hashes $uri. With splits, $uri is the same for all requests, so one stable pod would get them all`,
@@ -227,10 +237,10 @@ const checkUriHashBalancing = (route: Route, { rule, upstream }: ConvertedRule):
 /** Matches NGINX directives that depend on the request path, or that are invalid in a split's location. */
 const PATH_DEPENDENT_DIRECTIVES = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
 
-const checkLocationSnippets = (route: Route, { rule, fields }: ConvertedRule): readonly Finding[] =>
-  PATH_DEPENDENT_DIRECTIVES.test((textOf(fields['location-snippets']) ?? '').replace(/#.*/g, ''))
+const checkLocationSnippets = (route: WeightedRoute, { rule, fields }: ConvertedRule): readonly Finding[] =>
+  PATH_DEPENDENT_DIRECTIVES.test((asString(fields['location-snippets']) ?? '').replace(/#.*/g, ''))
     ? [
-        routeFinding(
+        createRouteFinding(
           'f5-location-snippets',
           route,
           `: ${rule.text} has location-snippets that depend on the path. With splits they see a different path, so they misbehave, on stable too, or NGINX rejects its whole configuration`,
@@ -244,14 +254,14 @@ const checkLocationSnippets = (route: Route, { rule, fields }: ConvertedRule): r
  * NGINX redirects `/pay` to the location `/pay/` only if that location proxies to an upstream itself, which it does not
  * with splits (ngx_http_proxy_module, proxy_pass: auto_redirect).
  */
-const checkTrailingSlashRedirect = (route: Route, { rule, path }: ConvertedRule): readonly Finding[] => {
+const checkTrailingSlashRedirect = (route: WeightedRoute, { rule, path }: ConvertedRule): readonly Finding[] => {
   const [, trimmedPath] = /^(?:\^~\s*)?(\/.*[^/])\/$/.exec(path) ?? [];
-  const { routes, subroutes } = fieldsOf(route.object['spec']);
-  const paths = [...listOf(routes), ...listOf(subroutes)].map((entry) => textOf(fieldsOf(entry)['path']) ?? '');
+  const { routes, subroutes } = asRecord(route.object['spec']);
+  const paths = [...asArray(routes), ...asArray(subroutes)].map((entry) => asString(asRecord(entry)['path']) ?? '');
   if (trimmedPath === undefined || paths.some((otherPath) => otherPath.replace(/^(=|\^~)\s*/, '') === trimmedPath))
     return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'f5-trailing-slash',
       route,
       `: ${rule.text} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`,
@@ -268,10 +278,10 @@ const checkTrailingSlashRedirect = (route: Route, { rule, path }: ConvertedRule)
  * The controller quotes a regex path for an action, but not for splits (generateDefaultSplitsConfig takes the path
  * without generatePath). NGINX ends an unquoted token at a brace, a semicolon or a space.
  */
-const checkUnquotedRegexPath = (route: Route, { rule, path }: ConvertedRule): readonly Finding[] =>
+const checkUnquotedRegexPath = (route: WeightedRoute, { rule, path }: ConvertedRule): readonly Finding[] =>
   /[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')
     ? [
-        routeFinding(
+        createRouteFinding(
           'f5-unquoted-regex',
           route,
           `: ${rule.text} has a path with braces, spaces, quotes or a semicolon. With splits, the controller does not quote it and NGINX rejects its whole configuration, for other hosts too`,
@@ -281,7 +291,7 @@ const checkUnquotedRegexPath = (route: Route, { rule, path }: ConvertedRule): re
     : [];
 
 /** Checks how rewriting an `action` as `splits` would affect stable's traffic. */
-const checkSideEffectsOfSplits = (route: Route, stableRules: readonly Rule[]): readonly Finding[] => {
+const checkSideEffectsOfSplits = (route: WeightedRoute, stableRules: readonly RouteRule[]): readonly Finding[] => {
   const convertedRules = listRulesConvertedToSplits(route, stableRules);
   return convertedRules.flatMap((convertedRule) => [
     ...checkUnquotedRegexPath(route, convertedRule),
@@ -298,53 +308,62 @@ const checkSideEffectsOfSplits = (route: Route, stableRules: readonly Rule[]): r
  * Reads the route's state (`Valid`, `Warning` or `Invalid`) and the controller's message. The message is truncated,
  * because it can quote user input.
  */
-const readControllerState = ({ object }: Pick<Route, 'object'>) => {
-  const status = fieldsOf(object['status']);
-  return { state: textOf(status['state']), reason: textOf(status['reason']), text: complaint(status) };
+const readControllerState = ({ object }: Pick<WeightedRoute, 'object'>) => {
+  const status = asRecord(object['status']);
+  return {
+    state: asString(status['state']),
+    reason: asString(status['reason']),
+    text: formatControllerMessage(status),
+  };
 };
 
 /** A VirtualServer's `status.state` has no generation, so it can reject a weight but not confirm it. */
-export const status: NonNullable<Dialect['status']> = (route): Verification | null => {
+export const verifyVirtualServerStatus: NonNullable<RouteAdapter['status']> = (route): Verification | null => {
   const { state, text } = readControllerState(route);
   return state === 'Invalid'
-    ? { kind: 'refused', code: 'route-not-accepted', reason: `the controller rejected ${refText(route.ref)}: ${text}` }
+    ? {
+        kind: 'refused',
+        code: 'route-not-accepted',
+        reason: `the controller rejected ${formatObjectRef(route.ref)}: ${text}`,
+      }
     : null;
 };
 
-const checkVirtualServerAccepted = (route: Route, isRolloutStarted: boolean): readonly Finding[] => {
+const checkVirtualServerAccepted = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
   const { state, reason, text } = readControllerState(route);
   const lacksHost = reason === 'NoVirtualServerFound';
-  if (state === 'Invalid' || lacksHost) return [routeFinding('route-not-accepted', route, ` is not served: ${text}`)];
+  if (state === 'Invalid' || lacksHost)
+    return [createRouteFinding('route-not-accepted', route, ` is not served: ${text}`)];
   if (state !== 'Warning' || isRolloutStarted) return [];
-  return [routeFinding('f5-controller-warning', route, ` has a controller warning: ${text}`)];
+  return [createRouteFinding('f5-controller-warning', route, ` has a controller warning: ${text}`)];
 };
 
-const checkStableUpstreams = (route: Route): readonly Finding[] => {
-  const names = new Set(upstreamsOf(route.object).map(({ name }) => textOf(name)));
-  return usedUpstreams(route).flatMap((upstream): readonly Finding[] => {
-    const name = textOf(upstream['name']) ?? '';
-    if (names.has(canaryUpstream(name)))
+const checkStableUpstreams = (route: WeightedRoute): readonly Finding[] => {
+  const names = new Set(listUpstreams(route.object).map(({ name }) => asString(name)));
+  return listUsedStableUpstreams(route).flatMap((upstream): readonly Finding[] => {
+    const name = asString(upstream['name']) ?? '';
+    if (names.has(toCanaryUpstreamName(name)))
       return [
-        routeFinding(
+        createRouteFinding(
           'route-name-conflict',
           route,
-          `: spec.upstreams already defines ${canaryUpstream(name)}, the name of the canary upstream`,
+          `: spec.upstreams already defines ${toCanaryUpstreamName(name)}, the name of the canary upstream`,
           'Remove or rename it. The rollout adds its own.',
         ),
       ];
     if (upstream['subselector'] !== undefined)
       return [
-        routeFinding(
+        createRouteFinding(
           'f5-subselector',
           route,
           `: the upstream ${name} has a subselector, which does not match the canary pods`,
           'Remove the subselector, and route to a Service that selects these pods.',
         ),
       ];
-    const cookie = canaryCookie(upstream);
+    const cookie = getCanarySessionCookieName(upstream);
     if (cookie === null) return [];
     return [
-      routeFinding(
+      createRouteFinding(
         'route-pod-affinity',
         route,
         `: the sessionCookie of the upstream ${name} pins users to a pod but not to a version. Each request can go to either version. Users keep their stable pod because the canary uses a separate cookie, ${cookie}`,
@@ -358,11 +377,11 @@ const checkStableUpstreams = (route: Route): readonly Finding[] => {
  * With `-weight-changes-dynamic-reload`, NGINX Plus may apply a weight to the wrong rule if several rules are split:
  * https://github.com/nginx/kubernetes-ingress/issues/10826
  */
-const checkDynamicWeightReload = (route: Route, stableRules: readonly Rule[]): readonly Finding[] =>
+const checkDynamicWeightReload = (route: WeightedRoute, stableRules: readonly RouteRule[]): readonly Finding[] =>
   stableRules.length < 2
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'f5-dynamic-reload',
           route,
           `: ${stableRules.length} of its rules route to the Service. With \`-weight-changes-dynamic-reload\`, NGINX Plus may apply a weight to the wrong rule`,
@@ -370,11 +389,11 @@ const checkDynamicWeightReload = (route: Route, stableRules: readonly Rule[]): r
         ),
       ];
 
-const checkDuplicateStableSplits = (route: Route, rule: Rule): readonly Finding[] =>
-  ofRole(rule, 'stable').length < 2
+const checkDuplicateStableSplits = (route: WeightedRoute, rule: RouteRule): readonly Finding[] =>
+  listBackendsByRole(rule, 'stable').length < 2
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'f5-duplicate-splits',
           route,
           `: ${rule.text} has several splits for the Service, and all splits must add up to 100`,
@@ -386,17 +405,17 @@ const checkDuplicateStableSplits = (route: Route, rule: Rule): readonly Finding[
  * Reports a VirtualServer that only delegates to VirtualServerRoutes. Its `route` fields name them as `NAME` or
  * `NAMESPACE/NAME`.
  */
-const checkRouteDelegation = (route: Route): readonly Finding[] => {
-  const names = listOf(fieldsOf(route.object['spec'])['routes']).flatMap(
-    (entry) => textOf(fieldsOf(entry)['route'])?.split('/').at(-1) ?? [],
+const checkRouteDelegation = (route: WeightedRoute): readonly Finding[] => {
+  const names = asArray(asRecord(route.object['spec'])['routes']).flatMap(
+    (entry) => asString(asRecord(entry)['route'])?.split('/').at(-1) ?? [],
   );
   if (names.length === 0) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-delegates',
       route,
       ' delegates to VirtualServerRoutes and does not route to the Service itself',
-      `Set \`route\` to the VirtualServerRoute that does: ${someOf(names.map((name) => `virtualserverroute/${name}`))}.`,
+      `Set \`route\` to the VirtualServerRoute that does: ${formatNameList(names.map((name) => `virtualserverroute/${name}`))}.`,
     ),
   ];
 };
@@ -405,8 +424,8 @@ const checkRouteDelegation = (route: Route): readonly Finding[] => {
  * Checks a VirtualServer or VirtualServerRoute for settings that could make the controller reject the rollout's write.
  * A rejected write takes the whole host offline.
  */
-export const check: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
-  const stableRules = route.rules.filter(hasStable);
+export const checkVirtualServer: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) => {
+  const stableRules = route.rules.filter(hasStableBackend);
   return [
     ...checkVirtualServerAccepted(route, isRolloutStarted),
     ...(isRolloutStarted

@@ -1,37 +1,54 @@
-import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { type Json, ok, problem, type Result } from '../../util/units.ts';
-import type { Unsplit } from '../base/kinds.ts';
-import { type PreviewRule, type PreviewRules, previewSides, publicAddress } from '../base/preview/dialect.ts';
-import { withPreviewRules } from '../base/preview/inline-rules.ts';
-import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
-import { addAfter, copyOf, type Described, identityTests, readEntries, readRules } from '../base/weighted/entries.ts';
-import { sidesOf, weightedRouter } from '../base/weighted/router.ts';
-import { ofRole } from '../base/weighted/rules.ts';
-import { check, status } from './check.ts';
 import {
-  canaryUpstream,
-  copied,
-  define,
-  leadsTo,
-  nameOf,
-  previewUpstream,
-  previewUpstreams,
-  type Sorted,
-  serviceFor,
-  sorting,
-  undefine,
-  upstreamAt,
-  upstreamsOf,
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import type { Cohort } from '../../rollout/model/traffic.ts';
+import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import { type Json, ok, problem, type Result } from '../../util/units.ts';
+import type { UnsplittableKindAdapter } from '../base/kinds.ts';
+import {
+  formatPublicAddress,
+  type PreviewRule,
+  type PreviewRulesAdapter,
+  toPreviewServiceNames,
+} from '../base/preview/dialect.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  buildBackendIdentityTests,
+  buildInsertAfterOperation,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter, toServiceNames } from '../base/weighted/router.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { checkVirtualServer, verifyVirtualServerStatus } from './check.ts';
+import {
+  addCanaryUpstreams,
+  copyUpstreamForService,
+  createUpstreamClassifier,
+  findActionUpstream,
+  formatUpstreamService,
+  getUpstreamName,
+  isUpstreamForService,
+  listPreviewUpstreamNames,
+  listUpstreams,
+  removeCanaryUpstreams,
+  toCanaryUpstreamName,
+  toPreviewUpstreamName,
+  type UpstreamClassification,
   withUpstream,
 } from './upstreams.ts';
 
 /** VirtualServer matches have no name, so a preview match is recognised by its upstream. */
 const isPreviewMatch = (match: unknown, previewUpstreamNames: ReadonlySet<string>): boolean =>
-  previewUpstreamNames.has(upstreamAt(fieldsOf(fieldsOf(match)['action']))?.name ?? '');
+  previewUpstreamNames.has(findActionUpstream(asRecord(asRecord(match)['action']))?.name ?? '');
 
 /**
  * Matches the cookie names that the F5 controller accepts. Any other name takes the host offline
@@ -47,23 +64,26 @@ const describeUnsupportedCohort = ({ kind, name }: Cohort): string | null => {
   return name.includes('_') ? 'NGINX ignores headers with `_` in their name' : null;
 };
 
-const toMatchCondition = ({ kind, name, value }: Cohort): Fields => ({ [kind]: name, value });
+const toMatchCondition = ({ kind, name, value }: Cohort): UnknownRecord => ({ [kind]: name, value });
 
 const getRoutesFieldName = ({ kind }: KubeObject): string => (kind === 'VirtualServerRoute' ? 'subroutes' : 'routes');
-const listVirtualServerRoutes = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])[getRoutesFieldName(object)]).map(fieldsOf);
+const listVirtualServerRoutes = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])[getRoutesFieldName(object)]).map(asRecord);
 
 /**
  * Copies the action that routes to stable, and points the copy at the preview upstream. Returns null if the route or
  * match sends stable no traffic.
  */
-const buildPreviewAction = (routeOrMatch: Fields, classifyUpstream: ReturnType<typeof sorting>): Json => {
-  const splits = listOf(routeOrMatch['splits']).map(fieldsOf);
+const buildPreviewAction = (
+  routeOrMatch: UnknownRecord,
+  classifyUpstream: ReturnType<typeof createUpstreamClassifier>,
+): Json => {
+  const splits = asArray(routeOrMatch['splits']).map(asRecord);
   const entries = splits.length > 0 ? splits : [{ action: routeOrMatch['action'], weight: 1 }];
   for (const { action, weight } of entries) {
-    const upstream = upstreamAt(fieldsOf(action));
+    const upstream = findActionUpstream(asRecord(action));
     if (upstream !== null && weight !== 0 && classifyUpstream(upstream.name).role === 'stable')
-      return withUpstream(action, previewUpstream(upstream.name));
+      return withUpstream(action, toPreviewUpstreamName(upstream.name));
   }
   return null;
 };
@@ -73,56 +93,61 @@ const buildPreviewAction = (routeOrMatch: Fields, classifyUpstream: ReturnType<t
  * the route's own action.
  */
 const buildPreviewMatchOperations = (
-  route: Fields,
+  route: UnknownRecord,
   pointer: string,
-  classifyUpstream: ReturnType<typeof sorting>,
+  classifyUpstream: ReturnType<typeof createUpstreamClassifier>,
   cohort: Cohort,
 ) => {
-  const matches = listOf(route['matches']).map(fieldsOf);
+  const matches = asArray(route['matches']).map(asRecord);
   const condition = toMatchCondition(cohort);
   const defaultAction = buildPreviewAction(route, classifyUpstream);
   const insertOperations = matches.flatMap((match, index) => {
     const action = buildPreviewAction(match, classifyUpstream);
-    const conditions = [...listOf(match['conditions']), condition];
-    return action === null ? [] : [addAt(`${pointer}/matches/${index}`, copyOf({ conditions, action }))];
+    const conditions = [...asArray(match['conditions']), condition];
+    return action === null
+      ? []
+      : [buildAddOperation(`${pointer}/matches/${index}`, cloneJsonWithChanges({ conditions, action }))];
   });
-  const defaultMatch = copyOf({ conditions: [condition], action: defaultAction });
+  const defaultMatch = cloneJsonWithChanges({ conditions: [condition], action: defaultAction });
   const appendOperations =
     defaultAction === null
       ? []
       : [
           matches.length === 0
-            ? addAt(`${pointer}/matches`, [defaultMatch])
-            : addAt(`${pointer}/matches/-`, defaultMatch),
+            ? buildAddOperation(`${pointer}/matches`, [defaultMatch])
+            : buildAddOperation(`${pointer}/matches/-`, defaultMatch),
         ];
   return [...appendOperations, ...insertOperations.reverse()];
 };
 
-const hasCohortCondition = (route: Fields, { kind, name }: Cohort): boolean =>
-  listOf(route['matches'])
-    .flatMap((match) => listOf(fieldsOf(match)['conditions']))
-    .some((condition) => textOf(fieldsOf(condition)[kind])?.toLowerCase() === name.toLowerCase());
+const hasCohortCondition = (route: UnknownRecord, { kind, name }: Cohort): boolean =>
+  asArray(route['matches'])
+    .flatMap((match) => asArray(asRecord(match)['conditions']))
+    .some((condition) => asString(asRecord(condition)[kind])?.toLowerCase() === name.toLowerCase());
 
 /**
  * Represents all preview matches of a route as one preview rule, so that cleanup removes the `matches` field if the
  * route did not have one.
  */
 const readPreviewMatches = (
-  route: Fields,
+  route: UnknownRecord,
   pointer: string,
   previewUpstreamNames: ReadonlySet<string>,
 ): PreviewRule | null => {
-  const matches = listOf(route['matches']).map(fieldsOf);
+  const matches = asArray(route['matches']).map(asRecord);
   const previewMatches = matches.flatMap((match, index) =>
     isPreviewMatch(match, previewUpstreamNames) ? [{ match, index }] : [],
   );
   if (previewMatches.length === 0) return null;
   const identity = previewMatches.flatMap(({ match, index }) => {
-    const upstream = upstreamAt(fieldsOf(match['action']));
-    return upstream === null ? [] : [testOf(`${pointer}/matches/${index}${upstream.at}`, upstream.name)];
+    const upstream = findActionUpstream(asRecord(match['action']));
+    return upstream === null ? [] : [buildTestOperation(`${pointer}/matches/${index}${upstream.at}`, upstream.name)];
   });
-  const removeOperations = [...previewMatches].reverse().map(({ index }) => removeAt(`${pointer}/matches/${index}`));
-  const remove = previewMatches.length === matches.length ? [removeAt(`${pointer}/matches`)] : removeOperations;
+  const removeOperations = [...previewMatches]
+    .reverse()
+    .map(({ index }) => buildRemoveOperation(`${pointer}/matches/${index}`));
+  const remove =
+    previewMatches.length === matches.length ? [buildRemoveOperation(`${pointer}/matches`)] : removeOperations;
   return { service: null, identity, point: () => [], remove };
 };
 
@@ -133,17 +158,17 @@ const readPreviewMatches = (
  *
  * Preview matches use their own upstreams. Changing those upstreams' Service turns the preview on or off.
  */
-const previewRules: PreviewRules = {
+const previewRules: PreviewRulesAdapter = {
   open: (object, service, targetService, cohort) => {
-    const serviceNames = previewSides(object, service, targetService);
-    const [conflictingUpstream] = previewUpstreams(object, serviceNames);
+    const serviceNames = toPreviewServiceNames(object, service, targetService);
+    const [conflictingUpstream] = listPreviewUpstreamNames(object, serviceNames);
     const reason = describeUnsupportedCohort(cohort);
     const routes = listVirtualServerRoutes(object);
     if (reason !== null) return problem(reason);
     if (conflictingUpstream !== undefined) return problem(`spec.upstreams already defines ${conflictingUpstream}`);
-    const classifyUpstream = sorting(object, serviceNames);
-    const routesToStable = (route: Fields): boolean =>
-      [route, ...listOf(route['matches']).map(fieldsOf)].some(
+    const classifyUpstream = createUpstreamClassifier(object, serviceNames);
+    const routesToStable = (route: UnknownRecord): boolean =>
+      [route, ...asArray(route['matches']).map(asRecord)].some(
         (routeOrMatch) => buildPreviewAction(routeOrMatch, classifyUpstream) !== null,
       );
     if (routes.some((route) => routesToStable(route) && hasCohortCondition(route, cohort)))
@@ -153,53 +178,58 @@ const previewRules: PreviewRules = {
     );
     if (matches.length === 0) return problem(`no rule routes to Service ${service}`);
     const matchesJson = JSON.stringify(matches);
-    const upstreams = upstreamsOf(object).flatMap((upstream): readonly Operation[] => {
-      const name = previewUpstream(nameOf(upstream) ?? '');
-      return classifyUpstream(nameOf(upstream) ?? '').role === 'stable' && matchesJson.includes(`"${name}"`)
-        ? [addAt('/spec/upstreams/-', copied(upstream, name, targetService, 'preview'))]
+    const upstreams = listUpstreams(object).flatMap((upstream): readonly PatchOperation[] => {
+      const name = toPreviewUpstreamName(getUpstreamName(upstream) ?? '');
+      return classifyUpstream(getUpstreamName(upstream) ?? '').role === 'stable' && matchesJson.includes(`"${name}"`)
+        ? [buildAddOperation('/spec/upstreams/-', copyUpstreamForService(upstream, name, targetService, 'preview'))]
         : [];
     });
     return ok([...upstreams, ...matches]);
   },
   address: (object, service) => {
-    const classifyUpstream = sorting(object, previewSides(object, service, ''));
+    const classifyUpstream = createUpstreamClassifier(object, toPreviewServiceNames(object, service, ''));
     const route = listVirtualServerRoutes(object).find(
       (candidate) => buildPreviewAction(candidate, classifyUpstream) !== null,
     );
-    return publicAddress(fieldsOf(object['spec'])['host'], (textOf(route?.['path']) ?? '').replace(/^=\s*/, ''));
+    return formatPublicAddress(
+      asRecord(object['spec'])['host'],
+      (asString(route?.['path']) ?? '').replace(/^=\s*/, ''),
+    );
   },
   rules: (object, service, preview) => {
-    const serviceNames = previewSides(object, service, preview);
-    const previewUpstreamNames = previewUpstreams(object, serviceNames);
+    const serviceNames = toPreviewServiceNames(object, service, preview);
+    const previewUpstreamNames = listPreviewUpstreamNames(object, serviceNames);
     const matches = listVirtualServerRoutes(object).flatMap(
       (route, index) =>
         readPreviewMatches(route, `/spec/${getRoutesFieldName(object)}/${index}`, previewUpstreamNames) ?? [],
     );
-    const upstreams = upstreamsOf(object).flatMap((upstream, index): readonly PreviewRule[] => {
-      const name = nameOf(upstream) ?? '';
+    const upstreams = listUpstreams(object).flatMap((upstream, index): readonly PreviewRule[] => {
+      const name = getUpstreamName(upstream) ?? '';
       const pointer = `/spec/upstreams/${index}`;
       const currentService = [preview, service].find((serviceName) =>
-        leadsTo(upstream, serviceNames.namespace, serviceName, serviceNames),
+        isUpstreamForService(upstream, serviceNames.namespace, serviceName, serviceNames),
       );
       if (!previewUpstreamNames.has(name)) return [];
       return [
         {
           service: currentService ?? '',
-          identity: [testOf(`${pointer}/name`, name)],
-          point: (targetService) => [addAt(`${pointer}/service`, serviceFor(upstream, targetService))],
-          remove: [removeAt(pointer)],
+          identity: [buildTestOperation(`${pointer}/name`, name)],
+          point: (targetService) => [
+            buildAddOperation(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
+          ],
+          remove: [buildRemoveOperation(pointer)],
         },
       ];
     });
     return [...matches, ...upstreams];
   },
   fields: (object, service) => {
-    const classifyUpstream = sorting(object, previewSides(object, service, ''));
-    const names = upstreamsOf(object).flatMap((upstream) => nameOf(upstream) ?? []);
+    const classifyUpstream = createUpstreamClassifier(object, toPreviewServiceNames(object, service, ''));
+    const names = listUpstreams(object).flatMap((upstream) => getUpstreamName(upstream) ?? []);
     const stable = names.filter((name) => classifyUpstream(name).role === 'stable');
     return [
       `spec.${getRoutesFieldName(object)}[].matches`,
-      ...stable.map((name) => `spec.upstreams[${previewUpstream(name)}]`),
+      ...stable.map((name) => `spec.upstreams[${toPreviewUpstreamName(name)}]`),
     ];
   },
 };
@@ -210,13 +240,13 @@ const SPLITS = 'splits';
 const TOTAL_WEIGHT = 100;
 
 const createVirtualServerSplitParser =
-  (classifyUpstream: (name: string) => Sorted) =>
-  (entry: Fields): Described | null => {
+  (classifyUpstream: (name: string) => UpstreamClassification) =>
+  (entry: UnknownRecord): BackendDescription | null => {
     const action = entry['action'];
-    if (!isFields(action)) return null;
-    const upstream = upstreamAt(action);
+    if (!isRecord(action)) return null;
+    const upstream = findActionUpstream(action);
     if (upstream === null)
-      return { role: 'foreign', name: 'a direct response', pair: '', key: canonical(action), identity: [] };
+      return { role: 'foreign', name: 'a direct response', pair: '', key: toCanonicalJson(action), identity: [] };
     const { role, pair } = classifyUpstream(upstream.name);
     return { role, name: upstream.name, pair, key: upstream.name, identity: [upstream.at] };
   };
@@ -226,21 +256,21 @@ const createVirtualServerSplitParser =
  * they are malformed.
  */
 const parseSplitsOrAction = (
-  routeOrMatch: Fields,
+  routeOrMatch: UnknownRecord,
   pointer: string,
-  classifyUpstream: (name: string) => Sorted,
+  classifyUpstream: (name: string) => UpstreamClassification,
 ): readonly Backend[] | null => {
   const { splits, action } = routeOrMatch;
   if (Array.isArray(splits) && splits.length > 0)
-    return readEntries(splits, `${pointer}/splits`, createVirtualServerSplitParser(classifyUpstream), {
+    return parseBackendList(splits, `${pointer}/splits`, createVirtualServerSplitParser(classifyUpstream), {
       weight: 'weight',
       absent: () => 0,
     });
-  if (!isFields(action)) return action === undefined ? [] : null;
+  if (!isRecord(action)) return action === undefined ? [] : null;
   const description = createVirtualServerSplitParser(classifyUpstream)({ action });
   if (description === null) return null;
   const { role, name, pair, key } = description;
-  const identity = identityTests(routeOrMatch, pointer, description.identity);
+  const identity = buildBackendIdentityTests(routeOrMatch, pointer, description.identity);
   return [
     {
       role,
@@ -262,21 +292,21 @@ const parseSplitsOrAction = (
  * does.
  */
 const listRouteAndMatches = (
-  route: Fields,
+  route: UnknownRecord,
   text: string,
   pointer: string,
   previewUpstreamNames: ReadonlySet<string>,
 ) => [
-  { fields: route, text, at: pointer, signature: canonical([route['path']]) },
-  ...listOf(route['matches']).flatMap((match, index) =>
+  { fields: route, text, at: pointer, signature: toCanonicalJson([route['path']]) },
+  ...asArray(route['matches']).flatMap((match, index) =>
     isPreviewMatch(match, previewUpstreamNames)
       ? []
       : [
           {
-            fields: fieldsOf(match),
+            fields: asRecord(match),
             text: `${text}.matches[${index}]`,
             at: `${pointer}/matches/${index}`,
-            signature: canonical([route['path'], fieldsOf(match)['conditions']]),
+            signature: toCanonicalJson([route['path'], asRecord(match)['conditions']]),
           },
         ],
   ),
@@ -285,27 +315,30 @@ const listRouteAndMatches = (
 const parseVirtualServerRules = (
   object: KubeObject,
   list: 'routes' | 'subroutes',
-  serviceNames: Sides,
-): Result<readonly Rule[], string> => {
-  const routes = fieldsOf(object['spec'])[list] ?? [];
-  if (!Array.isArray(routes) || !routes.every(isFields)) return problem(`spec.${list} is not a list of routes`);
-  const classifyUpstream = sorting(object, serviceNames);
-  const previewUpstreamNames = previewUpstreams(object, serviceNames);
+  serviceNames: ServiceNames,
+): Result<readonly RouteRule[], string> => {
+  const routes = asRecord(object['spec'])[list] ?? [];
+  if (!Array.isArray(routes) || !routes.every(isRecord)) return problem(`spec.${list} is not a list of routes`);
+  const classifyUpstream = createUpstreamClassifier(object, serviceNames);
+  const previewUpstreamNames = listPreviewUpstreamNames(object, serviceNames);
   const routesAndMatches = routes.flatMap((route, index) =>
     listRouteAndMatches(route, `spec.${list}[${index}]`, `/spec/${list}/${index}`, previewUpstreamNames),
   );
-  return readRules(routesAndMatches, ({ fields, text, at, signature }, index) => {
+  return parseRouteRules(routesAndMatches, ({ fields, text, at, signature }, index) => {
     const backends = parseSplitsOrAction(fields, at, classifyUpstream);
     if (backends === null) return `${text} has no action and no splits with integer weights`;
     return { index, text, signature, backends, form: Array.isArray(fields['splits']) ? SPLITS : ACTION };
   });
 };
 
-const insertCanarySplit: Dialect['insert'] = (rule, stable, weights) => {
-  const action = copyOf(fieldsOf(stable.fields[ACTION]));
-  const entry = { weight: weights.canary, action: withUpstream(action, canaryUpstream(stable.pair)) };
-  if (rule.form === SPLITS) return [addAfter(stable, entry)];
-  return [removeAt(`${stable.at}/action`), addAt(`${stable.at}/splits`, [{ weight: weights.stable, action }, entry])];
+const insertCanarySplit: RouteAdapter['insert'] = (rule, stable, weights) => {
+  const action = cloneJsonWithChanges(asRecord(stable.fields[ACTION]));
+  const entry = { weight: weights.canary, action: withUpstream(action, toCanaryUpstreamName(stable.pair)) };
+  if (rule.form === SPLITS) return [buildInsertAfterOperation(stable, entry)];
+  return [
+    buildRemoveOperation(`${stable.at}/action`),
+    buildAddOperation(`${stable.at}/splits`, [{ weight: weights.stable, action }, entry]),
+  ];
 };
 
 /** Returns the JSON Pointer to the route or match that contains this split. */
@@ -315,34 +348,34 @@ const getSplitParentPointer = ({ at }: Backend): string => at.replace(/\/splits\
  * Builds the operations that remove the canary's splits. A single remaining split becomes a plain `action`, because the
  * controller rejects a list of one and takes the host offline.
  */
-const removeCanarySplits = (rule: Rule): ReturnType<Dialect['remove']> => {
-  const canaries = ofRole(rule, 'canary');
+const removeCanarySplits = (rule: RouteRule): ReturnType<RouteAdapter['remove']> => {
+  const canaries = listBackendsByRole(rule, 'canary');
   const [first, ...others] = rule.backends.filter(({ role }) => role !== 'canary');
   const [canary] = canaries;
   if (canary === undefined || first === undefined) return [];
-  if (others.length > 0) return [...canaries].reverse().map(({ at }) => removeAt(at));
+  if (others.length > 0) return [...canaries].reverse().map(({ at }) => buildRemoveOperation(at));
   const parentPointer = getSplitParentPointer(canary);
   return [
-    removeAt(`${parentPointer}/splits`),
-    addAt(`${parentPointer}/action`, copyOf(fieldsOf(first.fields[ACTION]))),
+    buildRemoveOperation(`${parentPointer}/splits`),
+    buildAddOperation(`${parentPointer}/action`, cloneJsonWithChanges(asRecord(first.fields[ACTION]))),
   ];
 };
 
 /** Removes the canary's splits and gives stable their weight, so that the total stays 100 despite other edits. */
-const restoreStableOnlyRule: NonNullable<Dialect['close']> = (rule) => {
-  const [stable, ...others] = ofRole(rule, 'stable');
+const restoreStableOnlyRule: NonNullable<RouteAdapter['close']> = (rule) => {
+  const [stable, ...others] = listBackendsByRole(rule, 'stable');
   const foreignBackends = rule.backends.filter(({ role }) => role === 'foreign');
-  const canaries = ofRole(rule, 'canary');
+  const canaries = listBackendsByRole(rule, 'canary');
   if (canaries.length === 0) return [];
   if (stable === undefined || others.length + foreignBackends.length === 0) return removeCanarySplits(rule);
   const total = canaries.reduce((sum, { weight }) => sum + weight, stable.weight);
-  return [addAt(stable.weightAt, total), ...removeCanarySplits(rule)];
+  return [buildAddOperation(stable.weightAt, total), ...removeCanarySplits(rule)];
 };
 
-const listWrittenRuleFields: Dialect['fields'] = (rule) =>
-  ofRole(rule, 'stable').flatMap(({ fields, pair }) => {
-    const canaryName = canaryUpstream(pair);
-    const upstreamField = upstreamAt(fieldsOf(fields[ACTION]))?.at.slice(1).replaceAll('/', '.') ?? '';
+const listWrittenRuleFields: RouteAdapter['fields'] = (rule) =>
+  listBackendsByRole(rule, 'stable').flatMap(({ fields, pair }) => {
+    const canaryName = toCanaryUpstreamName(pair);
+    const upstreamField = findActionUpstream(asRecord(fields[ACTION]))?.at.slice(1).replaceAll('/', '.') ?? '';
     const ruleFields =
       rule.form === ACTION
         ? [`${rule.text}.action`, `${rule.text}.splits`]
@@ -358,27 +391,27 @@ const listWrittenRuleFields: Dialect['fields'] = (rule) =>
  * controller takes the whole host offline.
  * https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#split
  */
-const createSplitsAdapter = (kind: RouteKind, list: 'routes' | 'subroutes'): Dialect => ({
+const createSplitsAdapter = (kind: SupportedRouteKind, list: 'routes' | 'subroutes'): RouteAdapter => ({
   kind,
   limits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
   zeroWeightEntry: true,
   rules: (object, serviceNames) => parseVirtualServerRules(object, list, serviceNames),
   opens: ({ form }) => form === ACTION,
   insert: insertCanarySplit,
-  remove: (rule, backend) => (backend === ofRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
+  remove: (rule, backend) => (backend === listBackendsByRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
   close: restoreStableOnlyRule,
   rename: ({ at, pair, fields }) => {
-    const upstream = upstreamAt(fieldsOf(fields[ACTION]));
-    return upstream === null ? [] : [addAt(`${at}${upstream.at}`, pair)];
+    const upstream = findActionUpstream(asRecord(fields[ACTION]));
+    return upstream === null ? [] : [buildAddOperation(`${at}${upstream.at}`, pair)];
   },
-  define,
-  undefine,
-  check,
-  status,
+  define: addCanaryUpstreams,
+  undefine: removeCanaryUpstreams,
+  check: checkVirtualServer,
+  status: verifyVirtualServerStatus,
   fields: listWrittenRuleFields,
 });
 
-const createF5RouteKind = (kind: string, plural: string): RouteKind => ({
+const createF5RouteKind = (kind: string, plural: string): SupportedRouteKind => ({
   apiVersion: 'k8s.nginx.org/v1',
   kind,
   plural,
@@ -390,7 +423,7 @@ const createF5RouteKind = (kind: string, plural: string): RouteKind => ({
  * A TransportServer has a single action and cannot split traffic:
  * https://docs.nginx.com/nginx-ingress-controller/configuration/transportserver-resource/
  */
-const transportServer: Unsplit = {
+const transportServer: UnsplittableKindAdapter = {
   kind: {
     apiVersion: 'k8s.nginx.org/v1',
     kind: 'TransportServer',
@@ -398,12 +431,14 @@ const transportServer: Unsplit = {
     versions: ['v1', 'v1alpha1'],
   },
   leads: (object, service) => {
-    const { pass } = fieldsOf(fieldsOf(object['spec'])['action']);
-    return typeof pass === 'string' && sorting(object, sidesOf(service))(pass).role === 'stable';
+    const { pass } = asRecord(asRecord(object['spec'])['action']);
+    return (
+      typeof pass === 'string' && createUpstreamClassifier(object, toServiceNames(service))(pass).role === 'stable'
+    );
   },
 };
 
-const f5WeightedRouter = weightedRouter({
+const f5WeightedRouter = createWeightedRouter({
   name: 'f5',
   title: 'F5 NGINX Ingress Controller: VirtualServer and VirtualServerRoute',
   dialects: [
@@ -422,4 +457,4 @@ const f5WeightedRouter = weightedRouter({
 });
 
 /** The router for the F5 NGINX Ingress Controller, which sets weights in VirtualServers and VirtualServerRoutes. */
-export const f5: TrafficRouter = withPreviewRules(f5WeightedRouter, previewRules);
+export const f5Router: TrafficRouter = withPreviewRules(f5WeightedRouter, previewRules);

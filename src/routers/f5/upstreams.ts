@@ -1,29 +1,29 @@
-import { fitName } from '../../kube/objects/fencing-tokens.ts';
-import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import type { Dialect, Role, Route, Sides } from '../base/weighted/dialect.ts';
-import { copyOf } from '../base/weighted/entries.ts';
-import { ofRole } from '../base/weighted/rules.ts';
+import type { BackendRole, RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
 
 /**
  * Returns the name of an action's upstream and the JSON Pointer to it. Returns null for a redirect or a direct
  * response.
  */
-export const upstreamAt = (action: Fields): { readonly at: string; readonly name: string } | null => {
-  const pass = textOf(action['pass']);
-  const proxyUpstream = textOf(fieldsOf(action['proxy'])['upstream']);
+export const findActionUpstream = (action: UnknownRecord): { readonly at: string; readonly name: string } | null => {
+  const pass = asString(action['pass']);
+  const proxyUpstream = asString(asRecord(action['proxy'])['upstream']);
   if (pass !== null) return { at: '/action/pass', name: pass };
   return proxyUpstream === null ? null : { at: '/action/proxy/upstream', name: proxyUpstream };
 };
 
 /** Returns a copy of the action that routes to another upstream. */
 export const withUpstream = (action: unknown, name: string): Json => {
-  const fields = fieldsOf(action);
-  return textOf(fields['pass']) === null
-    ? copyOf(fields, { proxy: copyOf(fieldsOf(fields['proxy']), { upstream: name }) })
-    : copyOf(fields, { pass: name });
+  const fields = asRecord(action);
+  return asString(fields['pass']) === null
+    ? cloneJsonWithChanges(fields, { proxy: cloneJsonWithChanges(asRecord(fields['proxy']), { upstream: name }) })
+    : cloneJsonWithChanges(fields, { pass: name });
 };
 
 /**
@@ -32,20 +32,27 @@ export const withUpstream = (action: unknown, name: string): Json => {
  */
 const MAX_UPSTREAM_NAME_LENGTH = 63;
 
-export const upstreamsOf = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['upstreams']).map(fieldsOf);
+export const listUpstreams = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['upstreams']).map(asRecord);
 
-export const nameOf = (upstream: Fields): string | null => textOf(upstream['name']);
+export const getUpstreamName = (upstream: UnknownRecord): string | null => asString(upstream['name']);
 
 /** Returns the name of the canary upstream that belongs to one of stable's upstreams. */
-export const canaryUpstream = (name: string): string => fitName(`${name}-canary`, MAX_UPSTREAM_NAME_LENGTH);
+export const toCanaryUpstreamName = (name: string): string =>
+  truncateNameWithHash(`${name}-canary`, MAX_UPSTREAM_NAME_LENGTH);
 
 /** Returns the name of the preview upstream, which routes to stable while the preview is off. */
-export const previewUpstream = (name: string): string => fitName(`${name}-preview`, MAX_UPSTREAM_NAME_LENGTH);
+export const toPreviewUpstreamName = (name: string): string =>
+  truncateNameWithHash(`${name}-preview`, MAX_UPSTREAM_NAME_LENGTH);
 
 /** An upstream references a Service in another namespace as `namespace/name`. */
-export const leadsTo = (upstream: Fields, namespace: string, service: string | null, serviceNames: Sides): boolean => {
-  const [serviceName, serviceNamespace] = (textOf(upstream['service']) ?? '').split('/').reverse();
+export const isUpstreamForService = (
+  upstream: UnknownRecord,
+  namespace: string,
+  service: string | null,
+  serviceNames: ServiceNames,
+): boolean => {
+  const [serviceName, serviceNamespace] = (asString(upstream['service']) ?? '').split('/').reverse();
   return service !== null && serviceName === service && (serviceNamespace ?? namespace) === serviceNames.namespace;
 };
 
@@ -53,20 +60,24 @@ export const leadsTo = (upstream: Fields, namespace: string, service: string | n
  * Lists the names of the existing preview upstreams for stable's Service. The set is empty if the rollout has no
  * preview.
  */
-export const previewUpstreams = (object: KubeObject, serviceNames: Sides): ReadonlySet<string> => {
+export const listPreviewUpstreamNames = (object: KubeObject, serviceNames: ServiceNames): ReadonlySet<string> => {
   if (serviceNames.preview === undefined) return new Set();
-  const upstreams = upstreamsOf(object);
-  const upstreamNames = new Set(upstreams.map(nameOf));
+  const upstreams = listUpstreams(object);
+  const upstreamNames = new Set(upstreams.map(getUpstreamName));
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  const stable = upstreams.filter((upstream) => leadsTo(upstream, namespace, serviceNames.service, serviceNames));
+  const stable = upstreams.filter((upstream) =>
+    isUpstreamForService(upstream, namespace, serviceNames.service, serviceNames),
+  );
   return new Set(
-    stable.map((upstream) => previewUpstream(nameOf(upstream) ?? '')).filter((name) => upstreamNames.has(name)),
+    stable
+      .map((upstream) => toPreviewUpstreamName(getUpstreamName(upstream) ?? ''))
+      .filter((name) => upstreamNames.has(name)),
   );
 };
 
 /** Whether an upstream belongs to stable, the canary or another Service. */
-export interface Sorted {
-  readonly role: Role;
+export interface UpstreamClassification {
+  readonly role: BackendRole;
   /** The name of the stable upstream that this upstream is, or is a copy of. */
   readonly pair: string;
 }
@@ -75,18 +86,21 @@ export interface Sorted {
  * Creates a function that classifies upstreams by name. A split may still reference the canary upstream after its
  * definition was removed.
  */
-export const sorting = (object: KubeObject, serviceNames: Sides): ((name: string) => Sorted) => {
+export const createUpstreamClassifier = (
+  object: KubeObject,
+  serviceNames: ServiceNames,
+): ((name: string) => UpstreamClassification) => {
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  const previewNames = previewUpstreams(object, serviceNames);
-  const upstreams = upstreamsOf(object).filter((upstream) => !previewNames.has(nameOf(upstream) ?? ''));
+  const previewNames = listPreviewUpstreamNames(object, serviceNames);
+  const upstreams = listUpstreams(object).filter((upstream) => !previewNames.has(getUpstreamName(upstream) ?? ''));
   const listUpstreamNames = (service: string | null): readonly string[] =>
     upstreams
-      .filter((upstream) => leadsTo(upstream, namespace, service, serviceNames))
-      .flatMap((upstream) => nameOf(upstream) ?? []);
+      .filter((upstream) => isUpstreamForService(upstream, namespace, service, serviceNames))
+      .flatMap((upstream) => getUpstreamName(upstream) ?? []);
   const stable = new Set(listUpstreamNames(serviceNames.service));
   const canary = new Set(listUpstreamNames(serviceNames.canaryService));
-  const stableByCanaryName = new Map([...stable].map((name) => [canaryUpstream(name), name]));
-  const definedNames = new Set(upstreams.map(nameOf));
+  const stableByCanaryName = new Map([...stable].map((name) => [toCanaryUpstreamName(name), name]));
+  const definedNames = new Set(upstreams.map(getUpstreamName));
   return (name) => {
     if (stable.has(name)) return { role: 'stable', pair: name };
     const isCanary =
@@ -97,14 +111,14 @@ export const sorting = (object: KubeObject, serviceNames: Sides): ((name: string
 };
 
 /** Lists the stable upstreams that the route's rules reference. */
-export const usedUpstreams = (route: Route): readonly Fields[] => {
-  const usedNames = new Set(route.rules.flatMap((rule) => ofRole(rule, 'stable').map(({ pair }) => pair)));
-  return upstreamsOf(route.object).filter((upstream) => usedNames.has(nameOf(upstream) ?? ''));
+export const listUsedStableUpstreams = (route: WeightedRoute): readonly UnknownRecord[] => {
+  const usedNames = new Set(route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ pair }) => pair)));
+  return listUpstreams(route.object).filter((upstream) => usedNames.has(getUpstreamName(upstream) ?? ''));
 };
 
 /** Formats an upstream's `service` field for another Service. A `namespace/name` reference keeps its namespace. */
-export const serviceFor = (upstream: Fields, service: string): string => {
-  const [, namespace] = (textOf(upstream['service']) ?? '').split('/').reverse();
+export const formatUpstreamService = (upstream: UnknownRecord, service: string): string => {
+  const [, namespace] = (asString(upstream['service']) ?? '').split('/').reverse();
   return namespace === undefined ? service : `${namespace}/${service}`;
 };
 
@@ -115,31 +129,39 @@ export const serviceFor = (upstream: Fields, service: string): string => {
  * The name may contain letters, digits and `_`: https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt)
  */
-export const canaryCookie = (upstream: Fields): string | null => buildSessionCookieName(upstream, 'canary');
+export const getCanarySessionCookieName = (upstream: UnknownRecord): string | null =>
+  buildSessionCookieName(upstream, 'canary');
 
-const buildSessionCookieName = (upstream: Fields, role: string): string | null => {
-  const { enable, name } = fieldsOf(upstream['sessionCookie']);
-  const cookieName = enable === true ? textOf(name) : null;
+const buildSessionCookieName = (upstream: UnknownRecord, role: string): string | null => {
+  const { enable, name } = asRecord(upstream['sessionCookie']);
+  const cookieName = enable === true ? asString(name) : null;
   return cookieName === null ? null : `${cookieName}_${role}`;
 };
 
 /** Copies an upstream under a new name, and points the copy at another Service. */
-export const copied = (upstream: Fields, name: string, service: string, role: 'canary' | 'preview'): Json => {
+export const copyUpstreamForService = (
+  upstream: UnknownRecord,
+  name: string,
+  service: string,
+  role: 'canary' | 'preview',
+): Json => {
   const cookie = buildSessionCookieName(upstream, role);
-  return copyOf(upstream, {
+  return cloneJsonWithChanges(upstream, {
     name,
-    service: serviceFor(upstream, service),
-    ...(cookie === null ? {} : { sessionCookie: copyOf(fieldsOf(upstream['sessionCookie']), { name: cookie }) }),
+    service: formatUpstreamService(upstream, service),
+    ...(cookie === null
+      ? {}
+      : { sessionCookie: cloneJsonWithChanges(asRecord(upstream['sessionCookie']), { name: cookie }) }),
   });
 };
 
 /** Builds the operations that add a canary copy of each stable upstream that the rules use. */
-export const define: NonNullable<Dialect['define']> = (route, { canaryService }) => {
-  const definedNames = new Set(upstreamsOf(route.object).map(nameOf));
-  return usedUpstreams(route).flatMap((upstream) => {
-    const name = canaryUpstream(nameOf(upstream) ?? '');
+export const addCanaryUpstreams: NonNullable<RouteAdapter['define']> = (route, { canaryService }) => {
+  const definedNames = new Set(listUpstreams(route.object).map(getUpstreamName));
+  return listUsedStableUpstreams(route).flatMap((upstream) => {
+    const name = toCanaryUpstreamName(getUpstreamName(upstream) ?? '');
     if (canaryService === null || definedNames.has(name)) return [];
-    return [addAt('/spec/upstreams/-', copied(upstream, name, canaryService, 'canary'))];
+    return [buildAddOperation('/spec/upstreams/-', copyUpstreamForService(upstream, name, canaryService, 'canary'))];
   });
 };
 
@@ -147,23 +169,23 @@ export const define: NonNullable<Dialect['define']> = (route, { canaryService })
  * Builds the operations that remove the canary upstreams. They start from the end of the list, so that earlier indexes
  * stay valid.
  */
-export const undefine: NonNullable<Dialect['undefine']> = (route, serviceNames) => {
+export const removeCanaryUpstreams: NonNullable<RouteAdapter['undefine']> = (route, serviceNames) => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
-  const upstreams = upstreamsOf(route.object);
+  const upstreams = listUpstreams(route.object);
   const canaryNames = new Set(
     upstreams
-      .filter((upstream) => leadsTo(upstream, namespace, serviceNames.service, serviceNames))
-      .map((upstream) => canaryUpstream(nameOf(upstream) ?? '')),
+      .filter((upstream) => isUpstreamForService(upstream, namespace, serviceNames.service, serviceNames))
+      .map((upstream) => toCanaryUpstreamName(getUpstreamName(upstream) ?? '')),
   );
   return upstreams
     .flatMap((upstream, index) => {
-      const name = nameOf(upstream);
+      const name = getUpstreamName(upstream);
       const isCanaryUpstream =
         name !== null &&
         canaryNames.has(name) &&
-        leadsTo(upstream, namespace, serviceNames.canaryService, serviceNames);
+        isUpstreamForService(upstream, namespace, serviceNames.canaryService, serviceNames);
       const pointer = `/spec/upstreams/${index}`;
-      return isCanaryUpstream ? [[testOf(`${pointer}/name`, name), removeAt(pointer)]] : [];
+      return isCanaryUpstream ? [[buildTestOperation(`${pointer}/name`, name), buildRemoveOperation(pointer)]] : [];
     })
     .reverse()
     .flat();

@@ -1,52 +1,52 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { conditionOf } from '../../kube/objects/conditions.ts';
-import { refText } from '../../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { findStatusCondition } from '../../kube/objects/conditions.ts';
+import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { routeFinding, splitsConnections } from '../base/findings.ts';
-import { complaint, leastSure } from '../base/status.ts';
-import type { Dialect, Route, Rule } from '../base/weighted/dialect.ts';
-import { hasStable } from '../base/weighted/rules.ts';
-import { profileOf, profilesOf, statusesOf } from './profiles.ts';
+import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import { buildSplitsConnectionsFinding, createRouteFinding } from '../base/findings.ts';
+import { formatControllerMessage, selectWeakestVerification } from '../base/status.ts';
+import type { RouteAdapter, RouteRule, WeightedRoute } from '../base/weighted/dialect.ts';
+import { hasStableBackend } from '../base/weighted/rules.ts';
+import { getGatewayProfile, listParentStatuses, listRouteGatewayProfiles } from './profiles.ts';
 
 /**
  * Builds a comparable key for a parentRef, with the API's defaults filled in. A status may name its parent more fully
  * than the spec does.
  */
-const toParentRefKey = (parent: Fields, namespace: string): string =>
-  canonical([
+const toParentRefKey = (parent: UnknownRecord, namespace: string): string =>
+  toCanonicalJson([
     // Linkerd writes the group as `core` where the spec may have an empty string.
-    textOf(parent['group'])?.replace(/^core$/, '') ?? 'gateway.networking.k8s.io',
-    textOf(parent['kind']) ?? 'Gateway',
-    textOf(parent['namespace']) ?? namespace,
+    asString(parent['group'])?.replace(/^core$/, '') ?? 'gateway.networking.k8s.io',
+    asString(parent['kind']) ?? 'Gateway',
+    asString(parent['namespace']) ?? namespace,
     parent['name'],
     parent['sectionName'] ?? null,
     parent['port'] ?? null,
   ]);
 
-const formatParentRef = (parent: Fields, namespace: string): string => {
-  const section = textOf(parent['sectionName']);
-  const name = `${textOf(parent['namespace']) ?? namespace}/${textOf(parent['name']) ?? '?'}`;
-  return `${textOf(parent['kind']) ?? 'Gateway'} ${name}${section === null ? '' : ` (${section})`}`;
+const formatParentRef = (parent: UnknownRecord, namespace: string): string => {
+  const section = asString(parent['sectionName']);
+  const name = `${asString(parent['namespace']) ?? namespace}/${asString(parent['name']) ?? '?'}`;
+  return `${asString(parent['kind']) ?? 'Gateway'} ${name}${section === null ? '' : ` (${section})`}`;
 };
 
-export interface Parent {
+export interface RouteParent {
   readonly text: string;
   /** True if the parent is a Service instead of a Gateway, so that the callers' mesh proxies split the traffic. */
   readonly isMesh: boolean;
   /** One status for each controller that handles the route for this parent. */
-  readonly statuses: readonly Fields[];
+  readonly statuses: readonly UnknownRecord[];
 }
 
 /** Lists the route's current parents with their statuses. Statuses of removed parents are ignored. */
-const listRouteParents = ({ object, ref }: Route): readonly Parent[] =>
-  listOf(fieldsOf(object['spec'])['parentRefs'])
-    .map(fieldsOf)
+const listRouteParents = ({ object, ref }: WeightedRoute): readonly RouteParent[] =>
+  asArray(asRecord(object['spec'])['parentRefs'])
+    .map(asRecord)
     .map((parent) => ({
       text: formatParentRef(parent, ref.namespace),
       isMesh: parent['kind'] === 'Service',
-      statuses: statusesOf(object).filter(
-        ({ parentRef }) => toParentRefKey(fieldsOf(parentRef), ref.namespace) === toParentRefKey(parent, ref.namespace),
+      statuses: listParentStatuses(object).filter(
+        ({ parentRef }) => toParentRefKey(asRecord(parentRef), ref.namespace) === toParentRefKey(parent, ref.namespace),
       ),
     }));
 
@@ -54,42 +54,44 @@ const listRouteParents = ({ object, ref }: Route): readonly Parent[] =>
  * Returns true if a condition refers to an older generation. Not every implementation sets `observedGeneration`, so a
  * condition without it does not count as stale.
  */
-const isConditionStale = (condition: Fields, generation: number): boolean => {
+const isConditionStale = (condition: UnknownRecord, generation: number): boolean => {
   const observedGeneration = condition['observedGeneration'];
   return typeof observedGeneration === 'number' && observedGeneration > 0 && observedGeneration < generation;
 };
 
 /** Returns true if the condition's `observedGeneration` shows that the controller has processed the current spec. */
-const isConditionForCurrentGeneration = (condition: Fields, generation: number): boolean => {
+const isConditionForCurrentGeneration = (condition: UnknownRecord, generation: number): boolean => {
   const observedGeneration = condition['observedGeneration'];
   return typeof observedGeneration === 'number' && observedGeneration >= generation && observedGeneration > 0;
 };
 
-const verifyParentStatus = (route: Route, parent: string, status: Fields): Verification | null => {
+const verifyParentStatus = (route: WeightedRoute, parent: string, status: UnknownRecord): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
-  const acceptedCondition = conditionOf(status, 'Accepted');
-  const resolvedCondition = conditionOf(status, 'ResolvedRefs');
-  const partialCondition = conditionOf(status, 'PartiallyInvalid');
+  const acceptedCondition = findStatusCondition(status, 'Accepted');
+  const resolvedCondition = findStatusCondition(status, 'ResolvedRefs');
+  const partialCondition = findStatusCondition(status, 'PartiallyInvalid');
   const createPendingVerification = (waitingFor: string) => ({ kind: 'pending', waitingFor }) as const;
   if (acceptedCondition === null || isConditionStale(acceptedCondition, generation))
-    return createPendingVerification(`${parent} to accept ${refText(route.ref)}`);
+    return createPendingVerification(`${parent} to accept ${formatObjectRef(route.ref)}`);
   if (acceptedCondition['status'] === 'False')
     return {
       kind: 'refused',
       code: 'route-not-accepted',
-      reason: `${parent} rejected ${refText(route.ref)}: ${complaint(acceptedCondition)}`,
+      reason: `${parent} rejected ${formatObjectRef(route.ref)}: ${formatControllerMessage(acceptedCondition)}`,
     };
   if (acceptedCondition['status'] !== 'True')
-    return createPendingVerification(`${parent} to accept ${refText(route.ref)}`);
+    return createPendingVerification(`${parent} to accept ${formatObjectRef(route.ref)}`);
   if (
     resolvedCondition === null ||
     isConditionStale(resolvedCondition, generation) ||
     resolvedCondition['status'] !== 'True'
   ) {
     const detail =
-      resolvedCondition === null || resolvedCondition['status'] === 'True' ? '' : ` (${complaint(resolvedCondition)})`;
+      resolvedCondition === null || resolvedCondition['status'] === 'True'
+        ? ''
+        : ` (${formatControllerMessage(resolvedCondition)})`;
     const pendingVerification = createPendingVerification(
-      `${parent} to resolve the backends of ${refText(route.ref)}${detail}`,
+      `${parent} to resolve the backends of ${formatObjectRef(route.ref)}${detail}`,
     );
     const isRouteApplied =
       resolvedCondition?.['status'] === 'False' &&
@@ -99,7 +101,7 @@ const verifyParentStatus = (route: Route, parent: string, status: Fields): Verif
   }
   if (partialCondition?.['status'] === 'True')
     return createPendingVerification(
-      `${parent} to accept all rules of ${refText(route.ref)} (${complaint(partialCondition)})`,
+      `${parent} to accept all rules of ${formatObjectRef(route.ref)} (${formatControllerMessage(partialCondition)})`,
     );
   return verifyDataPlaneConditions(route, parent, status, acceptedCondition);
 };
@@ -109,19 +111,24 @@ const verifyParentStatus = (route: Route, parent: string, status: Fields): Verif
  * router's default level applies.
  */
 const verifyDataPlaneConditions = (
-  route: Route,
+  route: WeightedRoute,
   parent: string,
-  status: Fields,
-  acceptedCondition: Fields,
+  status: UnknownRecord,
+  acceptedCondition: UnknownRecord,
 ): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
-  const { accepted: acceptanceLevel, applied } = profileOf(status['controllerName']);
-  const reportedConditions = applied.map((type) => conditionOf(status, type)).filter((condition) => condition !== null);
+  const { accepted: acceptanceLevel, applied } = getGatewayProfile(status['controllerName']);
+  const reportedConditions = applied
+    .map((type) => findStatusCondition(status, type))
+    .filter((condition) => condition !== null);
   const unmetCondition = reportedConditions.find(
     (condition) => condition['status'] !== 'True' || isConditionStale(condition, generation),
   );
   if (unmetCondition !== undefined)
-    return { kind: 'pending', waitingFor: `${parent} to apply ${refText(route.ref)} (${complaint(unmetCondition)})` };
+    return {
+      kind: 'pending',
+      waitingFor: `${parent} to apply ${formatObjectRef(route.ref)} (${formatControllerMessage(unmetCondition)})`,
+    };
   const isProven =
     acceptanceLevel === 'V1' &&
     isConditionForCurrentGeneration(acceptedCondition, generation) &&
@@ -133,14 +140,14 @@ const verifyDataPlaneConditions = (
  * Verifies that every parent has accepted the current route. Returns null if all of them confirm that for this
  * generation.
  */
-export const acceptance = (route: Route): Verification | null => {
+export const verifyGatewayRouteStatus = (route: WeightedRoute): Verification | null => {
   const parents = listRouteParents(route);
   const verifications = parents.flatMap(({ text, statuses }) =>
     statuses.length === 0
-      ? [{ kind: 'pending', waitingFor: `${text} to report a status for ${refText(route.ref)}` } as const]
+      ? [{ kind: 'pending', waitingFor: `${text} to report a status for ${formatObjectRef(route.ref)}` } as const]
       : statuses.flatMap((status) => verifyParentStatus(route, text, status) ?? []),
   );
-  return leastSure(verifications) ?? null;
+  return selectWeakestVerification(verifications) ?? null;
 };
 
 /**
@@ -159,12 +166,12 @@ const LINKERD_UNSUPPORTED_FILTERS = new Set(['RequestMirror', 'URLRewrite', 'Ext
 const LINKERD_UNPARSABLE_FILTERS = new Set(['CORS', 'ExternalAuth']);
 
 const listFilterTypes = (ruleOrBackend: unknown): readonly string[] =>
-  listOf(fieldsOf(ruleOrBackend)['filters']).flatMap((filter) => textOf(fieldsOf(filter)['type']) ?? []);
+  asArray(asRecord(ruleOrBackend)['filters']).flatMap((filter) => asString(asRecord(filter)['type']) ?? []);
 
-const listFiltersUnsupportedByLinkerd = (rule: Fields): readonly string[] => [
+const listFiltersUnsupportedByLinkerd = (rule: UnknownRecord): readonly string[] => [
   ...new Set([
     ...listFilterTypes(rule).filter((type) => LINKERD_UNSUPPORTED_FILTERS.has(type)),
-    ...listOf(rule['backendRefs'])
+    ...asArray(rule['backendRefs'])
       .flatMap(listFilterTypes)
       .filter((type) => LINKERD_UNPARSABLE_FILTERS.has(type)),
   ]),
@@ -174,19 +181,19 @@ const listFiltersUnsupportedByLinkerd = (rule: Fields): readonly string[] => [
  * An unsupported filter is an error if Linkerd is the route's only implementation, because no traffic would be split.
  * It is only a warning if a gateway also serves the route.
  */
-const checkLinkerdFilters = (route: Route): readonly Finding[] => {
-  const profiles = profilesOf(route.object).map(({ name }) => name);
+const checkLinkerdFilters = (route: WeightedRoute): readonly Finding[] => {
+  const profiles = listRouteGatewayProfiles(route.object).map(({ name }) => name);
   if (!profiles.includes('linkerd')) return [];
   const isLinkerdOnly = profiles.every((name) => name === 'linkerd');
-  return listOf(fieldsOf(route.object['spec'])['rules']).flatMap((rule, index) => {
-    const types = listFiltersUnsupportedByLinkerd(fieldsOf(rule));
+  return asArray(asRecord(route.object['spec'])['rules']).flatMap((rule, index) => {
+    const types = listFiltersUnsupportedByLinkerd(asRecord(rule));
     if (types.length === 0) return [];
     const text = `: spec.rules[${index}] has the filter ${types.join(' and ')}, which Linkerd does not support. It ignores the whole route, so no traffic would be split`;
     const advice = `Remove ${types.join(' and ')}. If the rule is for another Service, move it to a separate route.`;
     const options = isLinkerdOnly
       ? { allow: `${route.ref.kind}/${route.ref.name}` }
       : ({ severity: 'warning' } as const);
-    return [routeFinding('linkerd-unsupported-filter', route, text, advice, options)];
+    return [createRouteFinding('linkerd-unsupported-filter', route, text, advice, options)];
   });
 };
 
@@ -194,11 +201,11 @@ const checkLinkerdFilters = (route: Route): readonly Finding[] => {
  * A route whose parent is a Linkerd Server sees requests only after their pod has been chosen, so it cannot split
  * traffic: https://linkerd.io/2/reference/httproute/
  */
-const checkLinkerdInboundRoute = (route: Route): Finding | null => {
-  const parents = listOf(fieldsOf(route.object['spec'])['parentRefs']).map(fieldsOf);
+const checkLinkerdInboundRoute = (route: WeightedRoute): Finding | null => {
+  const parents = asArray(asRecord(route.object['spec'])['parentRefs']).map(asRecord);
   const isInbound = parents.every(({ group, kind }) => kind === 'Server' && group === 'policy.linkerd.io');
   if (parents.length === 0 || !isInbound) return null;
-  return routeFinding(
+  return createRouteFinding(
     'linkerd-inbound-route',
     route,
     ' has a Linkerd Server as its parent. Such a route authorises inbound requests and does not split traffic',
@@ -206,27 +213,27 @@ const checkLinkerdInboundRoute = (route: Route): Finding | null => {
   );
 };
 
-const checkParentsAcceptRoute = (route: Route, isRolloutStarted: boolean): readonly Finding[] => {
+const checkParentsAcceptRoute = (route: WeightedRoute, isRolloutStarted: boolean): readonly Finding[] => {
   const buildNotAcceptedFinding = (message: string, advice?: string): Finding =>
-    finding('route-not-accepted', refText(route.ref), message, advice);
+    createFinding('route-not-accepted', formatObjectRef(route.ref), message, advice);
   const parents = listRouteParents(route);
   if (parents.length === 0)
-    return [buildNotAcceptedFinding(`${refText(route.ref)} has no parentRefs, so no Gateway serves it`)];
+    return [buildNotAcceptedFinding(`${formatObjectRef(route.ref)} has no parentRefs, so no Gateway serves it`)];
   return parents.flatMap(({ text, statuses }) => {
     if (statuses.length === 0)
       return [
         buildNotAcceptedFinding(
-          `${text} has not reported a status for ${refText(route.ref)}`,
+          `${text} has not reported a status for ${formatObjectRef(route.ref)}`,
           'Check that its controller is running. If the parent no longer exists, remove it from spec.parentRefs, or weight changes cannot be confirmed.',
         ),
       ];
     return statuses.flatMap((status) => {
-      const acceptedCondition = conditionOf(status, 'Accepted');
-      const resolvedCondition = conditionOf(status, 'ResolvedRefs');
+      const acceptedCondition = findStatusCondition(status, 'Accepted');
+      const resolvedCondition = findStatusCondition(status, 'ResolvedRefs');
       if (acceptedCondition?.['status'] !== 'True')
         return [
           buildNotAcceptedFinding(
-            `${text} has not accepted ${refText(route.ref)}${acceptedCondition ? `: ${complaint(acceptedCondition)}` : ''}`,
+            `${text} has not accepted ${formatObjectRef(route.ref)}${acceptedCondition ? `: ${formatControllerMessage(acceptedCondition)}` : ''}`,
           ),
         ];
       // `ResolvedRefs` is only checked before the first write, because the new canary backend may be unresolved for a
@@ -235,14 +242,14 @@ const checkParentsAcceptRoute = (route: Route, isRolloutStarted: boolean): reado
       if (resolvedCondition?.['status'] === 'False')
         return [
           buildNotAcceptedFinding(
-            `${text} cannot resolve all backends of ${refText(route.ref)}: ${complaint(resolvedCondition)}`,
+            `${text} cannot resolve all backends of ${formatObjectRef(route.ref)}: ${formatControllerMessage(resolvedCondition)}`,
           ),
         ];
-      const partialCondition = conditionOf(status, 'PartiallyInvalid');
+      const partialCondition = findStatusCondition(status, 'PartiallyInvalid');
       return partialCondition?.['status'] === 'True'
         ? [
             buildNotAcceptedFinding(
-              `${text} has not accepted all rules of ${refText(route.ref)}: ${complaint(partialCondition)}`,
+              `${text} has not accepted all rules of ${formatObjectRef(route.ref)}: ${formatControllerMessage(partialCondition)}`,
             ),
           ]
         : [];
@@ -254,24 +261,24 @@ const checkParentsAcceptRoute = (route: Route, isRolloutStarted: boolean): reado
  * In ambient mode, Istio reports a missing waypoint only in the message of `ResolvedWaypoints`. The condition's status
  * is always True (pilot/pkg/config/kube/gateway/conditions.go).
  */
-const isIstioWaypointMissing = (statuses: readonly Fields[]): boolean =>
+const isIstioWaypointMissing = (statuses: readonly UnknownRecord[]): boolean =>
   statuses.some((status) =>
-    (textOf(conditionOf(status, 'ResolvedWaypoints')?.['message']) ?? '').includes('istio.io/use-waypoint'),
+    (asString(findStatusCondition(status, 'ResolvedWaypoints')?.['message']) ?? '').includes('istio.io/use-waypoint'),
   );
 
 /** Warns about a route whose parent is a Service, because only the traffic of callers in the mesh is split. */
-const checkMeshParents = (route: Route): readonly Finding[] => {
+const checkMeshParents = (route: WeightedRoute): readonly Finding[] => {
   return listRouteParents(route)
     .filter(({ isMesh }) => isMesh)
     .flatMap(({ text, statuses }) => [
-      routeFinding(
+      createRouteFinding(
         'route-partial-split',
         route,
         `: its parent is ${text}, so only in-mesh callers are split. Other callers stay on stable`,
       ),
       ...(isIstioWaypointMissing(statuses)
         ? [
-            routeFinding(
+            createRouteFinding(
               'istio-no-waypoint',
               route,
               `: ${text} has no Istio waypoint, so callers in ambient mode are not split`,
@@ -282,28 +289,28 @@ const checkMeshParents = (route: Route): readonly Finding[] => {
     ]);
 };
 
-const buildSessionPersistenceFinding = (route: Route, rule: Rule): Finding =>
-  profilesOf(route.object).some(({ holdsPodOnly }) => holdsPodOnly === true)
-    ? routeFinding(
+const buildSessionPersistenceFinding = (route: WeightedRoute, rule: RouteRule): Finding =>
+  listRouteGatewayProfiles(route.object).some(({ holdsPodOnly }) => holdsPodOnly === true)
+    ? createRouteFinding(
         'route-pod-affinity',
         route,
         `: ${rule.text} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`,
         'Keep session state where both versions can read it.',
       )
-    : routeFinding(
+    : createRouteFinding(
         'route-version-affinity',
         route,
         `: ${rule.text} has sessionPersistence. Users with a session on the canary stay there, even at weight 0`,
         'After a rollback, they return to stable when the canary backend is removed.',
       );
 
-const checkSessionPersistence = (route: Route, rule: Rule): readonly Finding[] => {
-  const fields = fieldsOf(listOf(fieldsOf(route.object['spec'])['rules'])[rule.index]);
+const checkSessionPersistence = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+  const fields = asRecord(asArray(asRecord(route.object['spec'])['rules'])[rule.index]);
   return fields['sessionPersistence'] === undefined ? [] : [buildSessionPersistenceFinding(route, rule)];
 };
 
 /** Checks a Gateway API route's status, and the settings in its rules that affect a traffic split. */
-export const checkRoute: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) => {
+export const checkGatewayApiRoute: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) => {
   const inboundFinding = isRolloutStarted ? null : checkLinkerdInboundRoute(route);
   if (inboundFinding !== null) return [inboundFinding];
   return [
@@ -312,9 +319,9 @@ export const checkRoute: NonNullable<Dialect['check']> = (route, _sides, isRollo
   ];
 };
 
-const checkRouteBeforeRollout = (route: Route): readonly Finding[] => [
+const checkRouteBeforeRollout = (route: WeightedRoute): readonly Finding[] => [
   ...checkMeshParents(route),
-  ...(['TLSRoute', 'TCPRoute'].includes(route.ref.kind) ? [splitsConnections(route)] : []),
+  ...(['TLSRoute', 'TCPRoute'].includes(route.ref.kind) ? [buildSplitsConnectionsFinding(route)] : []),
   ...checkLinkerdFilters(route),
-  ...route.rules.filter(hasStable).flatMap((rule) => checkSessionPersistence(route, rule)),
+  ...route.rules.filter(hasStableBackend).flatMap((rule) => checkSessionPersistence(route, rule)),
 ];

@@ -1,43 +1,70 @@
-import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
-import { groupOf } from '../../kube/objects/objects.ts';
+import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import { getApiGroup } from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
-import { copiedLabels } from '../../kube/objects/tracking.ts';
-import type { RouteKind, TrafficRouter, UnsplitKind } from '../../ports/traffic-router.ts';
-import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../ports/traffic-router.ts';
+import { buildCohortCookiePattern } from '../../rollout/model/cohort-text.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import {
+  asArray,
+  asCount,
+  asRecord,
+  asString,
+  isRecord,
+  toCanonicalJson,
+  type UnknownRecord,
+} from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { type MirrorRules, withMirror } from '../base/mirror/router.ts';
-import { LOSES, matchesIn, type PreviewRoute, wouldLose } from '../base/preview/dialect.ts';
-import { withPreview } from '../base/preview/sibling.ts';
-import { withSticky } from '../base/sticky/router.ts';
-import type { Dialect, Sides } from '../base/weighted/dialect.ts';
-import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
-import { leadsBy, weightedRouter } from '../base/weighted/router.ts';
-import { acceptance, checkRoute } from './check.ts';
-import { API_LIMITS, GENERIC, limitsOf, profileOf, settleOf, statusesOf } from './profiles.ts';
-import { stickyHttpRoute } from './sticky.ts';
+import { type MirrorAdapter, withTrafficMirroring } from '../base/mirror/router.ts';
+import {
+  listRuleMatches,
+  OVERLAPPING_RULE_REASON,
+  type PreviewRouteAdapter,
+  wouldPreviewOverrideMatch,
+} from '../base/preview/dialect.ts';
+import { withPreviewRoutes } from '../base/preview/sibling.ts';
+import { withStickySessions } from '../base/sticky/router.ts';
+import type { RouteAdapter, ServiceNames } from '../base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  createBackendListWriters,
+  parseBackendList,
+  parseRouteRules,
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter, doesRouteSendTrafficToStable } from '../base/weighted/router.ts';
+import { checkGatewayApiRoute, verifyGatewayRouteStatus } from './check.ts';
+import {
+  computeGatewaySettleMs,
+  computeGatewayWeightLimits,
+  GATEWAY_API_LIMITS,
+  GENERIC_GATEWAY_PROFILE,
+  getGatewayProfile,
+  listParentStatuses,
+} from './profiles.ts';
+import { createHttpRouteStickyAdapter } from './sticky.ts';
 
-const isServiceBackendRef = (entry: Fields): boolean =>
-  ['', 'core', null].includes(textOf(entry['group'])) && ['Service', null].includes(textOf(entry['kind']));
+const isServiceBackendRef = (entry: UnknownRecord): boolean =>
+  ['', 'core', null].includes(asString(entry['group'])) && ['Service', null].includes(asString(entry['kind']));
 
-const getBackendRefService = (entry: Fields, namespace: string): ServiceHost | null =>
+const getBackendRefService = (entry: UnknownRecord, namespace: string): ServiceHost | null =>
   isServiceBackendRef(entry)
-    ? { name: textOf(entry['name']) ?? '', namespace: textOf(entry['namespace']) ?? namespace }
+    ? { name: asString(entry['name']) ?? '', namespace: asString(entry['namespace']) ?? namespace }
     : null;
 
 const createBackendRefParser =
-  (namespace: string, serviceNames: Sides) =>
-  (entry: Fields): Described | null => {
-    const name = textOf(entry['name']);
+  (namespace: string, serviceNames: ServiceNames) =>
+  (entry: UnknownRecord): BackendDescription | null => {
+    const name = asString(entry['name']);
     if (name === null) return null;
     return {
-      role: roleOf(getBackendRefService(entry, namespace), serviceNames),
+      role: classifyBackendService(getBackendRefService(entry, namespace), serviceNames),
       name,
-      pair: String(countOf(entry['port'])),
-      key: canonical([
+      pair: String(asCount(entry['port'])),
+      key: toCanonicalJson([
         isServiceBackendRef(entry) ? 'Service' : [entry['group'], entry['kind']],
-        textOf(entry['namespace']) ?? namespace,
+        asString(entry['namespace']) ?? namespace,
         name,
         entry['port'] ?? null,
       ]),
@@ -45,21 +72,21 @@ const createBackendRefParser =
     };
   };
 
-const parseGatewayRouteRules: Dialect['rules'] = (object, serviceNames) => {
-  const list = fieldsOf(object['spec'])['rules'] ?? [];
+const parseGatewayRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const list = asRecord(object['spec'])['rules'] ?? [];
   if (!Array.isArray(list)) return problem('spec.rules is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return readRules(list, (fields, index) => {
+  return parseRouteRules(list, (fields, index) => {
     const text = `spec.rules[${index}]`;
-    const refs = isFields(fields) ? (fields['backendRefs'] ?? []) : null;
-    const backends = readEntries(
+    const refs = isRecord(fields) ? (fields['backendRefs'] ?? []) : null;
+    const backends = parseBackendList(
       refs,
       `/spec/rules/${index}/backendRefs`,
       createBackendRefParser(namespace, serviceNames),
     );
     if (backends === null) return `${text}.backendRefs is not a list of backends with integer weights`;
-    const { name, matches } = fieldsOf(fields);
-    return { index, text, signature: canonical([name, matches]), backends, form: null };
+    const { name, matches } = asRecord(fields);
+    return { index, text, signature: toCanonicalJson([name, matches]), backends, form: null };
   });
 };
 
@@ -67,61 +94,61 @@ const parseGatewayRouteRules: Dialect['rules'] = (object, serviceNames) => {
  * Creates the adapter for one Gateway API route kind. All kinds have the same `backendRefs`, in which an omitted weight
  * is 1: https://gateway-api.sigs.k8s.io/reference/spec/#backendref
  */
-const createBackendRefsAdapter = (kind: RouteKind): Dialect => ({
+const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
-  limits: API_LIMITS,
-  limitsOf,
+  limits: GATEWAY_API_LIMITS,
+  limitsOf: computeGatewayWeightLimits,
   zeroWeightEntry: true,
   rules: parseGatewayRouteRules,
-  ...namedEntries('name', ({ text }) => `${text}.backendRefs`),
-  check: checkRoute,
-  status: acceptance,
+  ...createBackendListWriters('name', ({ text }) => `${text}.backendRefs`),
+  check: checkGatewayApiRoute,
+  status: verifyGatewayRouteStatus,
 });
 
 const PREVIEW_KINDS = ['HTTPRoute', 'GRPCRoute'];
 const PREVIEW_API_GROUPS = ['gateway.networking.k8s.io', 'policy.linkerd.io'];
 
-const buildCohortHeaderMatch = (cohort: Cohort): Fields =>
+const buildCohortHeaderMatch = (cohort: Cohort): UnknownRecord =>
   cohort.kind === 'header'
     ? { type: 'Exact', name: cohort.name, value: cohort.value }
-    : { type: 'RegularExpression', name: 'Cookie', value: cookiePattern(cohort) };
+    : { type: 'RegularExpression', name: 'Cookie', value: buildCohortCookiePattern(cohort) };
 
-const listSpecRules = (object: unknown): readonly Fields[] =>
-  listOf(fieldsOf(fieldsOf(object)['spec'])['rules']).map(fieldsOf);
+const listSpecRules = (object: unknown): readonly UnknownRecord[] =>
+  asArray(asRecord(asRecord(object)['spec'])['rules']).map(asRecord);
 
 const isActiveBackendForService =
   (service: string) =>
-  (entry: Fields): boolean =>
+  (entry: UnknownRecord): boolean =>
     isServiceBackendRef(entry) && entry['name'] === service && entry['weight'] !== 0;
 
 /**
  * Only the first match for a header name counts (HTTPRouteMatch.headers), so the preview's match would replace the
  * route's own match on that header.
  */
-const hasHeaderMatch = (rule: Fields, name: string): boolean =>
-  listOf(rule['matches'])
-    .flatMap((match) => listOf(fieldsOf(match)['headers']))
-    .some((header) => textOf(fieldsOf(header)['name'])?.toLowerCase() === name.toLowerCase());
+const hasHeaderMatch = (rule: UnknownRecord, name: string): boolean =>
+  asArray(rule['matches'])
+    .flatMap((match) => asArray(asRecord(match)['headers']))
+    .some((header) => asString(asRecord(header)['name'])?.toLowerCase() === name.toLowerCase());
 
 /**
  * Builds the preview copy of a rule. Its extra header match outranks the user's rule, but not a rule with a longer
  * path. That order also applies across routes.
  */
-const buildPreviewRule = (rule: Fields, service: string, condition: Fields): Fields => {
+const buildPreviewRule = (rule: UnknownRecord, service: string, condition: UnknownRecord): UnknownRecord => {
   const { sessionPersistence: _held, filters, ...rest } = rule;
   // The rollout's own mirror filter, which is at 0% at this point, is dropped so that preview requests are never
   // mirrored.
-  const keptFilters = listOf(filters).filter((filter) => fieldsOf(fieldsOf(filter)['requestMirror'])['percent'] !== 0);
-  const matches = listOf(rule['matches']);
+  const keptFilters = asArray(filters).filter((filter) => asRecord(asRecord(filter)['requestMirror'])['percent'] !== 0);
+  const matches = asArray(rule['matches']);
   return {
     ...rest,
     ...(keptFilters.length === 0 ? {} : { filters: keptFilters }),
     matches: (matches.length === 0 ? [{}] : matches).map((match) => ({
-      ...fieldsOf(match),
-      headers: [condition, ...listOf(fieldsOf(match)['headers'])],
+      ...asRecord(match),
+      headers: [condition, ...asArray(asRecord(match)['headers'])],
     })),
-    backendRefs: listOf(rule['backendRefs'])
-      .map(fieldsOf)
+    backendRefs: asArray(rule['backendRefs'])
+      .map(asRecord)
       .filter(isActiveBackendForService(service))
       .map(({ weight: _weight, ...entry }) => entry),
   };
@@ -131,59 +158,63 @@ const buildPreviewRule = (rule: Fields, service: string, condition: Fields): Fie
  * The preview is a separate route, which works because the Gateway API's match precedence also applies between routes:
  * https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
  */
-const previewRoute: PreviewRoute = {
-  isOf: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(groupOf(route)),
+const previewRoute: PreviewRouteAdapter = {
+  isOf: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
   copy: (object, service, cohort) => {
     const condition = buildCohortHeaderMatch(cohort);
     const allRules = listSpecRules(object);
     const stableRules = allRules.filter((rule) =>
-      listOf(rule['backendRefs']).map(fieldsOf).some(isActiveBackendForService(service)),
+      asArray(rule['backendRefs']).map(asRecord).some(isActiveBackendForService(service)),
     );
     if (stableRules.length === 0) return problem(`no rule routes to Service ${service}`);
     const hasHeaderConflict = stableRules.some((rule) => hasHeaderMatch(rule, String(condition['name'])));
     if (hasHeaderConflict) return problem(`its rules already match on the header ${condition['name']}`);
-    const otherMatches = matchesIn(allRules.filter((rule) => !stableRules.includes(rule)));
-    if (otherMatches.some((match) => matchesIn(stableRules).some((stableMatch) => wouldLose(match, stableMatch, true))))
-      return problem(LOSES);
-    const spec = copyOf({
-      ...fieldsOf(object['spec']),
+    const otherMatches = listRuleMatches(allRules.filter((rule) => !stableRules.includes(rule)));
+    if (
+      otherMatches.some((match) =>
+        listRuleMatches(stableRules).some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
+      )
+    )
+      return problem(OVERLAPPING_RULE_REASON);
+    const spec = cloneJsonWithChanges({
+      ...asRecord(object['spec']),
       rules: stableRules.map((rule) => buildPreviewRule(rule, service, condition)),
     });
-    return ok({ labels: copiedLabels(object), fields: { spec } });
+    return ok({ labels: buildLabelsForCopy(object), fields: { spec } });
   },
   address: (object, service) => {
-    const host = textOf(listOf(fieldsOf(object['spec'])['hostnames'])[0]);
+    const host = asString(asArray(asRecord(object['spec'])['hostnames'])[0]);
     const [rule] = listSpecRules(object).filter((candidate) =>
-      listOf(candidate['backendRefs']).map(fieldsOf).some(isActiveBackendForService(service)),
+      asArray(candidate['backendRefs']).map(asRecord).some(isActiveBackendForService(service)),
     );
-    const path = fieldsOf(fieldsOf(listOf(rule?.['matches'])[0])['path']);
-    return host === null ? null : `${host}${textOf(path['value']) ?? '/'}`;
+    const path = asRecord(asRecord(asArray(rule?.['matches'])[0])['path']);
+    return host === null ? null : `${host}${asString(path['value']) ?? '/'}`;
   },
   names: (copy) =>
     listSpecRules(copy).flatMap((rule, ruleIndex) =>
-      listOf(rule['backendRefs']).map(
+      asArray(rule['backendRefs']).map(
         (entry, index) =>
-          [`/spec/rules/${ruleIndex}/backendRefs/${index}/name`, textOf(fieldsOf(entry)['name']) ?? ''] as const,
+          [`/spec/rules/${ruleIndex}/backendRefs/${index}/name`, asString(asRecord(entry)['name']) ?? ''] as const,
       ),
     ),
-  status: ({ ref, object }) => acceptance({ ref, object, rules: [] }),
+  status: ({ ref, object }) => verifyGatewayRouteStatus({ ref, object, rules: [] }),
 };
 
-const getRequestMirrorConfig = (filter: unknown): Fields => fieldsOf(fieldsOf(filter)['requestMirror']);
+const getRequestMirrorConfig = (filter: unknown): UnknownRecord => asRecord(asRecord(filter)['requestMirror']);
 
-const findActiveStableBackend = (rule: Fields, service: string): Fields | undefined =>
-  listOf(rule['backendRefs']).map(fieldsOf).find(isActiveBackendForService(service));
+const findActiveStableBackend = (rule: UnknownRecord, service: string): UnknownRecord | undefined =>
+  asArray(rule['backendRefs']).map(asRecord).find(isActiveBackendForService(service));
 
 /**
  * Mirrors traffic with the RequestMirror filter and its `percent` field, which is standard since Gateway API 1.3:
  * https://gateway-api.sigs.k8s.io/reference/spec/#httprequestmirrorfilter
  */
-const mirrorAdapter: MirrorRules = {
+const mirrorAdapter: MirrorAdapter = {
   cannot: (object) => {
-    if (object.kind !== 'HTTPRoute' || groupOf(object) !== 'gateway.networking.k8s.io')
+    if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
       return `${object.kind} does not support percentage-based mirroring`;
-    const unsupportedProfile = statusesOf(object)
-      .map(({ controllerName }) => profileOf(controllerName))
+    const unsupportedProfile = listParentStatuses(object)
+      .map(({ controllerName }) => getGatewayProfile(controllerName))
       .find(({ mirrors }) => mirrors !== true);
     return unsupportedProfile === undefined
       ? null
@@ -194,12 +225,12 @@ const mirrorAdapter: MirrorRules = {
       const entry = findActiveStableBackend(rule, service);
       if (entry === undefined) return [];
       const pointer = `/spec/rules/${index}/filters`;
-      const filters = listOf(rule['filters']);
+      const filters = asArray(rule['filters']);
       const mirrorIndex = filters.findIndex(
-        (filter) => fieldsOf(getRequestMirrorConfig(filter)['backendRef'])['name'] === canaryService,
+        (filter) => asRecord(getRequestMirrorConfig(filter)['backendRef'])['name'] === canaryService,
       );
       const buildMirrorFilter = (percent: number) =>
-        copyOf({
+        cloneJsonWithChanges({
           type: 'RequestMirror',
           requestMirror: { backendRef: { name: canaryService, port: entry['port'] }, percent },
         });
@@ -210,16 +241,19 @@ const mirrorAdapter: MirrorRules = {
               ? null
               : Math.round(Number(getRequestMirrorConfig(filters[mirrorIndex])['percent'] ?? 100) * 100),
           identity:
-            mirrorIndex < 0 ? [] : [testOf(`${pointer}/${mirrorIndex}/requestMirror/backendRef/name`, canaryService)],
+            mirrorIndex < 0
+              ? []
+              : [buildTestOperation(`${pointer}/${mirrorIndex}/requestMirror/backendRef/name`, canaryService)],
           put: (share) => {
-            if (mirrorIndex >= 0) return [addAt(`${pointer}/${mirrorIndex}/requestMirror/percent`, share / 100)];
+            if (mirrorIndex >= 0)
+              return [buildAddOperation(`${pointer}/${mirrorIndex}/requestMirror/percent`, share / 100)];
             return [
               filters.length === 0
-                ? addAt(pointer, [buildMirrorFilter(share / 100)])
-                : addAt(`${pointer}/-`, buildMirrorFilter(share / 100)),
+                ? buildAddOperation(pointer, [buildMirrorFilter(share / 100)])
+                : buildAddOperation(`${pointer}/-`, buildMirrorFilter(share / 100)),
             ];
           },
-          remove: [removeAt(filters.length === 1 ? pointer : `${pointer}/${mirrorIndex}`)],
+          remove: [buildRemoveOperation(filters.length === 1 ? pointer : `${pointer}/${mirrorIndex}`)],
         },
       ];
     }),
@@ -227,7 +261,7 @@ const mirrorAdapter: MirrorRules = {
 
 const GROUP = 'gateway.networking.k8s.io';
 
-const createGatewayRouteKind = (kind: string, plural: string, versions: readonly string[]): RouteKind => ({
+const createGatewayRouteKind = (kind: string, plural: string, versions: readonly string[]): SupportedRouteKind => ({
   apiVersion: `${GROUP}/${versions[0]}`,
   kind,
   plural,
@@ -239,7 +273,7 @@ const createGatewayRouteKind = (kind: string, plural: string, versions: readonly
  * The supported route kinds, including older API versions with the same `rules[].backendRefs` and status fields.
  * Linkerd's own HTTPRoute predates its use of the Gateway API: https://linkerd.io/2/reference/httproute/
  */
-const ROUTE_KINDS: readonly RouteKind[] = [
+const ROUTE_KINDS: readonly SupportedRouteKind[] = [
   createGatewayRouteKind('HTTPRoute', 'httproutes', ['v1']),
   createGatewayRouteKind('GRPCRoute', 'grpcroutes', ['v1']),
   createGatewayRouteKind('TLSRoute', 'tlsroutes', ['v1', 'v1alpha3', 'v1alpha2']),
@@ -254,7 +288,7 @@ const ROUTE_KINDS: readonly RouteKind[] = [
 ];
 
 /** UDPRoutes are not split, because few implementations serve them and there has been no demand. */
-const UDP_ROUTE: UnsplitKind = {
+const UDP_ROUTE: UnsplittableKind = {
   apiVersion: `${GROUP}/v1`,
   kind: 'UDPRoute',
   plural: 'udproutes',
@@ -266,34 +300,37 @@ const UDP_ROUTE: UnsplitKind = {
  * a ServiceImport and Envoy Gateway's Backend (https://gateway.envoyproxy.io/docs/tasks/traffic/backend).
  */
 const describeNonServiceBackend: NonNullable<TrafficRouter['others']> = (object) => {
-  const refs = listOf(fieldsOf(object['spec'])['rules']).flatMap((rule) => listOf(fieldsOf(rule)['backendRefs']));
-  const nonServiceRef = refs.map(fieldsOf).find((ref) => !isServiceBackendRef(ref));
+  const refs = asArray(asRecord(object['spec'])['rules']).flatMap((rule) => asArray(asRecord(rule)['backendRefs']));
+  const nonServiceRef = refs.map(asRecord).find((ref) => !isServiceBackendRef(ref));
   return nonServiceRef === undefined
     ? null
     : {
-        whose: `routes to ${textOf(nonServiceRef['kind'])} ${textOf(nonServiceRef['name'])}, which is not a Service`,
+        whose: `routes to ${asString(nonServiceRef['kind'])} ${asString(nonServiceRef['name'])}, which is not a Service`,
         wayOut: 'point its backendRefs at the Service',
       };
 };
 
-const gatewayWeightedRouter = weightedRouter({
+const gatewayWeightedRouter = createWeightedRouter({
   name: 'gateway-api',
   title: 'Kubernetes Gateway API: HTTPRoute, GRPCRoute, TLSRoute, TCPRoute',
   dialects: ROUTE_KINDS.map(createBackendRefsAdapter),
   unsplit: [
-    { kind: UDP_ROUTE, leads: (object, service) => leadsBy({ rules: parseGatewayRouteRules }, object, service) },
+    {
+      kind: UDP_ROUTE,
+      leads: (object, service) => doesRouteSendTrafficToStable({ rules: parseGatewayRouteRules }, object, service),
+    },
   ],
   rung: 'V1',
-  settleMs: GENERIC.settleMs,
-  settleOf: (routes) => settleOf(routes.map(({ object }) => object)),
+  settleMs: GENERIC_GATEWAY_PROFILE.settleMs,
+  settleOf: (routes) => computeGatewaySettleMs(routes.map(({ object }) => object)),
   writes: ['`spec.rules[].backendRefs[].weight`', 'an entry of `spec.rules[].backendRefs` for the canary'],
 });
 
 /** The router for the Kubernetes Gateway API, which sets the weights of a route's `backendRefs`. */
-export const gatewayApi: TrafficRouter = {
-  ...withSticky(
-    withPreview(withMirror(gatewayWeightedRouter, mirrorAdapter), [previewRoute]),
-    stickyHttpRoute(parseGatewayRouteRules),
+export const gatewayApiRouter: TrafficRouter = {
+  ...withStickySessions(
+    withPreviewRoutes(withTrafficMirroring(gatewayWeightedRouter, mirrorAdapter), [previewRoute]),
+    createHttpRouteStickyAdapter(parseGatewayRouteRules),
   ),
   others: describeNonServiceBackend,
 };

@@ -1,10 +1,10 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import type { RelativeLimits } from '../base/weighted/dialect.ts';
 
 /** Describes how one Gateway API implementation behaves where the specification leaves room. */
-export interface Profile {
+export interface GatewayProfile {
   readonly name: string;
   readonly title: string;
   /** The implementation's values of `status.parents[].controllerName`, either complete or up to the slash. */
@@ -45,21 +45,26 @@ export interface Profile {
  * The Gateway API allows relative weights from 0 to 1,000,000, and at most 16 backends in a rule:
  * https://gateway-api.sigs.k8s.io/reference/spec/#backendref
  */
-export const API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
+export const GATEWAY_API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
 
 const PROFILE_DEFAULTS = {
   settleMs: 5000,
   accepted: 'V1',
   acceptance: 'for this generation',
   applied: [],
-  limits: API_LIMITS,
+  limits: GATEWAY_API_LIMITS,
   stickiness: '`sessionPersistence`, if supported',
   preset: null,
   metrics: 'use application metrics',
-} as const satisfies Partial<Profile>;
+} as const satisfies Partial<GatewayProfile>;
 
 /** The fallback profile for unknown Gateway API implementations. */
-export const GENERIC: Profile = { ...PROFILE_DEFAULTS, name: 'generic', title: 'Any other', controllers: [] };
+export const GENERIC_GATEWAY_PROFILE: GatewayProfile = {
+  ...PROFILE_DEFAULTS,
+  name: 'generic',
+  title: 'Any other',
+  controllers: [],
+};
 
 /**
  * The known Gateway API implementations. The settle times of Traefik, Istio and Contour were measured on a local
@@ -69,7 +74,7 @@ export const GENERIC: Profile = { ...PROFILE_DEFAULTS, name: 'generic', title: '
  * The rollout never writes a rule whose weights are all 0. According to their source code, Istio and NGINX Gateway
  * Fabric then return 500, Traefik returns 503, and Contour drops the rule.
  */
-export const PROFILES: readonly Profile[] = [
+export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
   {
     ...PROFILE_DEFAULTS,
     name: 'envoy-gateway',
@@ -130,7 +135,7 @@ export const PROFILES: readonly Profile[] = [
     applied: ['Reconciled'],
     // Google Cloud load balancers accept backend weights from 0 to 1000:
     // https://cloud.google.com/load-balancing/docs/url-map-concepts
-    limits: { ...API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
+    limits: { ...GATEWAY_API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
     stickiness: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
     metrics: 'metrics: Cloud Monitoring by backend service',
   },
@@ -246,38 +251,41 @@ export const PROFILES: readonly Profile[] = [
   },
 ];
 
-export const statusesOf = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['status'])['parents']).map(fieldsOf);
+export const listParentStatuses = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['status'])['parents']).map(asRecord);
 
 /**
  * Returns the profile for a controller name, or the generic one. The full name is tried before its domain, because one
  * project may have two implementations.
  */
-export const profileOf = (controllerName: unknown): Profile => {
-  const name = textOf(controllerName) ?? '';
-  const findProfileByController = (text: string) => PROFILES.find(({ controllers }) => controllers.includes(text));
-  return findProfileByController(name) ?? findProfileByController(name.split('/')[0] ?? '') ?? GENERIC;
+export const getGatewayProfile = (controllerName: unknown): GatewayProfile => {
+  const name = asString(controllerName) ?? '';
+  const findProfileByController = (text: string) =>
+    GATEWAY_PROFILES.find(({ controllers }) => controllers.includes(text));
+  return findProfileByController(name) ?? findProfileByController(name.split('/')[0] ?? '') ?? GENERIC_GATEWAY_PROFILE;
 };
 
 /**
  * Lists the profiles of all implementations that report a status for the route. Returns the generic profile if none
  * does.
  */
-export const profilesOf = (object: KubeObject): readonly Profile[] => {
-  const profiles = statusesOf(object).map(({ controllerName }) => profileOf(controllerName));
-  return profiles.length === 0 ? [GENERIC] : [...new Set(profiles)];
+export const listRouteGatewayProfiles = (object: KubeObject): readonly GatewayProfile[] => {
+  const profiles = listParentStatuses(object).map(({ controllerName }) => getGatewayProfile(controllerName));
+  return profiles.length === 0 ? [GENERIC_GATEWAY_PROFILE] : [...new Set(profiles)];
 };
 
 /** Returns the longest settle time among the implementations that serve these routes. */
-export const settleOf = (objects: readonly KubeObject[]): Ms =>
-  objects.length === 0 ? GENERIC.settleMs : Math.max(...objects.flatMap(profilesOf).map(({ settleMs }) => settleMs));
+export const computeGatewaySettleMs = (objects: readonly KubeObject[]): Ms =>
+  objects.length === 0
+    ? GENERIC_GATEWAY_PROFILE.settleMs
+    : Math.max(...objects.flatMap(listRouteGatewayProfiles).map(({ settleMs }) => settleMs));
 
 /** Returns the strictest weight limits among the implementations that serve the route. */
-export const limitsOf = (object: KubeObject): RelativeLimits => {
-  const profileLimits = profilesOf(object).map(({ limits }) => limits);
+export const computeGatewayWeightLimits = (object: KubeObject): RelativeLimits => {
+  const profileLimits = listRouteGatewayProfiles(object).map(({ limits }) => limits);
   return {
     relative: {
-      ...API_LIMITS.relative,
+      ...GATEWAY_API_LIMITS.relative,
       largest: Math.min(...profileLimits.map(({ relative }) => relative.largest)),
       ...(profileLimits.some(({ relative }) => relative.coarser !== undefined) ? { coarser: 100 } : {}),
     },

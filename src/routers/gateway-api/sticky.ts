@@ -2,15 +2,15 @@
 // to pods in some controllers, and keeps sessions on the canary at weight 0
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
 import type { Finding } from '../../findings/finding.ts';
-import { groupOf } from '../../kube/objects/objects.ts';
-import { hasMatch } from '../../rollout/model/cohort.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { routeFinding } from '../base/findings.ts';
-import { matchesIn, wouldLose } from '../base/preview/dialect.ts';
-import { type CookieRules, cookieRules, type SourceRule } from '../base/sticky/cookie-rules.ts';
-import { cannotStick, type StickyDialect, type StickyRoute } from '../base/sticky/dialect.ts';
-import type { Dialect } from '../base/weighted/dialect.ts';
-import { PROFILES, type Profile, profileOf, statusesOf } from './profiles.ts';
+import { getApiGroup } from '../../kube/objects/objects.ts';
+import { hasMatchCohort } from '../../rollout/model/cohort.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/dialect.ts';
+import { type CookieRuleFormat, createCookieRulesAdapter, type SourceRule } from '../base/sticky/cookie-rules.ts';
+import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/dialect.ts';
+import type { RouteAdapter } from '../base/weighted/dialect.ts';
+import { GATEWAY_PROFILES, type GatewayProfile, getGatewayProfile, listParentStatuses } from './profiles.ts';
 
 /**
  * The controllers that support both `ResponseHeaderModifier` on a backendRef and `RegularExpression` header matches:
@@ -25,15 +25,15 @@ const STICKY_CAPABLE_CONTROLLERS = ['traefik', 'istio', 'contour', 'envoy-gatewa
 const HTTP_ROUTE_LIMITS = { rules: 16, matches: 128 } as const;
 const RESPONSE_HEADER_MODIFIER = 'ResponseHeaderModifier';
 
-const listControllerProfiles = ({ object }: StickyRoute): readonly Profile[] =>
-  statusesOf(object).map(({ controllerName }) => profileOf(controllerName));
+const listControllerProfiles = ({ object }: StickyRoute): readonly GatewayProfile[] =>
+  listParentStatuses(object).map(({ controllerName }) => getGatewayProfile(controllerName));
 
-const withSetCookieFilter: CookieRules['withCookie'] = (headers, value) => {
-  const filters = listOf(headers).map(fieldsOf);
+const withSetCookieFilter: CookieRuleFormat['withCookie'] = (headers, value) => {
+  const filters = asArray(headers).map(asRecord);
   const existingFilter = filters.find(({ type }) => type === RESPONSE_HEADER_MODIFIER);
-  const { add, ...others } = fieldsOf(existingFilter?.['responseHeaderModifier']);
+  const { add, ...others } = asRecord(existingFilter?.['responseHeaderModifier']);
   const addedHeaders = [
-    ...listOf(add).filter((header) => fieldsOf(header)['name'] !== 'Set-Cookie'),
+    ...asArray(add).filter((header) => asRecord(header)['name'] !== 'Set-Cookie'),
     ...(value === null ? [] : [{ name: 'Set-Cookie', value }]),
   ];
   const modifier = addedHeaders.length === 0 ? others : { ...others, add: addedHeaders };
@@ -50,22 +50,22 @@ const withSetCookieFilter: CookieRules['withCookie'] = (headers, value) => {
  * Copies a rule with an extra `Cookie` header match, which makes the copy outrank the user's rule. The copy has no
  * name, because rule names must be unique.
  */
-const buildCookieMatchRule: CookieRules['copy'] = (_route, { name: _name, ...rule }, pattern, backend) => ({
+const buildCookieMatchRule: CookieRuleFormat['copy'] = (_route, { name: _name, ...rule }, pattern, backend) => ({
   ...rule,
-  matches: matchesIn([rule]).map((match) => ({
+  matches: listRuleMatches([rule]).map((match) => ({
     ...match,
-    headers: [{ type: 'RegularExpression', name: 'Cookie', value: pattern }, ...listOf(match['headers'])],
+    headers: [{ type: 'RegularExpression', name: 'Cookie', value: pattern }, ...asArray(match['headers'])],
   })),
   backendRefs: [{ ...backend, weight: 1 }],
 });
 
 const checkControllerSupportsSticky = (route: StickyRoute): readonly Finding[] => {
   if (listControllerProfiles(route).every(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name))) return [];
-  const supportedTitles = PROFILES.filter(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name)).map(
+  const supportedTitles = GATEWAY_PROFILES.filter(({ name }) => STICKY_CAPABLE_CONTROLLERS.includes(name)).map(
     ({ title }) => title.split(':')[0],
   );
   return [
-    routeFinding(
+    createRouteFinding(
       'sticky-untested-controller',
       route,
       `: its controller is not known to support \`sticky\`. Known controllers: ${supportedTitles.join(', ')}`,
@@ -77,10 +77,10 @@ const checkControllerSupportsSticky = (route: StickyRoute): readonly Finding[] =
 
 const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRule): readonly Finding[] => {
   if (fields['sessionPersistence'] !== undefined)
-    return [cannotStick(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.')];
-  if (textOf(fields['name']) === null) return [];
+    return [buildStickyUnsupportedFinding(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.')];
+  if (asString(fields['name']) === null) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'sticky-named-rule',
       route,
       `: ${rule.text} has a name. Clients with a cookie use unnamed copies of it, so a policy that targets its \`sectionName\` would not apply to them`,
@@ -91,33 +91,47 @@ const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRul
 };
 
 const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRule[]): readonly Finding[] => {
-  const allRules = listOf(fieldsOf(route.object['spec'])['rules']).map(fieldsOf);
-  const stableRules: readonly Fields[] = sources.map(({ fields }) => fields);
+  const allRules = asArray(asRecord(route.object['spec'])['rules']).map(asRecord);
+  const stableRules: readonly UnknownRecord[] = sources.map(({ fields }) => fields);
   const [ruleCount, matchCount] = [
     allRules.length + 2 * stableRules.length,
-    matchesIn(allRules).length + 2 * matchesIn(stableRules).length,
+    listRuleMatches(allRules).length + 2 * listRuleMatches(stableRules).length,
   ];
   if (ruleCount > HTTP_ROUTE_LIMITS.rules || matchCount > HTTP_ROUTE_LIMITS.matches) {
     const reason = `it would need ${ruleCount} rules with ${matchCount} matches, and the limits are ${HTTP_ROUTE_LIMITS.rules} and ${HTTP_ROUTE_LIMITS.matches}`;
-    return [cannotStick(route, reason, 'Split it into several HTTPRoutes. Each rule for the Service is copied twice.')];
+    return [
+      buildStickyUnsupportedFinding(
+        route,
+        reason,
+        'Split it into several HTTPRoutes. Each rule for the Service is copied twice.',
+      ),
+    ];
   }
-  const otherMatches = matchesIn(allRules.filter((_, index) => !sources.some(({ rule }) => rule.index === index)));
-  if (!otherMatches.some((match) => matchesIn(stableRules).some((stableMatch) => wouldLose(match, stableMatch, true))))
+  const otherMatches = listRuleMatches(
+    allRules.filter((_, index) => !sources.some(({ rule }) => rule.index === index)),
+  );
+  if (
+    !otherMatches.some((match) =>
+      listRuleMatches(stableRules).some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
+    )
+  )
     return [];
   const reason = 'a cookie match would outrank a rule for another backend that has the same path';
-  return [cannotStick(route, reason, 'Give that rule its own path, or remove `sticky`.')];
+  return [buildStickyUnsupportedFinding(route, reason, 'Give that rule its own path, or remove `sticky`.')];
 };
 
-const checkStickyHttpRoute: CookieRules['check'] = (route, sources) => {
+const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
   const { object, target } = route;
-  if (object.kind !== 'HTTPRoute' || groupOf(object) !== 'gateway.networking.k8s.io')
-    return [cannotStick(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.')];
+  if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
+    return [
+      buildStickyUnsupportedFinding(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.'),
+    ];
   // A cookie rule and a preview rule each have one more header match than the user's rule. The older route wins such a
   // tie, so the preview would lose.
   const reason = "testers who have stable's cookie would not reach the preview";
   return [
-    ...(target.preview !== undefined && !hasMatch(target)
-      ? [cannotStick(route, reason, 'Remove `preview` or `sticky`.')]
+    ...(target.preview !== undefined && !hasMatchCohort(target)
+      ? [buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.')]
       : []),
     ...checkControllerSupportsSticky(route),
     ...checkCookieRuleConflicts(route, sources),
@@ -125,8 +139,8 @@ const checkStickyHttpRoute: CookieRules['check'] = (route, sources) => {
   ];
 };
 
-export const stickyHttpRoute = (rules: Dialect['rules']): StickyDialect =>
-  cookieRules({
+export const createHttpRouteStickyAdapter = (rules: RouteAdapter['rules']): StickyAdapter =>
+  createCookieRulesAdapter({
     ...{ rules, copy: buildCookieMatchRule, withCookie: withSetCookieFilter, check: checkStickyHttpRoute },
     kinds: 'HTTPRoute',
     list: 'rules',

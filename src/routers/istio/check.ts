@@ -1,28 +1,33 @@
 import type { Finding } from '../../findings/finding.ts';
-import { refText } from '../../kube/objects/objects.ts';
+import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
-import { someOf } from '../../util/nearest.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { routeFinding } from '../base/findings.ts';
-import { shortened } from '../base/status.ts';
-import type { Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { destinationOf, isOfOthers, mirrorsOf, roleOfHost } from './destinations.ts';
+import { formatNameList } from '../../util/nearest.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import { truncateQuotedText } from '../base/status.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import {
+  classifyDestinationHost,
+  isOtherDeploymentSubset,
+  listMirrorDestinations,
+  parseIstioDestination,
+} from './destinations.ts';
 
 /** `observedGeneration` may be a number or a string, because Istio's JSON encodes 64-bit integers as strings. */
-const readObservedGeneration = (status: Fields): number => Number(status['observedGeneration'] ?? Number.NaN);
+const readObservedGeneration = (status: UnknownRecord): number => Number(status['observedGeneration'] ?? Number.NaN);
 
 /**
  * Lists the error codes from istiod's analysis of the current generation. That analysis is off by default, reports only
  * problems, and lags slightly. https://istio.io/latest/docs/reference/config/analysis
  */
-const listIstiodErrorCodes = ({ object }: Pick<Route, 'object'>): readonly string[] => {
-  const status = fieldsOf(object['status']);
+const listIstiodErrorCodes = ({ object }: Pick<WeightedRoute, 'object'>): readonly string[] => {
+  const status = asRecord(object['status']);
   if (readObservedGeneration(status) !== object.metadata.generation) return [];
-  const codes = listOf(status['validationMessages']).flatMap((message) => {
-    const { type, level } = fieldsOf(message);
-    const code = textOf(fieldsOf(type)['code']);
-    return code !== null && /^IST\d{4}$/.test(code) && textOf(level)?.toUpperCase() === 'ERROR' ? [code] : [];
+  const codes = asArray(status['validationMessages']).flatMap((message) => {
+    const { type, level } = asRecord(message);
+    const code = asString(asRecord(type)['code']);
+    return code !== null && /^IST\d{4}$/.test(code) && asString(level)?.toUpperCase() === 'ERROR' ? [code] : [];
   });
   return [...new Set(codes)];
 };
@@ -34,37 +39,37 @@ const SCHEMA_VALIDATION_ERROR_CODE = 'IST0106';
  * Only an error that makes istiod drop the VirtualService counts as a rejection. IST0101 (unknown host) may concern
  * another rule, and is also reported for the canary Service until istiod has seen it.
  */
-export const analysis = (route: Route): Verification | null =>
+export const verifyIstiodAnalysis = (route: WeightedRoute): Verification | null =>
   listIstiodErrorCodes(route).includes(SCHEMA_VALIDATION_ERROR_CODE)
     ? {
         kind: 'refused',
         code: 'route-not-accepted',
-        reason: `istiod rejected ${refText(route.ref)}: ${SCHEMA_VALIDATION_ERROR_CODE}`,
+        reason: `istiod rejected ${formatObjectRef(route.ref)}: ${SCHEMA_VALIDATION_ERROR_CODE}`,
       }
     : null;
 
-const truncateForMessage = (text: string): string => shortened(text, 100);
+const truncateForMessage = (text: string): string => truncateQuotedText(text, 100);
 
-const getRuleFields = (route: Route, { text }: Rule): Fields => {
+const getRuleFields = (route: WeightedRoute, { text }: RouteRule): UnknownRecord => {
   const [, section = '', index = ''] = /^spec\.(\w+)\[(\d+)\]$/.exec(text) ?? [];
-  return fieldsOf(listOf(fieldsOf(route.object['spec'])[section])[Number(index)]);
+  return asRecord(asArray(asRecord(route.object['spec'])[section])[Number(index)]);
 };
 
 // The checks in this section can reject a rollout.
 
 /** Reports rules that delegate to another VirtualService, because their weights are in that object. */
-const checkDelegatedRules = (route: Route, serviceNames: Sides): readonly Finding[] =>
+const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
   route.rules.flatMap((rule) => {
     const { delegate } = getRuleFields(route, rule);
-    if (!isFields(delegate)) return [];
-    const name = truncateForMessage(textOf(delegate['name']) ?? '?');
-    const namespace = truncateForMessage(textOf(delegate['namespace']) || route.ref.namespace);
+    if (!isRecord(delegate)) return [];
+    const name = truncateForMessage(asString(delegate['name']) ?? '?');
+    const namespace = truncateForMessage(asString(delegate['namespace']) || route.ref.namespace);
     const clause = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
     const routeInput = `virtualservice/${namespace === serviceNames.namespace ? '' : `${namespace}/`}${name}`;
     const advice = `If it routes to Service ${serviceNames.service}, add \`${routeInput}\` to \`route\`.`;
-    return route.rules.some(hasStable)
+    return route.rules.some(hasStableBackend)
       ? [
-          routeFinding(
+          createRouteFinding(
             'istio-delegate',
             route,
             `: ${clause}, whose weights are updated only if it is also listed in \`route\``,
@@ -72,18 +77,18 @@ const checkDelegatedRules = (route: Route, serviceNames: Sides): readonly Findin
             { severity: 'warning' },
           ),
         ]
-      : [routeFinding('istio-delegate', route, `: ${clause}, which has the weights`, advice)];
+      : [createRouteFinding('istio-delegate', route, `: ${clause}, which has the weights`, advice)];
   });
 
 /**
  * Envoy rejects a rule whose weights are all 0, together with all other routes in the same push. This was measured with
  * istiod and Envoy.
  */
-const checkAllZeroWeights = (route: Route): readonly Finding[] =>
+const checkAllZeroWeights = (route: WeightedRoute): readonly Finding[] =>
   route.rules
     .filter(({ backends }) => backends.length > 1 && backends.every(({ weight }) => weight === 0))
     .map(({ text }) =>
-      routeFinding(
+      createRouteFinding(
         'istio-zero-weights',
         route,
         `: ${text} has several destinations and none has a weight above 0. Proxies reject it, which blocks all their route updates`,
@@ -91,16 +96,20 @@ const checkAllZeroWeights = (route: Route): readonly Finding[] =>
       ),
     );
 
-const listRuleStableSubsets = (rule: Rule): readonly (string | null)[] => [
-  ...new Set(ofRole(rule, 'stable').map(({ fields }) => destinationOf(fields)?.subset ?? null)),
+const listRuleStableSubsets = (rule: RouteRule): readonly (string | null)[] => [
+  ...new Set(listBackendsByRole(rule, 'stable').map(({ fields }) => parseIstioDestination(fields)?.subset ?? null)),
 ];
 
-const checkAmbiguousStableSubset = (route: Route, rule: Rule, { service }: Sides): readonly Finding[] => {
+const checkAmbiguousStableSubset = (
+  route: WeightedRoute,
+  rule: RouteRule,
+  { service }: ServiceNames,
+): readonly Finding[] => {
   const subsets = listRuleStableSubsets(rule);
   if (subsets.length < 2) return [];
   const names = subsets.slice(0, 5).map((subset) => truncateForMessage(subset ?? 'none'));
   return [
-    routeFinding(
+    createRouteFinding(
       'istio-several-subsets',
       route,
       `: ${rule.text} splits Service ${service} between several subsets (${names.join(', ')}), so the stable subset is ambiguous`,
@@ -113,12 +122,16 @@ const checkAmbiguousStableSubset = (route: Route, rule: Rule, { service }: Sides
  * Checks a Service that stable shares with other Deployments. Traffic to their pods must not count as stable's, and
  * previews and mirrors would capture it because they match by host.
  */
-const checkSharedServiceSubsets = (route: Route, rule: Rule, serviceNames: Sides): readonly Finding[] => {
+const checkSharedServiceSubsets = (
+  route: WeightedRoute,
+  rule: RouteRule,
+  serviceNames: ServiceNames,
+): readonly Finding[] => {
   const { subsets, service } = serviceNames;
   if (subsets === undefined) return [];
   if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.own.includes(subset)))
     return [
-      routeFinding(
+      createRouteFinding(
         'istio-shared-service',
         route,
         `: ${rule.text} routes to pods of Service ${service} that are not all stable's`,
@@ -126,15 +139,17 @@ const checkSharedServiceSubsets = (route: Route, rule: Rule, serviceNames: Sides
       ),
     ];
   const otherBackend = rule.backends.find(({ fields, weight }) => {
-    const { host = '', subset = null } = destinationOf(fields) ?? {};
+    const { host = '', subset = null } = parseIstioDestination(fields) ?? {};
     return (
-      weight > 0 && roleOfHost(host, route.ref.namespace, serviceNames) === 'stable' && isOfOthers(subset, serviceNames)
+      weight > 0 &&
+      classifyDestinationHost(host, route.ref.namespace, serviceNames) === 'stable' &&
+      isOtherDeploymentSubset(subset, serviceNames)
     );
   });
   return otherBackend === undefined || (serviceNames.preview === undefined && serviceNames.mirrors === undefined)
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'istio-shared-service',
           route,
           `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
@@ -147,11 +162,12 @@ const checkSharedServiceSubsets = (route: Route, rule: Rule, serviceNames: Sides
  * Reports a route that references the Service but only other Deployments' subsets. The generic message, that no rule
  * routes to the Service, would be misleading here.
  */
-const checkStableSubsetIsRouted = (route: Route, serviceNames: Sides): readonly Finding[] => {
+const checkStableSubsetIsRouted = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const backends = route.rules.flatMap((rule) => rule.backends);
   const otherSubsets = backends.flatMap(({ fields }) => {
-    const { host = '', subset = null } = destinationOf(fields) ?? {};
-    return roleOfHost(host, route.ref.namespace, serviceNames) === 'stable' && isOfOthers(subset, serviceNames)
+    const { host = '', subset = null } = parseIstioDestination(fields) ?? {};
+    return classifyDestinationHost(host, route.ref.namespace, serviceNames) === 'stable' &&
+      isOtherDeploymentSubset(subset, serviceNames)
       ? [subset ?? '']
       : [];
   });
@@ -159,24 +175,28 @@ const checkStableSubsetIsRouted = (route: Route, serviceNames: Sides): readonly 
   if (stableSubset === undefined || otherSubsets.length === 0 || backends.some(({ role }) => role !== 'foreign'))
     return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'istio-subset-unrouted',
       route,
-      ` sends no traffic to stable, the subset ${truncateForMessage(stableSubset)} of Service ${serviceNames.service}. Its rules route only to ${someOf([...new Set(otherSubsets)].map(truncateForMessage))}`,
+      ` sends no traffic to stable, the subset ${truncateForMessage(stableSubset)} of Service ${serviceNames.service}. Its rules route only to ${formatNameList([...new Set(otherSubsets)].map(truncateForMessage))}`,
       `Set \`deployment\` to the Deployment that gets the traffic, or route to \`subset: ${truncateForMessage(stableSubset)}\` first.`,
     ),
   ];
 };
 
 /** Reports existing mirrors, because mirrored requests count in the metrics of the version that receives them. */
-const checkExistingMirrors = (route: Route, rule: Rule, serviceNames: Sides): readonly Finding[] => {
-  const roles = mirrorsOf(getRuleFields(route, rule)).map(({ host }) =>
-    roleOfHost(host, route.ref.namespace, serviceNames),
+const checkExistingMirrors = (
+  route: WeightedRoute,
+  rule: RouteRule,
+  serviceNames: ServiceNames,
+): readonly Finding[] => {
+  const roles = listMirrorDestinations(getRuleFields(route, rule)).map(({ host }) =>
+    classifyDestinationHost(host, route.ref.namespace, serviceNames),
   );
   return [
     ...(roles.includes('canary')
       ? [
-          routeFinding(
+          createRouteFinding(
             'istio-existing-mirror',
             route,
             `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`,
@@ -186,7 +206,7 @@ const checkExistingMirrors = (route: Route, rule: Rule, serviceNames: Sides): re
       : []),
     ...(roles.includes('stable')
       ? [
-          routeFinding(
+          createRouteFinding(
             'istio-existing-mirror',
             route,
             `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`,
@@ -204,14 +224,14 @@ const checkExistingMirrors = (route: Route, rule: Rule, serviceNames: Sides): re
  * Istiod treats any host with a dot as fully qualified. It only expands a short name such as `checkout`
  * (pilot/pkg/model, ResolveShortnameToFQDN).
  */
-const checkPartiallyQualifiedHosts = (route: Route, rule: Rule): readonly Finding[] => {
-  const hosts = ofRole(rule, 'stable').flatMap(({ fields }) => destinationOf(fields)?.host ?? []);
+const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
+  const hosts = listBackendsByRole(rule, 'stable').flatMap(({ fields }) => parseIstioDestination(fields)?.host ?? []);
   return hosts
     .filter((host) => [2, 3].includes(host.split('.').length))
     .map((host) => {
       const [name = ''] = host.split('.');
       const advice = `Use the short name \`${name}\` or the FQDN \`${name}.NAMESPACE.svc.cluster.local\`.`;
-      return routeFinding(
+      return createRouteFinding(
         'istio-partial-host',
         route,
         `: ${rule.text} uses the host ${truncateForMessage(host)}, which istiod treats as an FQDN and may not resolve`,
@@ -220,14 +240,14 @@ const checkPartiallyQualifiedHosts = (route: Route, rule: Rule): readonly Findin
     });
 };
 
-const collectRouteRuleWarnings = (route: Route, rule: Rule): readonly Finding[] => {
+const collectRouteRuleWarnings = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
   const { fault } = getRuleFields(route, rule);
   return [
     ...checkPartiallyQualifiedHosts(route, rule),
     ...(fault === undefined
       ? []
       : [
-          routeFinding(
+          createRouteFinding(
             'istio-fault-injection',
             route,
             `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`,
@@ -236,7 +256,7 @@ const collectRouteRuleWarnings = (route: Route, rule: Rule): readonly Finding[] 
     ...(rule.text.startsWith('spec.http')
       ? []
       : [
-          routeFinding(
+          createRouteFinding(
             'route-splits-connections',
             route,
             `: ${rule.text} splits new connections only. Open connections stay on their current version`,
@@ -245,11 +265,11 @@ const collectRouteRuleWarnings = (route: Route, rule: Rule): readonly Finding[] 
   ];
 };
 
-const checkIstiodValidationErrors = (route: Route): readonly Finding[] => {
+const checkIstiodValidationErrors = (route: WeightedRoute): readonly Finding[] => {
   const codes = listIstiodErrorCodes(route);
   if (codes.length === 0) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-not-accepted',
       route,
       `: istiod reports validation errors: ${codes.slice(0, 5).join(', ')}`,
@@ -262,7 +282,7 @@ const checkIstiodValidationErrors = (route: Route): readonly Finding[] => {
 /**
  * Checks a VirtualService for istiod's validation errors, and for settings in its rules that affect a traffic split.
  */
-export const checkVirtualService: NonNullable<Dialect['check']> = (route, serviceNames, isRolloutStarted) => {
+export const checkIstioVirtualService: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
   const commonFindings = [...checkAllZeroWeights(route), ...checkIstiodValidationErrors(route)];
   if (isRolloutStarted) return commonFindings;
   return [
@@ -273,7 +293,7 @@ export const checkVirtualService: NonNullable<Dialect['check']> = (route, servic
       ...checkSharedServiceSubsets(route, rule, serviceNames),
     ]),
     ...route.rules
-      .filter(hasStable)
+      .filter(hasStableBackend)
       .flatMap((rule) => [
         ...checkAmbiguousStableSubset(route, rule, serviceNames),
         ...collectRouteRuleWarnings(route, rule),

@@ -1,38 +1,40 @@
-import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
-import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import type { Role, Sides } from '../base/weighted/dialect.ts';
-import { roleOf } from '../base/weighted/entries.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
+import { asArray, asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import type { BackendRole, ServiceNames } from '../base/weighted/dialect.ts';
+import { classifyBackendService } from '../base/weighted/entries.ts';
 
 /**
  * The destination of a VirtualService route:
  * https://istio.io/latest/docs/reference/config/networking/virtual-service/#Destination
  */
-export interface Destination {
+export interface IstioDestination {
   readonly host: string;
   readonly port: number | null;
   readonly subset: string | null;
 }
 
 /** Parses the `destination` of a route entry. Returns null if it has no host. */
-export const destinationOf = (entry: unknown): Destination | null => {
-  const { host, port, subset } = fieldsOf(fieldsOf(entry)['destination']);
-  const name = textOf(host);
-  return name === null ? null : { host: name, port: countOf(fieldsOf(port)['number']), subset: textOf(subset) || null };
+export const parseIstioDestination = (entry: unknown): IstioDestination | null => {
+  const { host, port, subset } = asRecord(asRecord(entry)['destination']);
+  const name = asString(host);
+  return name === null
+    ? null
+    : { host: name, port: asCount(asRecord(port)['number']), subset: asString(subset) || null };
 };
 
 /**
  * Classifies a host as stable, canary or foreign. Both name and namespace are compared, so `checkout.other` is a
  * different Service.
  */
-export const roleOfHost = (host: string, namespace: string, serviceNames: Sides): Role =>
-  roleOf(serviceOfHost(host, namespace), serviceNames);
+export const classifyDestinationHost = (host: string, namespace: string, serviceNames: ServiceNames): BackendRole =>
+  classifyBackendService(parseServiceHost(host, namespace), serviceNames);
 
 /** Returns true if this subset of stable's host belongs to another Deployment. */
-export const isOfOthers = (subset: string | null, { subsets }: Sides): boolean =>
+export const isOtherDeploymentSubset = (subset: string | null, { subsets }: ServiceNames): boolean =>
   subset !== null && subsets?.foreign.includes(subset) === true;
 
 interface ClassifiedDestination {
-  readonly role: Role;
+  readonly role: BackendRole;
   readonly subset: string | null;
   readonly weight: number;
 }
@@ -40,14 +42,18 @@ interface ClassifiedDestination {
 const classifyDestinations = (
   list: unknown,
   namespace: string,
-  serviceNames: Sides,
+  serviceNames: ServiceNames,
 ): readonly ClassifiedDestination[] =>
-  listOf(list).flatMap((entry) => {
-    const destination = destinationOf(entry);
+  asArray(list).flatMap((entry) => {
+    const destination = parseIstioDestination(entry);
     if (destination === null) return [];
     const { host, subset } = destination;
     return [
-      { role: roleOfHost(host, namespace, serviceNames), subset, weight: countOf(fieldsOf(entry)['weight']) ?? 0 },
+      {
+        role: classifyDestinationHost(host, namespace, serviceNames),
+        subset,
+        weight: asCount(asRecord(entry)['weight']) ?? 0,
+      },
     ];
   });
 
@@ -56,9 +62,13 @@ const classifyDestinations = (
  * before the canary entry, because stable has no weight at 100%. Without a canary entry, it picks those that have
  * weight.
  */
-export const stableSubsets = (list: unknown, namespace: string, serviceNames: Sides): ReadonlySet<string | null> => {
+export const findStableSubsets = (
+  list: unknown,
+  namespace: string,
+  serviceNames: ServiceNames,
+): ReadonlySet<string | null> => {
   const destinations = classifyDestinations(list, namespace, serviceNames).filter(
-    ({ role, subset }) => role !== 'stable' || !isOfOthers(subset, serviceNames),
+    ({ role, subset }) => role !== 'stable' || !isOtherDeploymentSubset(subset, serviceNames),
   );
   const stableDestinations = destinations.filter(({ role }) => role === 'stable');
   const allSubsets = new Set(stableDestinations.map(({ subset }) => subset));
@@ -71,14 +81,14 @@ export const stableSubsets = (list: unknown, namespace: string, serviceNames: Si
 };
 
 /** Returns true if a copied DestinationRule defines this subset for the canary's host. */
-const hasCanarySubset = ({ namespace, canaryService, companions }: Sides, subset: string): boolean =>
+const hasCanarySubset = ({ namespace, canaryService, companions }: ServiceNames, subset: string): boolean =>
   companions.some(({ ref, body }) => {
-    const { host, subsets } = fieldsOf(fieldsOf(body)['spec']);
-    const service = serviceOfHost(textOf(host) ?? '', namespace);
+    const { host, subsets } = asRecord(asRecord(body)['spec']);
+    const service = parseServiceHost(asString(host) ?? '', namespace);
     return (
       ref.kind === 'DestinationRule' &&
       service?.name === canaryService &&
-      listOf(subsets).some((subsetEntry) => fieldsOf(subsetEntry)['name'] === subset)
+      asArray(subsets).some((subsetEntry) => asRecord(subsetEntry)['name'] === subset)
     );
   });
 
@@ -86,24 +96,24 @@ const hasCanarySubset = ({ namespace, canaryService, companions }: Sides, subset
  * Builds the canary's destination from stable's, with the host in the same format. The subset is kept only if the
  * canary's host defines it, because an unknown subset causes 503s. Without a subset, all canary pods are selected.
  */
-export const forCanary = (entry: Fields, serviceNames: Sides): Fields => {
-  const destination = fieldsOf(entry['destination']);
-  const { host = '', subset = null } = destinationOf(entry) ?? {};
+export const buildCanaryDestination = (entry: UnknownRecord, serviceNames: ServiceNames): UnknownRecord => {
+  const destination = asRecord(entry['destination']);
+  const { host = '', subset = null } = parseIstioDestination(entry) ?? {};
   const { subset: _subset, ...rest } = destination;
   return {
     ...rest,
-    host: hostForService(host, serviceNames.canaryService ?? ''),
+    host: replaceServiceInHost(host, serviceNames.canaryService ?? ''),
     ...(subset !== null && hasCanarySubset(serviceNames, subset) ? { subset } : {}),
   };
 };
 
 /** Lists the destinations to which a rule mirrors requests. Mirrors at 0% are left out. */
-export const mirrorsOf = (rule: unknown): readonly Destination[] => {
-  const { mirror, mirrors, mirrorPercentage } = fieldsOf(rule);
-  const singleMirror = isFields(mirror) ? [{ destination: mirror, percentage: mirrorPercentage }] : [];
-  return [...singleMirror, ...listOf(mirrors)].flatMap((policy) => {
-    const isOff = fieldsOf(fieldsOf(policy)['percentage'])['value'] === 0;
-    const destination = destinationOf(policy);
+export const listMirrorDestinations = (rule: unknown): readonly IstioDestination[] => {
+  const { mirror, mirrors, mirrorPercentage } = asRecord(rule);
+  const singleMirror = isRecord(mirror) ? [{ destination: mirror, percentage: mirrorPercentage }] : [];
+  return [...singleMirror, ...asArray(mirrors)].flatMap((policy) => {
+    const isOff = asRecord(asRecord(policy)['percentage'])['value'] === 0;
+    const destination = parseIstioDestination(policy);
     return isOff || destination === null ? [] : [destination];
   });
 };

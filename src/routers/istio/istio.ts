@@ -1,40 +1,45 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { addAt, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import {
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
-  objectIn,
-  objectRef,
-  refText,
 } from '../../kube/objects/objects.ts';
-import { hostForService, serviceOfHost } from '../../kube/objects/service-host.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import { buildCohortCookiePattern } from '../../rollout/model/cohort-text.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { existingRoutes } from '../base/kinds.ts';
-import { type MirrorRules, withMirror } from '../base/mirror/router.ts';
-import type { PreviewRules } from '../base/preview/dialect.ts';
+import { listExistingRoutes } from '../base/kinds.ts';
+import { type MirrorAdapter, withTrafficMirroring } from '../base/mirror/router.ts';
+import type { PreviewRulesAdapter } from '../base/preview/dialect.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
-import { withSticky } from '../base/sticky/router.ts';
-import type { Backend, Dialect, Rule, Sides } from '../base/weighted/dialect.ts';
+import { withStickySessions } from '../base/sticky/router.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/dialect.ts';
 import {
-  addAfter,
-  copyOf,
-  type Described,
-  NONE_IF_ABSENT,
-  readEntries,
-  removeEntry,
+  type BackendDescription,
+  buildInsertAfterOperation,
+  buildRemoveBackendOperations,
+  cloneJsonWithChanges,
+  DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
+  parseBackendList,
 } from '../base/weighted/entries.ts';
-import { weightedRouter } from '../base/weighted/router.ts';
-import { ofRole } from '../base/weighted/rules.ts';
-import { analysis, checkVirtualService } from './check.ts';
-import { destinationOf, forCanary, roleOfHost, stableSubsets } from './destinations.ts';
-import { stickyVirtualService } from './sticky.ts';
+import { createWeightedRouter } from '../base/weighted/router.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { checkIstioVirtualService, verifyIstiodAnalysis } from './check.ts';
+import {
+  buildCanaryDestination,
+  classifyDestinationHost,
+  findStableSubsets,
+  parseIstioDestination,
+} from './destinations.ts';
+import { createVirtualServiceStickyAdapter } from './sticky.ts';
 
 /**
  * The name prefix of preview rules. The Service's name follows it, because several rollouts can share a VirtualService.
@@ -42,28 +47,29 @@ import { stickyVirtualService } from './sticky.ts';
 const PREVIEW_RULE_PREFIX = 'canary-rollout-preview-';
 
 const isPreviewRule = (rule: unknown): boolean =>
-  textOf(fieldsOf(rule)['name'])?.startsWith(PREVIEW_RULE_PREFIX) === true;
+  asString(asRecord(rule)['name'])?.startsWith(PREVIEW_RULE_PREFIX) === true;
 
-const listHttpRules = (object: KubeObject): readonly Fields[] => listOf(fieldsOf(object['spec'])['http']).map(fieldsOf);
+const listHttpRules = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['http']).map(asRecord);
 
 /**
  * Istio requires header names in lower case:
  * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPMatchRequest
  */
-const buildCohortHeaderMatch = (cohort: Cohort): readonly [name: string, match: Fields] =>
+const buildCohortHeaderMatch = (cohort: Cohort): readonly [name: string, match: UnknownRecord] =>
   cohort.kind === 'header'
     ? [cohort.name.toLowerCase(), { exact: cohort.value }]
-    : ['cookie', { regex: cookiePattern(cohort) }];
+    : ['cookie', { regex: buildCohortCookiePattern(cohort) }];
 
 /**
  * Finds the rule's destination that sends traffic to stable. A rule's only destination gets all traffic, even at weight
  * 0.
  */
-const findActiveStableDestination = (rule: Fields, namespace: string, service: string): Fields | null => {
-  const route = listOf(rule['route']).map(fieldsOf);
-  const isStableDestination = (entry: Fields): boolean => {
-    const { host } = destinationOf(entry) ?? {};
-    const serviceHost = host === undefined ? null : serviceOfHost(host, namespace);
+const findActiveStableDestination = (rule: UnknownRecord, namespace: string, service: string): UnknownRecord | null => {
+  const route = asArray(rule['route']).map(asRecord);
+  const isStableDestination = (entry: UnknownRecord): boolean => {
+    const { host } = parseIstioDestination(entry) ?? {};
+    const serviceHost = host === undefined ? null : parseServiceHost(host, namespace);
     return serviceHost?.name === service && serviceHost.namespace === namespace;
   };
   return (
@@ -73,17 +79,17 @@ const findActiveStableDestination = (rule: Fields, namespace: string, service: s
 };
 
 const buildPreviewRule = (
-  rule: Fields,
-  entry: Fields,
+  rule: UnknownRecord,
+  entry: UnknownRecord,
   names: { readonly service: string; readonly to: string },
   cohort: Cohort,
-): Fields => {
+): UnknownRecord => {
   const [name, match] = buildCohortHeaderMatch(cohort);
-  const matches = listOf(rule['match']).map(fieldsOf);
+  const matches = asArray(rule['match']).map(asRecord);
   const { weight: _weight, destination, ...rest } = entry;
-  const mirrors = listOf(rule['mirrors']).filter((mirror) => fieldsOf(fieldsOf(mirror)['percentage'])['value'] !== 0);
+  const mirrors = asArray(rule['mirrors']).filter((mirror) => asRecord(asRecord(mirror)['percentage'])['value'] !== 0);
   // The subset is dropped, because subsets are defined for stable's host.
-  const { subset: _subset, ...destinationFields } = fieldsOf(destination);
+  const { subset: _subset, ...destinationFields } = asRecord(destination);
   const { mirrors: _mirrors, ...others } = rule;
   return {
     ...others,
@@ -92,12 +98,15 @@ const buildPreviewRule = (
     name: `${PREVIEW_RULE_PREFIX}${names.service}`,
     match: (matches.length === 0 ? [{}] : matches).map((ruleMatch) => ({
       ...ruleMatch,
-      headers: { ...fieldsOf(ruleMatch['headers']), [name]: match },
+      headers: { ...asRecord(ruleMatch['headers']), [name]: match },
     })),
     route: [
       {
         ...rest,
-        destination: { ...destinationFields, host: hostForService(textOf(destinationFields['host']) ?? '', names.to) },
+        destination: {
+          ...destinationFields,
+          host: replaceServiceInHost(asString(destinationFields['host']) ?? '', names.to),
+        },
       },
     ],
   };
@@ -107,14 +116,14 @@ const buildPreviewRule = (
  * Returns true if the rule already matches on this header. `withoutHeaders` counts too, because a copy with the preview
  * condition would match nothing.
  */
-const hasHeaderMatch = (rule: Fields, name: string): boolean =>
-  listOf(rule['match'])
-    .map(fieldsOf)
-    .flatMap(({ headers, withoutHeaders }) => Object.keys({ ...fieldsOf(headers), ...fieldsOf(withoutHeaders) }))
+const hasHeaderMatch = (rule: UnknownRecord, name: string): boolean =>
+  asArray(rule['match'])
+    .map(asRecord)
+    .flatMap(({ headers, withoutHeaders }) => Object.keys({ ...asRecord(headers), ...asRecord(withoutHeaders) }))
     .some((header) => header.toLowerCase() === name);
 
 /** Istio uses the first rule that matches, so each preview rule is inserted ahead of the rule that it copies. */
-const previewRules: PreviewRules = {
+const previewRules: PreviewRulesAdapter = {
   open: (object, service, targetService, cohort) => {
     const namespace = object.metadata.namespace ?? '';
     const [name] = buildCohortHeaderMatch(cohort);
@@ -130,44 +139,49 @@ const previewRules: PreviewRules = {
       [...stableRules]
         .reverse()
         .map(({ rule, index, entry }) =>
-          addAt(`/spec/http/${index}`, copyOf(buildPreviewRule(rule, entry, { service, to: targetService }, cohort))),
+          buildAddOperation(
+            `/spec/http/${index}`,
+            cloneJsonWithChanges(buildPreviewRule(rule, entry, { service, to: targetService }, cohort)),
+          ),
         ),
     );
   },
   address: (object, service) => {
-    const host = textOf(listOf(fieldsOf(object['spec'])['hosts'])[0]);
+    const host = asString(asArray(asRecord(object['spec'])['hosts'])[0]);
     const rule = listHttpRules(object).find(
       (candidate) => findActiveStableDestination(candidate, object.metadata.namespace ?? '', service) !== null,
     );
-    const uri = fieldsOf(fieldsOf(listOf(rule?.['match'])[0])['uri']);
+    const uri = asRecord(asRecord(asArray(rule?.['match'])[0])['uri']);
     return host === null || host.startsWith('*')
       ? null
-      : `${host}${textOf(uri['prefix']) ?? textOf(uri['exact']) ?? '/'}`;
+      : `${host}${asString(uri['prefix']) ?? asString(uri['exact']) ?? '/'}`;
   },
   rules: (object, service) =>
     listHttpRules(object).flatMap((rule, index) => {
-      if (textOf(rule['name']) !== `${PREVIEW_RULE_PREFIX}${service}`) return [];
+      if (asString(rule['name']) !== `${PREVIEW_RULE_PREFIX}${service}`) return [];
       const pointer = `/spec/http/${index}`;
-      const { host = '' } = destinationOf(listOf(rule['route'])[0]) ?? {};
+      const { host = '' } = parseIstioDestination(asArray(rule['route'])[0]) ?? {};
       return [
         {
           service: host.split('.')[0] ?? '',
-          identity: [testOf(`${pointer}/name`, `${PREVIEW_RULE_PREFIX}${service}`)],
-          point: (targetService) => [addAt(`${pointer}/route/0/destination/host`, hostForService(host, targetService))],
-          remove: [removeAt(pointer)],
+          identity: [buildTestOperation(`${pointer}/name`, `${PREVIEW_RULE_PREFIX}${service}`)],
+          point: (targetService) => [
+            buildAddOperation(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
+          ],
+          remove: [buildRemoveOperation(pointer)],
         },
       ];
     }),
   fields: (_object, service) => [`spec.http[${PREVIEW_RULE_PREFIX}${service}]`],
 };
 
-const getMirrorHost = (mirror: unknown): string => destinationOf(mirror)?.host ?? '';
+const getMirrorHost = (mirror: unknown): string => parseIstioDestination(mirror)?.host ?? '';
 
 /**
  * Mirrors traffic with a rule's `mirrors` list. A percentage of 0 mirrors nothing, and an omitted percentage mirrors
  * everything (istio pilot/pkg/networking/core/route/route.go, MirrorPercentByPolicy).
  */
-const mirrorAdapter: MirrorRules = {
+const mirrorAdapter: MirrorAdapter = {
   cannot: (object, service) => {
     const stableRules = listHttpRules(object).filter(
       (rule) => findActiveStableDestination(rule, object.metadata.namespace ?? '', service) !== null,
@@ -179,34 +193,35 @@ const mirrorAdapter: MirrorRules = {
       : null;
   },
   rules: (object, service, canaryService) =>
-    listHttpRules(object).flatMap((rule: Fields, index) => {
+    listHttpRules(object).flatMap((rule: UnknownRecord, index) => {
       const entry = isPreviewRule(rule)
         ? null
         : findActiveStableDestination(rule, object.metadata.namespace ?? '', service);
       if (entry === null) return [];
-      const host = hostForService(textOf(fieldsOf(entry['destination'])['host']) ?? '', canaryService);
+      const host = replaceServiceInHost(asString(asRecord(entry['destination'])['host']) ?? '', canaryService);
       const pointer = `/spec/http/${index}/mirrors`;
-      const mirrors = listOf(rule['mirrors']);
+      const mirrors = asArray(rule['mirrors']);
       const mirrorIndex = mirrors.findIndex((mirror) => getMirrorHost(mirror) === host);
-      const { subset: _subset, ...destination } = fieldsOf(entry['destination']);
+      const { subset: _subset, ...destination } = asRecord(entry['destination']);
       const buildMirrorEntry = (value: number) =>
-        copyOf({ destination: { ...destination, host }, percentage: { value } });
+        cloneJsonWithChanges({ destination: { ...destination, host }, percentage: { value } });
       return [
         {
           share:
             mirrorIndex < 0
               ? null
-              : Math.round(Number(fieldsOf(fieldsOf(mirrors[mirrorIndex])['percentage'])['value'] ?? 100) * 100),
-          identity: mirrorIndex < 0 ? [] : [testOf(`${pointer}/${mirrorIndex}/destination/host`, host)],
+              : Math.round(Number(asRecord(asRecord(mirrors[mirrorIndex])['percentage'])['value'] ?? 100) * 100),
+          identity: mirrorIndex < 0 ? [] : [buildTestOperation(`${pointer}/${mirrorIndex}/destination/host`, host)],
           put: (share) => {
-            if (mirrorIndex >= 0) return [addAt(`${pointer}/${mirrorIndex}/percentage`, { value: share / 100 })];
+            if (mirrorIndex >= 0)
+              return [buildAddOperation(`${pointer}/${mirrorIndex}/percentage`, { value: share / 100 })];
             return [
               mirrors.length === 0
-                ? addAt(pointer, [buildMirrorEntry(share / 100)])
-                : addAt(`${pointer}/-`, buildMirrorEntry(share / 100)),
+                ? buildAddOperation(pointer, [buildMirrorEntry(share / 100)])
+                : buildAddOperation(`${pointer}/-`, buildMirrorEntry(share / 100)),
             ];
           },
-          remove: [removeAt(mirrors.length === 1 ? pointer : `${pointer}/${mirrorIndex}`)],
+          remove: [buildRemoveOperation(mirrors.length === 1 ? pointer : `${pointer}/${mirrorIndex}`)],
         },
       ];
     }),
@@ -217,20 +232,20 @@ const RULE_SECTIONS = ['http', 'tls', 'tcp'] as const;
 const createRouteDestinationParser = (
   list: unknown,
   namespace: string,
-  serviceNames: Sides,
-): ((entry: Fields) => Described | null) => {
-  const subsets = stableSubsets(list, namespace, serviceNames);
+  serviceNames: ServiceNames,
+): ((entry: UnknownRecord) => BackendDescription | null) => {
+  const subsets = findStableSubsets(list, namespace, serviceNames);
   return (entry) => {
-    const destination = destinationOf(entry);
+    const destination = parseIstioDestination(entry);
     if (destination === null) return null;
     const { host, port, subset } = destination;
-    const role = roleOfHost(host, namespace, serviceNames);
+    const role = classifyDestinationHost(host, namespace, serviceNames);
     const name = host.slice(0, 100);
     return {
       role: role === 'stable' && !subsets.has(subset) ? 'foreign' : role,
       name: subset === null ? name : `${name} (subset ${subset.slice(0, 63)})`,
       pair: String(port),
-      key: canonical([serviceOfHost(host, namespace) ?? host, port, subset]),
+      key: toCanonicalJson([parseServiceHost(host, namespace) ?? host, port, subset]),
       identity: ['/destination/host', '/destination/subset', '/destination/port/number'],
     };
   };
@@ -248,10 +263,10 @@ const withSoleDestinationWeight = (backends: readonly Backend[]): readonly Backe
     backends.length === 1 && backend.weight === 0 ? { ...backend, weight: SOLE_DESTINATION_WEIGHT } : backend,
   );
 
-const parseVirtualServiceRules: Dialect['rules'] = (object, serviceNames) => {
-  const spec = fieldsOf(object['spec']);
+const parseVirtualServiceRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const spec = asRecord(object['spec']);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  const routeRules: Rule[] = [];
+  const routeRules: RouteRule[] = [];
   for (const section of RULE_SECTIONS) {
     const list = spec[section] ?? [];
     if (!Array.isArray(list)) return problem(`spec.${section} is not a list`);
@@ -259,21 +274,21 @@ const parseVirtualServiceRules: Dialect['rules'] = (object, serviceNames) => {
       if (isPreviewRule(fields)) continue;
       const text = `spec.${section}[${index}]`;
       // A rule that redirects, responds directly or delegates has no `route` field.
-      const route = isFields(fields) ? (fields['route'] ?? []) : null;
+      const route = isRecord(fields) ? (fields['route'] ?? []) : null;
       const pointer = `/spec/${section}/${index}/route`;
-      const backends = readEntries(
+      const backends = parseBackendList(
         route,
         pointer,
         createRouteDestinationParser(route, namespace, serviceNames),
-        NONE_IF_ABSENT,
+        DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
       );
       if (backends === null)
         return problem(`${text}.route is not a list of destinations with non-negative integer weights`);
-      const { name, match } = fieldsOf(fields);
+      const { name, match } = asRecord(fields);
       routeRules.push({
         index,
         text,
-        signature: canonical([section, name, match]),
+        signature: toCanonicalJson([section, name, match]),
         backends: withSoleDestinationWeight(backends),
         form: null,
       });
@@ -287,7 +302,7 @@ const parseVirtualServiceRules: Dialect['rules'] = (object, serviceNames) => {
  * 100. An omitted weight is 0, but a rule's only destination gets all traffic.
  * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPRouteDestination
  */
-const virtualServiceAdapter: Dialect = {
+const virtualServiceAdapter: RouteAdapter = {
   kind: {
     apiVersion: 'networking.istio.io/v1',
     kind: 'VirtualService',
@@ -301,29 +316,34 @@ const virtualServiceAdapter: Dialect = {
   rules: parseVirtualServiceRules,
   noneIfAbsent: true,
   insert: (_rule, stable, { canary }, serviceNames) => [
-    addAfter(
+    buildInsertAfterOperation(
       stable,
-      copyOf(stable.fields, { destination: copyOf(forCanary(stable.fields, serviceNames)), weight: canary }),
+      cloneJsonWithChanges(stable.fields, {
+        destination: cloneJsonWithChanges(buildCanaryDestination(stable.fields, serviceNames)),
+        weight: canary,
+      }),
     ),
   ],
-  remove: removeEntry,
+  remove: buildRemoveBackendOperations,
   rename: ({ at, fields }, { service, subsets }) => {
-    const { host, subset } = destinationOf(fields) ?? {};
+    const { host, subset } = parseIstioDestination(fields) ?? {};
     const subsetsToAdd = subset === null ? (subsets?.own.slice(0, 1) ?? []) : [];
     return service === null || host === undefined
       ? []
       : [
-          addAt(`${at}/destination/host`, hostForService(host, service)),
-          ...subsetsToAdd.map((name) => addAt(`${at}/destination/subset`, name)),
+          buildAddOperation(`${at}/destination/host`, replaceServiceInHost(host, service)),
+          ...subsetsToAdd.map((name) => buildAddOperation(`${at}/destination/subset`, name)),
         ];
   },
-  check: checkVirtualService,
-  status: analysis,
+  check: checkIstioVirtualService,
+  status: verifyIstiodAnalysis,
   fields: (rule, { canaryService }, isScaled) => {
     const formatDestinationPath = (host: string): string => `${rule.text}.route[destination.host=${host}]`;
-    const hosts = [...new Set(ofRole(rule, 'stable').flatMap(({ fields }) => destinationOf(fields)?.host ?? []))];
+    const hosts = [
+      ...new Set(listBackendsByRole(rule, 'stable').flatMap(({ fields }) => parseIstioDestination(fields)?.host ?? [])),
+    ];
     return [
-      ...hosts.map((host) => formatDestinationPath(hostForService(host, canaryService ?? ''))),
+      ...hosts.map((host) => formatDestinationPath(replaceServiceInHost(host, canaryService ?? ''))),
       ...(isScaled ? [`${rule.text}.route[].weight`] : hosts.map((host) => `${formatDestinationPath(host)}.weight`)),
     ];
   },
@@ -338,7 +358,7 @@ const AMBIENT_REDIRECTION_ANNOTATION = 'ambient.istio.io/redirection';
 
 /** Lists the Deployment's pods from the cache. The list is empty if the poll did not read any pods. */
 const listCachedDeploymentPods = (cache: ObjectCache, deployment: KubeObject): readonly KubeObject[] => {
-  const selector = Object.entries(asKind('Deployment', deployment).spec?.selector?.matchLabels ?? {});
+  const selector = Object.entries(asBuiltInKind('Deployment', deployment).spec?.selector?.matchLabels ?? {});
   return [...cache.lists.values()]
     .flat()
     .filter(({ kind }) => kind === 'Pod')
@@ -348,9 +368,9 @@ const listCachedDeploymentPods = (cache: ObjectCache, deployment: KubeObject): r
 };
 
 const isStableInAmbientMode = (cache: ObjectCache, target: Target): boolean => {
-  const stable = objectIn(cache, objectRef(DEPLOYMENT, target.namespace, target.deployment));
+  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
   if (stable === null) return false;
-  const mode = asKind('Deployment', stable).spec?.template.metadata?.labels?.[DATAPLANE_MODE_LABEL];
+  const mode = asBuiltInKind('Deployment', stable).spec?.template.metadata?.labels?.[DATAPLANE_MODE_LABEL];
   if (mode !== undefined) return mode === 'ambient';
   return listCachedDeploymentPods(cache, stable).some(
     ({ metadata }) => metadata.annotations?.[AMBIENT_REDIRECTION_ANNOTATION] === 'enabled',
@@ -362,10 +382,10 @@ const isStableInAmbientMode = (cache: ObjectCache, target: Target): boolean => {
  * gateways, or only to gateways.
  */
 const classifyMeshOrGatewayUse = (object: KubeObject): 'only' | 'too' | 'not' => {
-  const { gateways, hosts } = fieldsOf(object['spec']);
-  const names = listOf(gateways);
+  const { gateways, hosts } = asRecord(object['spec']);
+  const names = asArray(gateways);
   // A delegate VirtualService has no hosts, and inherits the gateways of its root.
-  if (listOf(hosts).length === 0) return 'too';
+  if (asArray(hosts).length === 0) return 'too';
   if (names.length === 0 || names.every((name) => name === 'mesh')) return 'only';
   return names.includes('mesh') ? 'too' : 'not';
 };
@@ -376,13 +396,13 @@ const classifyMeshOrGatewayUse = (object: KubeObject): 'only' | 'too' | 'not' =>
  */
 const checkAmbientMode = (cache: ObjectCache, target: Target): readonly Finding[] => {
   if (!isStableInAmbientMode(cache, target)) return [];
-  return existingRoutes(cache, target).flatMap(({ ref, object }) => {
+  return listExistingRoutes(cache, target).flatMap(({ ref, object }) => {
     const meshScope = classifyMeshOrGatewayUse(object);
     if (meshScope === 'not') return [];
-    const where = refText(ref);
+    const where = formatObjectRef(ref);
     const fact = `The pods of Deployment ${target.deployment} are in Istio ambient mode, where in-mesh calls ignore a VirtualService unless a waypoint supports it`;
     return [
-      finding(
+      createFinding(
         'istio-ambient',
         where,
         `${where}: ${fact}${meshScope === 'only' ? '' : '. Calls through a gateway are split'}`,
@@ -393,7 +413,7 @@ const checkAmbientMode = (cache: ObjectCache, target: Target): readonly Finding[
   });
 };
 
-const istioWeightedRouter = weightedRouter({
+const istioWeightedRouter = createWeightedRouter({
   name: 'istio',
   title: 'Istio: VirtualService',
   dialects: [virtualServiceAdapter],
@@ -406,15 +426,15 @@ const istioWeightedRouter = weightedRouter({
     '`spec.http[].route[].weight`, `spec.tls[].route[].weight`, `spec.tcp[].route[].weight`',
     'an entry of that `route` for the canary',
   ],
-  reads: (target) => [objectRef(DEPLOYMENT, target.namespace, target.deployment)],
+  reads: (target) => [createObjectRef(DEPLOYMENT, target.namespace, target.deployment)],
   checkRelated: checkAmbientMode,
 });
 
 /** The router for Istio, which sets destination weights in VirtualServices. */
-export const istio: TrafficRouter = {
-  ...withSticky(
-    withPreviewRules(withMirror(istioWeightedRouter, mirrorAdapter), previewRules),
-    stickyVirtualService(parseVirtualServiceRules),
+export const istioRouter: TrafficRouter = {
+  ...withStickySessions(
+    withPreviewRules(withTrafficMirroring(istioWeightedRouter, mirrorAdapter), previewRules),
+    createVirtualServiceStickyAdapter(parseVirtualServiceRules),
   ),
   bySubsets: true,
 };

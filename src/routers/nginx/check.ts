@@ -1,12 +1,27 @@
 import type { Finding } from '../../findings/finding.ts';
-import { annotationsOf, classOf, isCanary, isOn, nginxValue, PREFIX } from '../../kube/objects/nginx-ingress.ts';
+import {
+  getIngressAnnotations,
+  isNginxAnnotationTrue,
+  isNginxCanaryIngress,
+  NGINX_ANNOTATION_PREFIX,
+  readIngressClass,
+  readNginxAnnotation,
+} from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical } from '../../util/shape.ts';
-import { routeFinding } from '../base/findings.ts';
-import type { Main, Named, SiblingDialect } from '../base/sibling/dialect.ts';
-import { cameLater } from '../base/sibling/router.ts';
-import { defaultService, locationOf, type Path, pathsTo, pathText, quoted, rulesOf } from './ingress.ts';
-import { isOfIngressNginx, isOfTraefik } from './version.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import type { SiblingRouteAdapter, TargetWithServices, UserRoute } from '../base/sibling/dialect.ts';
+import { toRouteChangedWarnings } from '../base/sibling/router.ts';
+import {
+  formatHostAndPath,
+  getDefaultBackendService,
+  listIngressPathsToService,
+  type NginxIngressPath,
+  parseIngressRules,
+  toHostAndPathKey,
+  truncateIngressText,
+} from './ingress.ts';
+import { isServedByIngressNginx, isServedByTraefik } from './version.ts';
 
 // Checks how adding a canary would change the behaviour of an ingress-nginx upstream. Source paths refer to
 // ingress-nginx v1.15.1.
@@ -15,9 +30,14 @@ import { isOfIngressNginx, isOfTraefik } from './version.ts';
  * Lists all Ingresses that route to the Service. They share one upstream and its settings (controller.go,
  * createUpstreams).
  */
-const listIngressesForService = ({ object, siblings }: Main, { service }: Named): readonly KubeObject[] => [
+const listIngressesForService = (
+  { object, siblings }: UserRoute,
+  { service }: TargetWithServices,
+): readonly KubeObject[] => [
   object,
-  ...siblings.filter((ingress) => !isCanary(ingress) && pathsTo(ingress, service).length > 0),
+  ...siblings.filter(
+    (ingress) => !isNginxCanaryIngress(ingress) && listIngressPathsToService(ingress, service).length > 0,
+  ),
 ];
 
 /**
@@ -31,25 +51,25 @@ const hasIngressPrecedence = (ingress: KubeObject, otherIngress: KubeObject): bo
     : (createdAt ?? '') < (otherCreatedAt ?? '');
 };
 
-const formatAnnotationOwnerClause = ({ object }: Main, ingress: KubeObject): string =>
+const formatAnnotationOwnerClause = ({ object }: UserRoute, ingress: KubeObject): string =>
   ingress === object ? '' : ` of Ingress ${ingress.metadata.name}, which also routes to the Service,`;
 
 /**
  * Cookie affinity on one Ingress applies to all Ingresses for the same Service (controller.go, getBackendServers).
  * Traefik also pins the version with a cookie, but ignores it for a version at weight 0 (3.7.9, translator.go, wrr.go).
  */
-const checkCookieAffinity = (userRoute: Main, ingresses: readonly KubeObject[]): readonly Finding[] => {
-  const stickyIngress = ingresses.find((ingress) => nginxValue(ingress, 'affinity') === 'cookie');
+const checkCookieAffinity = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
+  const stickyIngress = ingresses.find((ingress) => readNginxAnnotation(ingress, 'affinity') === 'cookie');
   if (stickyIngress === undefined) return [];
   const subjectClause =
     stickyIngress === userRoute.object
       ? ' has'
       : `: Ingress ${stickyIngress.metadata.name}, which also routes to the Service, has`;
-  const consequence = isOfTraefik(userRoute.object)
+  const consequence = isServedByTraefik(userRoute.object)
     ? 'Clients that accept cookies stay on the version that served their first request'
     : 'Users who already have a cookie stay on stable at any weight, until promotion';
   return [
-    routeFinding(
+    createRouteFinding(
       'route-version-affinity',
       userRoute,
       `${subjectClause} cookie affinity. ${consequence}`,
@@ -63,15 +83,15 @@ const checkCookieAffinity = (userRoute: Main, ingresses: readonly KubeObject[]):
  * get_implementation). An upstream that hashes by subsets ignores canaries and weights that are set after its creation
  * (lua/balancer/chashsubset.lua, sync).
  */
-const checkUpstreamHashing = (userRoute: Main, ingresses: readonly KubeObject[]): readonly Finding[] => {
+const checkUpstreamHashing = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
   const oldestIngress = ingresses.reduce((oldest, ingress) =>
     hasIngressPrecedence(ingress, oldest) ? ingress : oldest,
   );
-  const isSticky = ingresses.some((ingress) => nginxValue(ingress, 'affinity') === 'cookie');
-  if (isSticky || (nginxValue(oldestIngress, 'upstream-hash-by') ?? '') === '') return [];
-  if (!isOn(oldestIngress, 'upstream-hash-by-subset') || isOfTraefik(userRoute.object))
+  const isSticky = ingresses.some((ingress) => readNginxAnnotation(ingress, 'affinity') === 'cookie');
+  if (isSticky || (readNginxAnnotation(oldestIngress, 'upstream-hash-by') ?? '') === '') return [];
+  if (!isNginxAnnotationTrue(oldestIngress, 'upstream-hash-by-subset') || isServedByTraefik(userRoute.object))
     return [
-      routeFinding(
+      createRouteFinding(
         'route-pod-affinity',
         userRoute,
         `: the annotation upstream-hash-by${formatAnnotationOwnerClause(userRoute, oldestIngress)} pins a client to a stable pod, but some of each client's requests will go to the canary`,
@@ -79,7 +99,7 @@ const checkUpstreamHashing = (userRoute: Main, ingresses: readonly KubeObject[])
       ),
     ];
   return [
-    routeFinding(
+    createRouteFinding(
       'nginx-hash-by-subset',
       userRoute,
       `: the annotation upstream-hash-by-subset${formatAnnotationOwnerClause(userRoute, oldestIngress)} makes nginx ignore the canary until its next reload`,
@@ -93,14 +113,14 @@ const checkUpstreamHashing = (userRoute: Main, ingresses: readonly KubeObject[])
  * Requests for custom error pages are split too, because their upstream is a copy of stable's, including its canary
  * (controller.go, getBackendServers: custom-default-backend).
  */
-const checkCustomErrorPages = (userRoute: Main, ingresses: readonly KubeObject[]): readonly Finding[] => {
+const checkCustomErrorPages = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
   const errorPageIngress = ingresses.find((ingress) =>
-    ['custom-http-errors', 'default-backend'].every((key) => nginxValue(ingress, key) !== null),
+    ['custom-http-errors', 'default-backend'].every((key) => readNginxAnnotation(ingress, key) !== null),
   );
-  return errorPageIngress === undefined || isOfTraefik(userRoute.object)
+  return errorPageIngress === undefined || isServedByTraefik(userRoute.object)
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'nginx-error-pages',
           userRoute,
           `: the annotation default-backend${formatAnnotationOwnerClause(userRoute, errorPageIngress)} serves error pages, and those requests are split too. The canary would answer its share with its page for /`,
@@ -113,13 +133,18 @@ const checkCustomErrorPages = (userRoute: Main, ingresses: readonly KubeObject[]
  * `$service_name` holds stable's name even in requests to the canary (nginx.tmpl). Istio and Linkerd's ingress mode
  * route by that name if a header carries it.
  */
-const checkMeshDestinationHeaders = (userRoute: Main, { namespace, service }: Named): readonly Finding[] => {
-  const host = nginxValue(userRoute.object, 'upstream-vhost') ?? '';
+const checkMeshDestinationHeaders = (
+  userRoute: UserRoute,
+  { namespace, service }: TargetWithServices,
+): readonly Finding[] => {
+  const host = readNginxAnnotation(userRoute.object, 'upstream-vhost') ?? '';
   const hostNamesService = host.includes('$service_name') || host.startsWith(`${service}.${namespace}`);
-  const hasLinkerdOverride = (nginxValue(userRoute.object, 'configuration-snippet') ?? '').includes('l5d-dst-override');
+  const hasLinkerdOverride = (readNginxAnnotation(userRoute.object, 'configuration-snippet') ?? '').includes(
+    'l5d-dst-override',
+  );
   return hostNamesService || hasLinkerdOverride
     ? [
-        routeFinding(
+        createRouteFinding(
           'mesh-destination-header',
           userRoute,
           `: an annotation adds the name of Service ${service} to each request. If a mesh proxy routes by it, the canary gets no traffic`,
@@ -129,21 +154,24 @@ const checkMeshDestinationHeaders = (userRoute: Main, { namespace, service }: Na
     : [];
 };
 
-const toHostPathTypeKey = ({ host, path, fields }: Path): string =>
-  canonical([host, path === '' ? '/' : path, fields.pathType ?? null]);
+const toHostPathTypeKey = ({ host, path, fields }: NginxIngressPath): string =>
+  toCanonicalJson([host, path === '' ? '/' : path, fields.pathType ?? null]);
 
 /**
  * If two Ingresses have the same path, the older one wins and the canary attaches to its Service (controller.go,
  * mergeAlternativeBackends). The admission webhook, if installed, rejects such a pair.
  */
-const checkOlderIngressConflicts = (userRoute: Main, { service }: Named): readonly Finding[] => {
+const checkOlderIngressConflicts = (userRoute: UserRoute, { service }: TargetWithServices): readonly Finding[] => {
   const { object, siblings } = userRoute;
-  const stablePathKeys = new Set(pathsTo(object, service).map(toHostPathTypeKey));
+  const stablePathKeys = new Set(listIngressPathsToService(object, service).map(toHostPathTypeKey));
   const olderIngresses = siblings.filter(
-    (ingress) => !isCanary(ingress) && classOf(ingress) === classOf(object) && hasIngressPrecedence(ingress, object),
+    (ingress) =>
+      !isNginxCanaryIngress(ingress) &&
+      readIngressClass(ingress) === readIngressClass(object) &&
+      hasIngressPrecedence(ingress, object),
   );
   return olderIngresses.flatMap((otherIngress) => {
-    const rules = rulesOf(otherIngress);
+    const rules = parseIngressRules(otherIngress);
     const paths = rules.ok ? rules.value.flatMap((rule) => rule.paths) : [];
     const conflictingPath = paths.find(
       (path) => path.service !== null && path.service !== service && stablePathKeys.has(toHostPathTypeKey(path)),
@@ -151,10 +179,10 @@ const checkOlderIngressConflicts = (userRoute: Main, { service }: Named): readon
     return conflictingPath === undefined
       ? []
       : [
-          routeFinding(
+          createRouteFinding(
             'nginx-path-conflict',
             userRoute,
-            `: the older Ingress ${otherIngress.metadata.name} routes ${pathText(conflictingPath)} to Service ${conflictingPath.service}. The canary would get that Service's requests`,
+            `: the older Ingress ${otherIngress.metadata.name} routes ${formatHostAndPath(conflictingPath)} to Service ${conflictingPath.service}. The canary would get that Service's requests`,
             'Remove the path from one of the two Ingresses.',
           ),
         ];
@@ -165,7 +193,7 @@ const checkOlderIngressConflicts = (userRoute: Main, { service }: Named): readon
  * Checks for side effects of a canary Ingress on stable's traffic, and for settings that would keep the canary from
  * getting its share.
  */
-const checkCanarySideEffects = (userRoute: Main, target: Named): readonly Finding[] => {
+const checkCanarySideEffects = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
   const ingresses = listIngressesForService(userRoute, target);
   return [
     ...checkOlderIngressConflicts(userRoute, target),
@@ -209,10 +237,10 @@ const ADVICE_BY_INGRESS_CLASS: readonly (readonly [pattern: RegExp, instead: str
 /** Matches the annotations of F5's NGINX controller, which rejects a host that appears in two Ingresses. */
 const F5_ANNOTATION_PREFIX = /^(?:nginx\.(?:org|com)|appprotect(?:dos)?\.f5\.com)\//;
 
-export const isOfF5 = (object: KubeObject): boolean =>
-  Object.keys(annotationsOf(object)).some((key) => F5_ANNOTATION_PREFIX.test(key));
+export const hasF5Annotations = (object: KubeObject): boolean =>
+  Object.keys(getIngressAnnotations(object)).some((key) => F5_ANNOTATION_PREFIX.test(key));
 const hasNginxAnnotations = (object: KubeObject): boolean =>
-  Object.keys(annotationsOf(object)).some((key) => key.startsWith(PREFIX));
+  Object.keys(getIngressAnnotations(object)).some((key) => key.startsWith(NGINX_ANNOTATION_PREFIX));
 
 /**
  * Returns advice on what to use instead if the ingress class belongs to a controller without canary Ingresses. Returns
@@ -224,18 +252,21 @@ const findAdviceForIngressClass = (name: string | null): string | null =>
     : (ADVICE_BY_INGRESS_CLASS.find(([pattern]) => pattern.test(name))?.[1] ?? null);
 
 const hasNginxClassOrAnnotations = (object: KubeObject): boolean =>
-  NGINX_COMPATIBLE_CLASS.test(classOf(object) ?? '') || hasNginxAnnotations(object);
+  NGINX_COMPATIBLE_CLASS.test(readIngressClass(object) ?? '') || hasNginxAnnotations(object);
 
 /**
  * Describes the Ingress's controller if it does not support canary annotations, as the start of a clause, with advice
  * on what to use instead. Returns null otherwise.
  */
-export const othersOf = (object: KubeObject): { readonly whose: string; readonly instead: string } | null => {
-  const name = classOf(object);
+export const describeOtherIngressController = (
+  object: KubeObject,
+): { readonly whose: string; readonly instead: string } | null => {
+  const name = readIngressClass(object);
   const advice = findAdviceForIngressClass(name);
-  if (advice !== null) return { whose: `has class ${quoted(name ?? '')}, whose controller`, instead: advice };
+  if (advice !== null)
+    return { whose: `has class ${truncateIngressText(name ?? '')}, whose controller`, instead: advice };
   // An Ingress without a known class may still be served by Traefik, which is the default class in k3s.
-  return isOfTraefik(object) && !hasNginxClassOrAnnotations(object)
+  return isServedByTraefik(object) && !hasNginxClassOrAnnotations(object)
     ? { whose: 'is served by Traefik, which', instead: TRAEFIK_ADVICE }
     : null;
 };
@@ -254,9 +285,11 @@ const CLASS_BY_ANNOTATION_PREFIX: readonly (readonly [prefix: RegExp, className:
  * Guesses the controller of an Ingress without a class from its annotations. This is only a hint for when no route was
  * found, because annotations can outlive a move to another controller.
  */
-export const hintedBy = (object: KubeObject): { readonly key: string; readonly instead: string } | null => {
-  if (classOf(object) !== null || hasNginxAnnotations(object)) return null;
-  const hints = Object.keys(annotationsOf(object)).flatMap((key) => {
+export const guessControllerFromAnnotations = (
+  object: KubeObject,
+): { readonly key: string; readonly instead: string } | null => {
+  if (readIngressClass(object) !== null || hasNginxAnnotations(object)) return null;
+  const hints = Object.keys(getIngressAnnotations(object)).flatMap((key) => {
     const advice = findAdviceForIngressClass(
       CLASS_BY_ANNOTATION_PREFIX.find(([prefix]) => prefix.test(key))?.[1] ?? null,
     );
@@ -269,15 +302,15 @@ export const hintedBy = (object: KubeObject): { readonly key: string; readonly i
  * Returns true if the Ingress's class, annotations or status show a controller that supports canary annotations.
  * Auto-detection selects only such Ingresses.
  */
-export const isOfNginx = (object: KubeObject): boolean =>
-  !isOfF5(object) &&
-  !isCanary(object) &&
-  othersOf(object) === null &&
-  (hasNginxClassOrAnnotations(object) || isOfIngressNginx(object));
+export const isNginxCompatibleIngress = (object: KubeObject): boolean =>
+  !hasF5Annotations(object) &&
+  !isNginxCanaryIngress(object) &&
+  describeOtherIngressController(object) === null &&
+  (hasNginxClassOrAnnotations(object) || isServedByIngressNginx(object));
 
 /** Warns that ingress-nginx has been retired: https://kubernetes.io/blog/2025/11/11/ingress-nginx-retirement/ */
-const buildEndOfLifeFinding = ({ ref }: Main): Finding =>
-  routeFinding(
+const buildEndOfLifeFinding = ({ ref }: UserRoute): Finding =>
+  createRouteFinding(
     'router-end-of-life',
     { ref },
     ': ingress-nginx was retired in March 2026 and no longer gets security patches',
@@ -285,13 +318,13 @@ const buildEndOfLifeFinding = ({ ref }: Main): Finding =>
   );
 
 const MISSING_CLASS_ADVICE = "Set spec.ingressClassName to your controller's class. ";
-const CANARY_SUPPORT_ADVICE = `Check that the controller supports ${PREFIX}canary-weight. A custom --annotations-prefix is not supported.`;
+const CANARY_SUPPORT_ADVICE = `Check that the controller supports ${NGINX_ANNOTATION_PREFIX}canary-weight. A custom --annotations-prefix is not supported.`;
 
-const checkIngressClass = ({ ref, object }: Main): readonly Finding[] => {
-  const name = classOf(object);
-  if (isOfF5(object))
+const checkIngressClass = ({ ref, object }: UserRoute): readonly Finding[] => {
+  const name = readIngressClass(object);
+  if (hasF5Annotations(object))
     return [
-      routeFinding(
+      createRouteFinding(
         'nginx-other-controller',
         { ref },
         ' has annotations of the F5 NGINX Ingress Controller (nginx.org, nginx.com), which does not support canary Ingresses',
@@ -299,23 +332,23 @@ const checkIngressClass = ({ ref, object }: Main): readonly Finding[] => {
       ),
     ];
   if (name !== null && NGINX_COMPATIBLE_CLASS.test(name)) return [];
-  const otherController = othersOf(object);
+  const otherController = describeOtherIngressController(object);
   if (otherController !== null)
     return [
-      routeFinding(
+      createRouteFinding(
         'nginx-other-controller',
         { ref },
         ` ${otherController.whose} does not support canary annotations`,
         `The canary Ingress would get requests regardless of its weight. Instead, ${otherController.instead}.`,
       ),
     ];
-  return hasNginxAnnotations(object) || isOfIngressNginx(object)
+  return hasNginxAnnotations(object) || isServedByIngressNginx(object)
     ? []
     : [
-        routeFinding(
+        createRouteFinding(
           'nginx-unknown-class',
           { ref },
-          name === null ? ' has no ingress class' : ` has the unrecognised class ${quoted(name)}`,
+          name === null ? ' has no ingress class' : ` has the unrecognised class ${truncateIngressText(name)}`,
           name === null ? MISSING_CLASS_ADVICE + CANARY_SUPPORT_ADVICE : CANARY_SUPPORT_ADVICE,
         ),
       ];
@@ -324,23 +357,28 @@ const checkIngressClass = ({ ref, object }: Main): readonly Finding[] => {
 /**
  * Lists the paths to the Service in all non-canary Ingresses of the namespace, because a split applies to all of them.
  */
-const listPathsAffectedBySplit = ({ object, siblings }: Main, { service }: Named): readonly Path[] =>
-  [object, ...siblings.filter((ingress) => !isCanary(ingress))].flatMap((ingress) => pathsTo(ingress, service));
+const listPathsAffectedBySplit = (
+  { object, siblings }: UserRoute,
+  { service }: TargetWithServices,
+): readonly NginxIngressPath[] =>
+  [object, ...siblings.filter((ingress) => !isNginxCanaryIngress(ingress))].flatMap((ingress) =>
+    listIngressPathsToService(ingress, service),
+  );
 
-const checkExistingCanaryIngresses = (userRoute: Main, target: Named): readonly Finding[] => {
-  const stablePathKeys = new Set(listPathsAffectedBySplit(userRoute, target).map(locationOf));
-  return userRoute.siblings.filter(isCanary).flatMap((otherIngress) => {
-    const rules = rulesOf(otherIngress);
+const checkExistingCanaryIngresses = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
+  const stablePathKeys = new Set(listPathsAffectedBySplit(userRoute, target).map(toHostAndPathKey));
+  return userRoute.siblings.filter(isNginxCanaryIngress).flatMap((otherIngress) => {
+    const rules = parseIngressRules(otherIngress);
     const conflictingPath = rules.ok
-      ? rules.value.flatMap(({ paths }) => paths).find((path) => stablePathKeys.has(locationOf(path)))
+      ? rules.value.flatMap(({ paths }) => paths).find((path) => stablePathKeys.has(toHostAndPathKey(path)))
       : null;
     return conflictingPath == null
       ? []
       : [
-          routeFinding(
+          createRouteFinding(
             'nginx-canary-exists',
             userRoute,
-            `: Ingress ${otherIngress.metadata.name} is already a canary for ${pathText(conflictingPath)}, and a rule can have only one`,
+            `: Ingress ${otherIngress.metadata.name} is already a canary for ${formatHostAndPath(conflictingPath)}, and a rule can have only one`,
             `Delete Ingress ${otherIngress.metadata.name}. The rollout creates its own.`,
           ),
         ];
@@ -351,16 +389,16 @@ const checkExistingCanaryIngresses = (userRoute: Main, target: Named): readonly 
  * In ingress-nginx, the first Ingress that references a Service decides whether that Service is a canary:
  * https://github.com/kubernetes/ingress-nginx/issues/6230
  */
-const checkCanaryServiceInUse = (userRoute: Main, { canaryService }: Named): readonly Finding[] =>
+const checkCanaryServiceInUse = (userRoute: UserRoute, { canaryService }: TargetWithServices): readonly Finding[] =>
   userRoute.siblings
     .filter(
       (ingress) =>
-        !isCanary(ingress) &&
-        classOf(ingress) === classOf(userRoute.object) &&
-        pathsTo(ingress, canaryService).length > 0,
+        !isNginxCanaryIngress(ingress) &&
+        readIngressClass(ingress) === readIngressClass(userRoute.object) &&
+        listIngressPathsToService(ingress, canaryService).length > 0,
     )
     .map(({ metadata: { name } }) =>
-      routeFinding(
+      createRouteFinding(
         'nginx-canary-service-in-use',
         userRoute,
         `: the non-canary Ingress ${name} routes to Service ${canaryService}, so ingress-nginx would ignore the canary weight`,
@@ -368,13 +406,15 @@ const checkCanaryServiceInUse = (userRoute: Main, { canaryService }: Named): rea
       ),
     );
 
-const checkIngressCanBeSplit = (userRoute: Main, { service }: Named): readonly Finding[] => {
+const checkIngressCanBeSplit = (userRoute: UserRoute, { service }: TargetWithServices): readonly Finding[] => {
   const { object } = userRoute;
-  const rootPath = pathsTo(object, service).find(({ path, fields }) => path === '/' && fields.pathType !== 'Exact');
+  const rootPath = listIngressPathsToService(object, service).find(
+    ({ path, fields }) => path === '/' && fields.pathType !== 'Exact',
+  );
   return [
-    ...(isCanary(object)
+    ...(isNginxCanaryIngress(object)
       ? [
-          routeFinding(
+          createRouteFinding(
             'nginx-canary-exists',
             userRoute,
             ' is itself a canary Ingress (annotation nginx.ingress.kubernetes.io/canary)',
@@ -382,21 +422,21 @@ const checkIngressCanBeSplit = (userRoute: Main, { service }: Named): readonly F
           ),
         ]
       : []),
-    ...(defaultService(object) === service
+    ...(getDefaultBackendService(object) === service
       ? [
-          routeFinding(
+          createRouteFinding(
             'route-default-backend',
             userRoute,
             `: its default backend is Service ${service}, and a canary Ingress cannot split a default backend`,
             rootPath === undefined
               ? 'Replace it with a rule for the path /.'
-              : `Remove \`spec.defaultBackend\`. The rule for ${pathText(rootPath)} already routes there. If other hosts need the Service, add a rule with the path / and no host.`,
+              : `Remove \`spec.defaultBackend\`. The rule for ${formatHostAndPath(rootPath)} already routes there. If other hosts need the Service, add a rule with the path / and no host.`,
           ),
         ]
       : []),
-    ...(isOn(object, 'ssl-passthrough')
+    ...(isNginxAnnotationTrue(object, 'ssl-passthrough')
       ? [
-          routeFinding(
+          createRouteFinding(
             'nginx-ssl-passthrough',
             userRoute,
             ' uses TLS passthrough (annotation ssl-passthrough), which a canary Ingress cannot split',
@@ -407,9 +447,9 @@ const checkIngressCanBeSplit = (userRoute: Main, { service }: Named): readonly F
   ];
 };
 
-export const checkIngress: SiblingDialect['check'] = (userRoute, target, isRolloutStarted) =>
+export const checkNginxIngress: SiblingRouteAdapter['check'] = (userRoute, target, isRolloutStarted) =>
   isRolloutStarted
-    ? cameLater(checkExistingCanaryIngresses(userRoute, target))
+    ? toRouteChangedWarnings(checkExistingCanaryIngresses(userRoute, target))
     : [
         ...checkIngressCanBeSplit(userRoute, target),
         ...checkIngressClass(userRoute),

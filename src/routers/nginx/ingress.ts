@@ -1,12 +1,12 @@
 import type { IngressPath, IngressRule } from '../../kube/objects/built-in.ts';
-import { annotationPath } from '../../kube/objects/json-patch.ts';
-import { annotationsOf, CLASS } from '../../kube/objects/nginx-ingress.ts';
+import { buildAnnotationPointer } from '../../kube/objects/json-patch.ts';
+import { getIngressAnnotations, INGRESS_CLASS_ANNOTATION } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, isFields, textOf } from '../../util/shape.ts';
+import { asString, isRecord, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
-import { specOf } from '../base/ingress.ts';
-import type { Place, Tie } from '../base/sibling/dialect.ts';
-import { shortened } from '../base/status.ts';
+import { getIngressSpec } from '../base/ingress.ts';
+import type { RouteLocation, SharedRouteField } from '../base/sibling/dialect.ts';
+import { truncateQuotedText } from '../base/status.ts';
 
 /** User-supplied paths and class names are cut to this many characters, to keep messages readable. */
 const MAX_QUOTED_LENGTH = 80;
@@ -15,13 +15,13 @@ const MAX_QUOTED_LENGTH = 80;
  * Returns either `ingressClassName` or the class annotation for the canary Ingress, because the API server rejects a
  * new Ingress that has both.
  */
-export const classFields = (
+export const getIngressClassFieldsForCopy = (
   object: KubeObject,
 ): { readonly annotations: Record<string, string>; readonly spec: Json } => {
-  const name = specOf(object).ingressClassName ?? null;
-  const annotation = textOf(annotationsOf(object)[CLASS]);
+  const name = getIngressSpec(object).ingressClassName ?? null;
+  const annotation = asString(getIngressAnnotations(object)[INGRESS_CLASS_ANNOTATION]);
   if (name !== null) return { annotations: {}, spec: { ingressClassName: name } };
-  return { annotations: annotation === null ? {} : { [CLASS]: annotation }, spec: {} };
+  return { annotations: annotation === null ? {} : { [INGRESS_CLASS_ANNOTATION]: annotation }, spec: {} };
 };
 
 /**
@@ -29,17 +29,21 @@ export const classFields = (
  * class to a new Ingress without one, but leaves existing Ingresses unchanged.
  * https://kubernetes.io/docs/concepts/services-networking/ingress/#default-ingress-class
  */
-export const classTies = (object: KubeObject): readonly Tie[] => {
-  const name = specOf(object).ingressClassName ?? null;
-  const annotation = classFields(object).annotations[CLASS] ?? null;
+export const listSharedIngressClassFields = (object: KubeObject): readonly SharedRouteField[] => {
+  const name = getIngressSpec(object).ingressClassName ?? null;
+  const annotation = getIngressClassFieldsForCopy(object).annotations[INGRESS_CLASS_ANNOTATION] ?? null;
   return [
     { text: 'spec.ingressClassName', pointer: '/spec/ingressClassName', value: name },
-    { text: `metadata.annotations[${CLASS}]`, pointer: annotationPath(CLASS), value: annotation },
+    {
+      text: `metadata.annotations[${INGRESS_CLASS_ANNOTATION}]`,
+      pointer: buildAnnotationPointer(INGRESS_CLASS_ANNOTATION),
+      value: annotation,
+    },
   ];
 };
 
 /** One path of an Ingress rule. */
-export interface Path {
+export interface NginxIngressPath {
   readonly host: string;
   readonly path: string;
   /** The path's raw fields, as they were read from the Ingress. */
@@ -49,23 +53,23 @@ export interface Path {
   readonly port: unknown;
 }
 
-export interface Rule {
+export interface NginxIngressRule {
   readonly fields: IngressRule;
-  readonly paths: readonly Path[];
+  readonly paths: readonly NginxIngressPath[];
 }
 
-const parseIngressPath = (host: string, fields: IngressPath): Path => {
+const parseIngressPath = (host: string, fields: IngressPath): NginxIngressPath => {
   const { name = null, port } = fields.backend?.service ?? {};
   return { host, path: fields.path ?? '', fields, service: name, port };
 };
 
-const isObjectList = (list: unknown): boolean => Array.isArray(list) && list.every(isFields);
+const isObjectList = (list: unknown): boolean => Array.isArray(list) && list.every(isRecord);
 
 /** Parses the rules of an Ingress: https://kubernetes.io/docs/reference/kubernetes-api/service-resources/ingress-v1/ */
-export const rulesOf = (object: KubeObject): Result<readonly Rule[], string> => {
-  const list = specOf(object).rules ?? [];
+export const parseIngressRules = (object: KubeObject): Result<readonly NginxIngressRule[], string> => {
+  const list = getIngressSpec(object).rules ?? [];
   if (!isObjectList(list)) return problem('spec.rules is not a list of rules');
-  const rules: Rule[] = [];
+  const rules: NginxIngressRule[] = [];
   for (const [index, fields] of list.entries()) {
     const paths = fields.http?.paths ?? [];
     if (!isObjectList(paths)) return problem(`spec.rules[${index}].http.paths is not a list of paths`);
@@ -76,34 +80,36 @@ export const rulesOf = (object: KubeObject): Result<readonly Rule[], string> => 
 };
 
 /** Returns the name of the Service in the Ingress's default backend, or null if there is none. */
-export const defaultService = (object: KubeObject): string | null =>
-  specOf(object).defaultBackend?.service?.name ?? null;
+export const getDefaultBackendService = (object: KubeObject): string | null =>
+  getIngressSpec(object).defaultBackend?.service?.name ?? null;
 
 /** Builds a key from a path's host and literal path, ignoring `pathType`. An empty path counts as `/`. */
-export const locationOf = ({ host, path }: Path): string => canonical([host, path === '' ? '/' : path]);
+export const toHostAndPathKey = ({ host, path }: NginxIngressPath): string =>
+  toCanonicalJson([host, path === '' ? '/' : path]);
 
-export const quoted = (text: string): string => shortened(text, MAX_QUOTED_LENGTH);
+export const truncateIngressText = (text: string): string => truncateQuotedText(text, MAX_QUOTED_LENGTH);
 
-export const pathText = ({ host, path }: Path): string => quoted(`${host === '' ? '*' : host}${path}`);
+export const formatHostAndPath = ({ host, path }: NginxIngressPath): string =>
+  truncateIngressText(`${host === '' ? '*' : host}${path}`);
 
-export const servicesOf = (object: KubeObject): readonly string[] => {
-  const rules = rulesOf(object);
+export const listIngressServiceNames = (object: KubeObject): readonly string[] => {
+  const rules = parseIngressRules(object);
   const pathServices = rules.ok ? rules.value.flatMap(({ paths }) => paths.map(({ service }) => service)) : [];
-  return [...pathServices, defaultService(object)].filter((name) => name !== null);
+  return [...pathServices, getDefaultBackendService(object)].filter((name) => name !== null);
 };
 
-export const pathsTo = (object: KubeObject, service: string): readonly Path[] => {
-  const rules = rulesOf(object);
+export const listIngressPathsToService = (object: KubeObject, service: string): readonly NginxIngressPath[] => {
+  const rules = parseIngressRules(object);
   return rules.ok ? rules.value.flatMap(({ paths }) => paths.filter((path) => path.service === service)) : [];
 };
 
-export const placesOf = (object: KubeObject, service: string): Result<readonly Place[], string> => {
-  const rules = rulesOf(object);
+export const findIngressLocations = (object: KubeObject, service: string): Result<readonly RouteLocation[], string> => {
+  const rules = parseIngressRules(object);
   if (!rules.ok) return rules;
   return ok(
-    pathsTo(object, service).map((path) => ({
-      text: pathText(path),
-      signature: canonical([path.host, path.path, path.fields.pathType ?? null, path.port ?? null]),
+    listIngressPathsToService(object, service).map((path) => ({
+      text: formatHostAndPath(path),
+      signature: toCanonicalJson([path.host, path.path, path.fields.pathType ?? null, path.port ?? null]),
     })),
   );
 };
@@ -115,8 +121,8 @@ export const placesOf = (object: KubeObject, service: string): Result<readonly P
  * internal/ingress/controller/store/store.go, syncIngress), and Traefik compares paths as written (3.7.10,
  * pkg/provider/kubernetes/ingress-nginx/build.go, ingressPathKey).
  */
-export const rulesFor = (object: KubeObject, service: string, otherService: string): Json => {
-  const rules = rulesOf(object);
+export const copyIngressRulesForService = (object: KubeObject, service: string, otherService: string): Json => {
+  const rules = parseIngressRules(object);
   if (!rules.ok) return [];
   const copies = rules.value.flatMap(({ fields, paths }) => {
     const servicePaths = paths.filter((path) => path.service === service);

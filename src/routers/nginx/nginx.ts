@@ -1,20 +1,42 @@
-import { annotationPath } from '../../kube/objects/json-patch.ts';
-import { annotationsOf, classOf, isCanary, isOn, nginxValue, PREFIX } from '../../kube/objects/nginx-ingress.ts';
+import { buildAnnotationPointer } from '../../kube/objects/json-patch.ts';
+import {
+  getIngressAnnotations,
+  isNginxAnnotationTrue,
+  isNginxCanaryIngress,
+  NGINX_ANNOTATION_PREFIX,
+  readIngressClass,
+  readNginxAnnotation,
+} from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { StableRequirement } from '../../rollout/model/traffic.ts';
-import { canonical } from '../../util/shape.ts';
-import { ingressKind } from '../base/ingress.ts';
-import { existingRoutes } from '../base/kinds.ts';
-import { type PreviewFields, withPreviewFields } from '../base/preview/fields.ts';
-import type { Held, SiblingDialect } from '../base/sibling/dialect.ts';
-import { siblingRouter } from '../base/sibling/router.ts';
-import { checkIngress, hintedBy, isOfF5, isOfNginx, othersOf } from './check.ts';
-import { classFields, classTies, defaultService, pathsTo, placesOf, quoted, rulesFor, servicesOf } from './ingress.ts';
-import { ingressClasses, isOfTraefik, wholePercents } from './version.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
+import { createIngressKind } from '../base/ingress.ts';
+import { listExistingRoutes } from '../base/kinds.ts';
+import { type PreviewFieldsAdapter, withPreviewFields } from '../base/preview/fields.ts';
+import type { RouteFieldValue, SiblingRouteAdapter } from '../base/sibling/dialect.ts';
+import { createSiblingRouter } from '../base/sibling/router.ts';
+import {
+  checkNginxIngress,
+  describeOtherIngressController,
+  guessControllerFromAnnotations,
+  hasF5Annotations,
+  isNginxCompatibleIngress,
+} from './check.ts';
+import {
+  copyIngressRulesForService,
+  findIngressLocations,
+  getDefaultBackendService,
+  getIngressClassFieldsForCopy,
+  listIngressPathsToService,
+  listIngressServiceNames,
+  listSharedIngressClassFields,
+  truncateIngressText,
+} from './ingress.ts';
+import { findNginxGranularityLimit, isServedByTraefik, listIngressClassRefs } from './version.ts';
 
-const toNginxAnnotationPointer = (key: string): string => annotationPath(`${PREFIX}${key}`);
+const toNginxAnnotationPointer = (key: string): string => buildAnnotationPointer(`${NGINX_ANNOTATION_PREFIX}${key}`);
 
 /** The only cookie value that makes ingress-nginx route to the canary. No annotation can change it. */
 const CANARY_COOKIE_VALUE = 'always';
@@ -25,7 +47,7 @@ const DISABLED_PREVIEW_VALUE = 'canary-rollout-closed';
  * over the weight. Traefik's ingress-nginx provider does the same (pkg/provider/kubernetes/ingress-nginx/build.go).
  * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary
  */
-const previewFields: PreviewFields = {
+const previewFields: PreviewFieldsAdapter = {
   open: ({ kind, name, value }) =>
     kind === 'cookie'
       ? [[toNginxAnnotationPointer('canary-by-cookie'), name]]
@@ -41,7 +63,7 @@ const previewFields: PreviewFields = {
           [toNginxAnnotationPointer('canary-by-header-value'), DISABLED_PREVIEW_VALUE],
         ],
   address: (object, service) => {
-    const [path] = pathsTo(object, service);
+    const [path] = listIngressPathsToService(object, service);
     return path === undefined || path.host === '' ? null : `${path.host}${path.path}`;
   },
   cannot: ({ kind, name, value }) =>
@@ -70,12 +92,12 @@ const EXTERNAL_DNS_OPT_OUT = {
 
 const buildCanaryIngressAnnotations = (object: KubeObject): Readonly<Record<string, string>> => ({
   ...Object.fromEntries(
-    Object.entries(annotationsOf(object)).filter(([key]) =>
-      UPSTREAM_ANNOTATIONS.some((name) => key === `${PREFIX}${name}`),
+    Object.entries(getIngressAnnotations(object)).filter(([key]) =>
+      UPSTREAM_ANNOTATIONS.some((name) => key === `${NGINX_ANNOTATION_PREFIX}${name}`),
     ),
   ),
   ...EXTERNAL_DNS_OPT_OUT,
-  ...classFields(object).annotations,
+  ...getIngressClassFieldsForCopy(object).annotations,
 });
 
 /**
@@ -88,7 +110,7 @@ const buildCanaryIngressAnnotations = (object: KubeObject): Readonly<Record<stri
  * - An upstream that hashes by subsets keeps the weight that it was created with (v1.15.1,
  * rootfs/etc/nginx/lua/balancer/chashsubset.lua, sync).
  */
-const NO_CANARY_AFFINITY_FIELDS: readonly Held[] = [
+const NO_CANARY_AFFINITY_FIELDS: readonly RouteFieldValue[] = [
   [toNginxAnnotationPointer('affinity-canary-behavior'), 'legacy'],
   [toNginxAnnotationPointer('upstream-hash-by-subset'), null],
 ];
@@ -98,7 +120,7 @@ const NO_CANARY_AFFINITY_FIELDS: readonly Held[] = [
  * reads every weight as a whole percentage
  * (https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md, #9729).
  */
-const buildCanaryWeightFields: SiblingDialect['write'] = (share) => {
+const buildCanaryWeightFields: SiblingRouteAdapter['write'] = (share) => {
   const isWholePercent = share % 100 === 0;
   return [
     ...NO_CANARY_AFFINITY_FIELDS,
@@ -112,10 +134,13 @@ const buildCanaryWeightFields: SiblingDialect['write'] = (share) => {
  * Reads the canary's share from its Ingress, taking `canary-weight-total` into account. Earlier versions of this action
  * wrote the total even for whole percentages.
  */
-const readCanaryIngressWeight: SiblingDialect['read'] = (object) => {
-  const [weight, total] = [nginxValue(object, 'canary-weight') ?? '', nginxValue(object, 'canary-weight-total')];
+const readCanaryIngressWeight: SiblingRouteAdapter['read'] = (object) => {
+  const [weight, total] = [
+    readNginxAnnotation(object, 'canary-weight') ?? '',
+    readNginxAnnotation(object, 'canary-weight-total'),
+  ];
   const hasSupportedAnnotations =
-    isOn(object, 'canary') && [null, '100', String(WEIGHT_TOTAL_FOR_TENTHS)].includes(total);
+    isNginxAnnotationTrue(object, 'canary') && [null, '100', String(WEIGHT_TOTAL_FOR_TENTHS)].includes(total);
   if (!hasSupportedAnnotations || !/^\d{1,4}$/.test(weight)) return null;
   return Number(weight) * (total === String(WEIGHT_TOTAL_FOR_TENTHS) ? 10 : 100);
 };
@@ -135,46 +160,47 @@ const NONEXISTENT_CERTIFICATE = [{ secretName: 'canary-rollout-none' }];
  * rule.
  */
 const isIdleCanaryIngress = (object: KubeObject): boolean =>
-  isOn(object, 'canary') &&
-  ['canary-by-header', 'canary-by-cookie'].every((key) => nginxValue(object, key) === null) &&
-  Number(nginxValue(object, 'canary-weight') ?? 0) === 0;
+  isNginxAnnotationTrue(object, 'canary') &&
+  ['canary-by-header', 'canary-by-cookie'].every((key) => readNginxAnnotation(object, key) === null) &&
+  Number(readNginxAnnotation(object, 'canary-weight') ?? 0) === 0;
 
 /**
  * The adapter for the canary annotations of ingress-nginx, which Traefik's provider also reads
  * (pkg/provider/kubernetes/ingress-nginx/build.go). Certificates come from the user's Ingress.
  * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary
  */
-const nginxIngressAdapter: SiblingDialect = {
-  kind: ingressKind('nginx'),
+const nginxIngressAdapter: SiblingRouteAdapter = {
+  kind: createIngressKind('nginx'),
   parts: WEIGHT_TOTAL_FOR_TENTHS,
   nameLimit: 253,
-  isOf: isOfNginx,
+  isOf: isNginxCompatibleIngress,
   readsSiblings: true,
-  places: (object, _namespace, service) => placesOf(object, service),
-  backends: servicesOf,
-  leads: (object, { name }) => (isIdleCanaryIngress(object) ? false : defaultService(object) === name ? true : null),
+  places: (object, _namespace, service) => findIngressLocations(object, service),
+  backends: listIngressServiceNames,
+  leads: (object, { name }) =>
+    isIdleCanaryIngress(object) ? false : getDefaultBackendService(object) === name ? true : null,
   copy: (object, { service, canaryService }) => ({
-    labels: copiedLabels(object),
+    labels: buildLabelsForCopy(object),
     annotations: buildCanaryIngressAnnotations(object),
     fields: {
       spec: {
-        ...(classFields(object).spec as object),
+        ...(getIngressClassFieldsForCopy(object).spec as object),
         tls: NONEXISTENT_CERTIFICATE,
-        rules: rulesFor(object, service, canaryService),
+        rules: copyIngressRulesForService(object, service, canaryService),
       },
     },
   }),
-  ties: classTies,
+  ties: listSharedIngressClassFields,
   weightAt: toNginxAnnotationPointer('canary-weight'),
   none: '0',
   write: buildCanaryWeightFields,
   read: readCanaryIngressWeight,
-  field: `metadata.annotations[${PREFIX}canary-weight]`,
-  check: checkIngress,
+  field: `metadata.annotations[${NGINX_ANNOTATION_PREFIX}canary-weight]`,
+  check: checkNginxIngress,
 };
 
 const listIngressPortsForService = (object: KubeObject, service: string): readonly string[] =>
-  pathsTo(object, service).map(({ port }) => canonical(port));
+  listIngressPathsToService(object, service).map(({ port }) => toCanonicalJson(port));
 
 /**
  * A canary attaches to the upstream, which all Ingress rules for the same Service port share (ingress-nginx,
@@ -187,45 +213,45 @@ const sharesNginxUpstream: NonNullable<TrafficRouter['joined']> = (object, other
   ];
   // An Ingress that reaches the same pods through another Service has no ports here, and does not share the split.
   return (
-    classOf(object) === classOf(otherIngress) &&
+    readIngressClass(object) === readIngressClass(otherIngress) &&
     otherPorts.length > 0 &&
     otherPorts.every((port) => ports.includes(port))
   );
 };
 
 const describeUnsupportedIngress: NonNullable<TrafficRouter['others']> = (object) => {
-  if (isOfF5(object))
+  if (hasF5Annotations(object))
     return {
       whose: 'has annotations of the F5 NGINX Ingress Controller, which does not support canary Ingresses',
       wayOut: 'use a VirtualServer (`route: virtualserver/NAME`)',
     };
-  if (isCanary(object))
+  if (isNginxCanaryIngress(object))
     return {
-      whose: `is itself a canary Ingress (annotation ${PREFIX}canary)`,
+      whose: `is itself a canary Ingress (annotation ${NGINX_ANNOTATION_PREFIX}canary)`,
       wayOut: "route the host's main Ingress to the Service, and delete this one",
     };
-  const otherController = othersOf(object);
+  const otherController = describeOtherIngressController(object);
   if (otherController !== null)
     return {
       whose: `${otherController.whose} does not support ingress-nginx canary annotations`,
       wayOut: otherController.instead,
     };
-  const hint = hintedBy(object);
+  const hint = guessControllerFromAnnotations(object);
   if (hint !== null)
     return {
-      whose: `has no class, and its annotation ${quoted(hint.key)} belongs to a controller without canary Ingress support`,
+      whose: `has no class, and its annotation ${truncateIngressText(hint.key)} belongs to a controller without canary Ingress support`,
       wayOut: hint.instead,
     };
-  const name = classOf(object);
+  const name = readIngressClass(object);
   return name === null
     ? null
     : {
-        whose: `has class ${quoted(name)}, which does not identify its controller`,
+        whose: `has class ${truncateIngressText(name)}, which does not identify its controller`,
         wayOut: `if the controller is ingress-nginx or supports its annotations, set \`route: nginx/${object.metadata.name}\``,
       };
 };
 
-const nginxSiblingRouter = siblingRouter({
+const nginxSiblingRouter = createSiblingRouter({
   name: 'nginx',
   title: 'Ingress with the canary annotations of ingress-nginx',
   dialect: nginxIngressAdapter,
@@ -249,7 +275,7 @@ const NEEDS_READY_STABLE: StableRequirement = { controller: 'ingress-nginx', sta
  * backends (3.7: pkg/provider/kubernetes/ingress-nginx/translator.go).
  */
 const adjustCapabilitiesForTraefik: NonNullable<TrafficRouter['narrowAbilities']> = (abilities, cache, target) => {
-  const isTraefik = existingRoutes(cache, target).every(({ object }) => isOfTraefik(object));
+  const isTraefik = listExistingRoutes(cache, target).every(({ object }) => isServedByTraefik(object));
   return isTraefik ? { ...abilities, needsReadyStable: null } : abilities;
 };
 
@@ -259,12 +285,12 @@ const routerWithPreview = withPreviewFields(nginxSiblingRouter, previewFields);
  * The router for Ingresses with ingress-nginx's canary annotations. It works with ingress-nginx, its forks, and
  * Traefik's ingress-nginx provider.
  */
-export const nginx: TrafficRouter = {
+export const nginxRouter: TrafficRouter = {
   ...routerWithPreview,
   abilities: { ...routerWithPreview.abilities, needsReadyStable: NEEDS_READY_STABLE },
   narrowAbilities: adjustCapabilitiesForTraefik,
-  hints: ingressClasses,
-  coarser: wholePercents,
+  hints: listIngressClassRefs,
+  coarser: findNginxGranularityLimit,
   joined: sharesNginxUpstream,
   others: describeUnsupportedIngress,
 };

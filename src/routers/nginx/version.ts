@@ -1,17 +1,17 @@
-import { asKind } from '../../kube/objects/built-in.ts';
-import { entriesOf } from '../../kube/objects/field-managers.ts';
-import { classOf } from '../../kube/objects/nginx-ingress.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { listFieldManagers } from '../../kube/objects/field-managers.ts';
+import { readIngressClass } from '../../kube/objects/nginx-ingress.ts';
 import {
+  createObjectRef,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectRef,
-  objectIn,
-  objectRef,
   type ResourceKind,
-  refText,
 } from '../../kube/objects/objects.ts';
-import type { Coarser, TrafficRouter } from '../../ports/traffic-router.ts';
-import { existingRoutes } from '../base/kinds.ts';
-import { quoted } from './ingress.ts';
+import type { GranularityLimit, TrafficRouter } from '../../ports/traffic-router.ts';
+import { listExistingRoutes } from '../base/kinds.ts';
+import { truncateIngressText } from './ingress.ts';
 
 const INGRESS_CLASS: ResourceKind = {
   apiVersion: 'networking.k8s.io/v1',
@@ -20,23 +20,23 @@ const INGRESS_CLASS: ResourceKind = {
 };
 
 const buildIngressClassRef = (ingress: KubeObject): ObjectRef | null => {
-  const name = classOf(ingress);
-  return name === null ? null : objectRef(INGRESS_CLASS, '', name);
+  const name = readIngressClass(ingress);
+  return name === null ? null : createObjectRef(INGRESS_CLASS, '', name);
 };
 
 /**
  * Lists the routes' IngressClasses, because ingress-nginx's chart and manifests label its IngressClass with the
  * controller version.
  */
-export const ingressClasses: NonNullable<TrafficRouter['hints']> = (cache, target) =>
-  existingRoutes(cache, target).flatMap(({ object }) => buildIngressClassRef(object) ?? []);
+export const listIngressClassRefs: NonNullable<TrafficRouter['hints']> = (cache, target) =>
+  listExistingRoutes(cache, target).flatMap(({ object }) => buildIngressClassRef(object) ?? []);
 
 /**
  * Reads the controller version from an IngressClass's label. Returns null if the class does not belong to
  * ingress-nginx.
  */
 const readIngressNginxVersion = (ingressClass: KubeObject | null): string | null =>
-  ingressClass !== null && asKind('IngressClass', ingressClass).spec?.controller?.includes('ingress-nginx')
+  ingressClass !== null && asBuiltInKind('IngressClass', ingressClass).spec?.controller?.includes('ingress-nginx')
     ? (ingressClass.metadata.labels?.['app.kubernetes.io/version'] ?? null)
     : null;
 
@@ -56,7 +56,7 @@ const supportsCanaryWeightTotal = (version: string): boolean => {
 const createServedByPredicate =
   (managerName: string) =>
   (ingress: KubeObject): boolean => {
-    const writers = entriesOf(ingress).filter(({ owns }) => owns(['f:status', 'f:loadBalancer']));
+    const writers = listFieldManagers(ingress).filter(({ owns }) => owns(['f:status', 'f:loadBalancer']));
     return writers.length > 0 && writers.every(({ manager }) => manager === managerName);
   };
 
@@ -64,15 +64,15 @@ const createServedByPredicate =
  * Traefik supports `canary-weight-total` in every version that supports canary Ingresses (3.7:
  * pkg/provider/kubernetes/ingress-nginx/build.go).
  */
-export const isOfTraefik = createServedByPredicate('traefik');
+export const isServedByTraefik = createServedByPredicate('traefik');
 
 /** The field manager of ingress-nginx is the name of its executable (kubernetes/ingress-nginx, rootfs/Dockerfile). */
-export const isOfIngressNginx = createServedByPredicate('nginx-ingress-controller');
+export const isServedByIngressNginx = createServedByPredicate('nginx-ingress-controller');
 
 const WHOLE_PERCENT_ADVICE =
   'use whole percentages, or set `allow: canary-weight-total` if the controller is Traefik or ingress-nginx 1.7.0 or newer';
 
-const createWholePercentLimit = (versionClause: string): Coarser => ({
+const createWholePercentLimit = (versionClause: string): GranularityLimit => ({
   granularity: 100,
   why: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${versionClause}`,
   advice: WHOLE_PERCENT_ADVICE,
@@ -83,16 +83,17 @@ const createWholePercentLimit = (versionClause: string): Coarser => ({
  * Limits weights to whole percentages unless the controller is known to support `canary-weight-total`. One that ignores
  * it would send the canary ten times the intended traffic.
  */
-export const wholePercents: NonNullable<TrafficRouter['coarser']> = (cache, { routes }) => {
+export const findNginxGranularityLimit: NonNullable<TrafficRouter['coarser']> = (cache, { routes }) => {
   for (const ref of routes) {
-    const ingress = objectIn(cache, ref);
-    if (ingress === null || isOfTraefik(ingress)) continue;
+    const ingress = getCachedObject(cache, ref);
+    if (ingress === null || isServedByTraefik(ingress)) continue;
     const ingressClassRef = buildIngressClassRef(ingress);
-    const version = readIngressNginxVersion(ingressClassRef === null ? null : objectIn(cache, ingressClassRef));
-    if (version === null) return createWholePercentLimit(`the controller version for ${refText(ref)} is unknown`);
+    const version = readIngressNginxVersion(ingressClassRef === null ? null : getCachedObject(cache, ingressClassRef));
+    if (version === null)
+      return createWholePercentLimit(`the controller version for ${formatObjectRef(ref)} is unknown`);
     if (!supportsCanaryWeightTotal(version))
       return createWholePercentLimit(
-        `IngressClass ${quoted(ingressClassRef?.name ?? '')} is labelled with version ${quoted(version)}`,
+        `IngressClass ${truncateIngressText(ingressClassRef?.name ?? '')} is labelled with version ${truncateIngressText(version)}`,
       );
   }
   return null;

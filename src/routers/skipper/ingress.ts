@@ -1,23 +1,43 @@
 import type { Finding } from '../../findings/finding.ts';
-import { addAt, annotationPath, type Operation, pointerPart, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildRemoveOperation,
+  buildTestOperation,
+  escapePointerSegment,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { canonical, countOf, type Fields, fieldsOf, textOf } from '../../util/shape.ts';
+import { asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { routeFinding, stickyFinding } from '../base/findings.ts';
-import { hasClass, ingressKind, pathsOf, specOf } from '../base/ingress.ts';
-import { DECODED, decodedFrom, encodeAnnotation, textBack, weightBack } from '../base/weighted/annotation.ts';
-import type { Backend, Dialect, Role, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { copyOf } from '../base/weighted/entries.ts';
-import { ofRole } from '../base/weighted/rules.ts';
-import { CONSISTENT_HASH, hasTraffic } from './predicates.ts';
-import { outrankedByExtra } from './route-priority.ts';
+import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
+import { createIngressKind, getIngressSpec, hasIngressClass, listIngressPaths } from '../base/ingress.ts';
+import {
+  buildOriginalWeightOperations,
+  buildRestoreAnnotationOperations,
+  DECODED_POINTER_PREFIX,
+  encodeAnnotationOperations,
+  parseAnnotationObject,
+} from '../base/weighted/annotation.ts';
+import type {
+  Backend,
+  BackendRole,
+  RouteAdapter,
+  RouteRule,
+  ServiceNames,
+  WeightedRoute,
+} from '../base/weighted/dialect.ts';
+import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
+import { checkAnnotationRoutePriorities } from './route-priority.ts';
 
 /** One path of an Ingress rule, with all backends that are listed for it. */
 interface PathGroup {
   /** The path's location for messages, such as `spec.rules[0].http.paths[/]`. */
   readonly text: string;
   readonly signature: string;
-  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: Fields }[];
+  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: UnknownRecord }[];
   /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
   readonly twice: string | null;
 }
@@ -28,14 +48,14 @@ const MAX_QUOTED_LENGTH = 100;
  * Skipper treats identical paths within one Ingress rule as a traffic split, whatever their `pathType` is.
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/ingressv1.go (computeBackendWeightsV1)
  */
-export const groupsOf = (object: KubeObject): readonly PathGroup[] => {
+export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGroup[] => {
   const groups = new Map<string, Omit<PathGroup, 'twice'>>();
-  for (const { rule, host, service, at, fields } of pathsOf(object)) {
+  for (const { rule, host, service, at, fields } of listIngressPaths(object)) {
     if (service === undefined) continue;
     const { path = '' } = fields;
     const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at, fields }];
     const text = `spec.rules[${rule}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
-    groups.set(`${rule} ${path}`, { text, signature: canonical([host, path]), entries });
+    groups.set(`${rule} ${path}`, { text, signature: toCanonicalJson([host, path]), entries });
   }
   return [...groups.values()].map((group) => {
     const names = group.entries.map(({ service }) => service);
@@ -68,8 +88,8 @@ const PATH_ENTRY_POINTER = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
  * Sorts path operations from the end of each list, so that their indexes stay valid. At the same index, a removal comes
  * before an insertion.
  */
-const sortOperationsLastIndexFirst = (operations: readonly Operation[]): readonly Operation[] => {
-  const toOperationSortKey = ({ path, op }: Operation): readonly [number, number, number] => {
+const sortOperationsLastIndexFirst = (operations: readonly PatchOperation[]): readonly PatchOperation[] => {
+  const toOperationSortKey = ({ path, op }: PatchOperation): readonly [number, number, number] => {
     const [, rule, entry] = PATH_ENTRY_POINTER.exec(path) ?? [];
     return [Number(rule), Number(entry), op === 'remove' ? 1 : 0];
   };
@@ -79,8 +99,8 @@ const sortOperationsLastIndexFirst = (operations: readonly Operation[]): readonl
   });
 };
 
-const dedupeOperations = (operations: readonly Operation[]): readonly Operation[] => [
-  ...new Map(operations.map((operation) => [canonical(operation), operation])).values(),
+const dedupeOperations = (operations: readonly PatchOperation[]): readonly PatchOperation[] => [
+  ...new Map(operations.map((operation) => [toCanonicalJson(operation), operation])).values(),
 ];
 
 /**
@@ -90,12 +110,13 @@ const dedupeOperations = (operations: readonly Operation[]): readonly Operation[
 const mergeSkipperIngressOperations = (
   object: KubeObject,
   key: string,
-  operations: readonly Operation[],
+  operations: readonly PatchOperation[],
   shouldTestOldText: boolean,
-): readonly Operation[] => {
-  const changesPathList = ({ path, op }: Operation): boolean => op !== 'test' && PATH_ENTRY_POINTER.test(path);
-  const replacesAnnotation = ({ path, op }: Operation): boolean => op !== 'test' && path === annotationPath(key);
-  const changesWeight = ({ path }: Operation): boolean => path.startsWith(`${DECODED}/`);
+): readonly PatchOperation[] => {
+  const changesPathList = ({ path, op }: PatchOperation): boolean => op !== 'test' && PATH_ENTRY_POINTER.test(path);
+  const replacesAnnotation = ({ path, op }: PatchOperation): boolean =>
+    op !== 'test' && path === buildAnnotationPointer(key);
+  const changesWeight = ({ path }: PatchOperation): boolean => path.startsWith(`${DECODED_POINTER_PREFIX}/`);
   const pathOperations = sortOperationsLastIndexFirst(dedupeOperations(operations.filter(changesPathList)));
   const annotationOperations = dedupeOperations(operations.filter(replacesAnnotation));
   const weightOperations = annotationOperations.length > 0 ? [] : operations.filter(changesWeight);
@@ -105,7 +126,7 @@ const mergeSkipperIngressOperations = (
     ),
   );
   return [
-    ...encodeAnnotation(object, key, [...otherOperations, ...weightOperations], shouldTestOldText),
+    ...encodeAnnotationOperations(object, key, [...otherOperations, ...weightOperations], shouldTestOldText),
     ...pathOperations,
     ...annotationOperations,
   ];
@@ -115,13 +136,14 @@ const mergeSkipperIngressOperations = (
  * The annotation that holds Skipper's weight for each Service of an Ingress:
  * https://opensource.zalando.com/skipper/kubernetes/ingress-usage/#blue-green-deployments
  */
-export const WEIGHTS = 'zalando.org/backend-weights';
+export const BACKEND_WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 const LOAD_BALANCER_ANNOTATION = 'zalando.org/skipper-loadbalancer';
 const PREDICATE_ANNOTATION = 'zalando.org/skipper-predicate';
 /** Limits the size of the weights annotation, because its text is saved in the rollout state once for each path. */
 const MAX_ANNOTATION_LENGTH = 4000;
 
-const buildServiceWeightPointer = (service: string): string => `${DECODED}/${pointerPart(service)}`;
+const buildServiceWeightPointer = (service: string): string =>
+  `${DECODED_POINTER_PREFIX}/${escapePointerSegment(service)}`;
 
 /** The weight of each Service, according to the annotation. It applies to the whole Ingress. */
 type ServiceWeights = ReadonlyMap<string, number>;
@@ -130,17 +152,18 @@ const parseBackendWeightsAnnotation = (
   object: KubeObject,
   names: ReadonlySet<string>,
 ): Result<ServiceWeights, string> => {
-  const text = object.metadata.annotations?.[WEIGHTS];
+  const text = object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION];
   if (text === undefined) return ok(new Map());
   if (text.length > MAX_ANNOTATION_LENGTH)
-    return problem(`annotation ${WEIGHTS} is longer than ${MAX_ANNOTATION_LENGTH} characters`);
-  const parsedWeights = decodedFrom(object, WEIGHTS);
-  if (parsedWeights === null) return problem(`annotation ${WEIGHTS} is not a JSON object`);
+    return problem(`annotation ${BACKEND_WEIGHTS_ANNOTATION} is longer than ${MAX_ANNOTATION_LENGTH} characters`);
+  const parsedWeights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION);
+  if (parsedWeights === null) return problem(`annotation ${BACKEND_WEIGHTS_ANNOTATION} is not a JSON object`);
   const weights = new Map<string, number>();
   for (const name of names) {
     if (!Object.hasOwn(parsedWeights, name)) continue;
-    const weight = countOf(parsedWeights[name]);
-    if (weight === null) return problem(`annotation ${WEIGHTS}: the weight of ${name} is not an integer`);
+    const weight = asCount(parsedWeights[name]);
+    if (weight === null)
+      return problem(`annotation ${BACKEND_WEIGHTS_ANNOTATION}: the weight of ${name} is not an integer`);
     weights.set(name, weight);
   }
   return ok(weights);
@@ -152,7 +175,7 @@ const createEffectiveWeightLookup = (weights: ServiceWeights) => {
   return (service: string): number => (isEvenSplit ? 1 : (weights.get(service) ?? 0));
 };
 
-const buildWeightedBackend = (service: string, role: Role, weights: ServiceWeights) => ({
+const buildWeightedBackend = (service: string, role: BackendRole, weights: ServiceWeights) => ({
   role,
   name: service,
   weightAt: buildServiceWeightPointer(service),
@@ -167,14 +190,14 @@ const listPathGroupBackends = (
   group: PathGroup,
   sharingServices: ReadonlySet<string>,
   weights: ServiceWeights,
-  serviceNames: Sides,
+  serviceNames: ServiceNames,
 ): readonly Backend[] => {
   const rolloutBackends = group.entries
     .filter(({ service }) => service === serviceNames.service || service === serviceNames.canaryService)
     .map(({ service, at, fields }) => ({
       ...buildWeightedBackend(service, service === serviceNames.service ? 'stable' : 'canary', weights),
       at,
-      identity: [testOf(`${at}/backend/service/name`, service)],
+      identity: [buildTestOperation(`${at}/backend/service/name`, service)],
       fields,
     }));
   const otherServices = [...sharingServices].filter(
@@ -191,10 +214,13 @@ const listPathGroupBackends = (
   ];
 };
 
-const parseSkipperIngressRules = (object: KubeObject, serviceNames: Sides): Result<readonly Rule[], string> => {
+const parseSkipperIngressRules = (
+  object: KubeObject,
+  serviceNames: ServiceNames,
+): Result<readonly RouteRule[], string> => {
   const inNamespace = (object.metadata.namespace ?? serviceNames.namespace) === serviceNames.namespace;
   if (!inNamespace || serviceNames.service === null) return ok([]);
-  const groups = groupsOf(object);
+  const groups = groupIngressBackendsByPath(object);
   const sharingServices = findServicesSharingWeights(groups, serviceNames.service, serviceNames.canaryService);
   const weights = parseBackendWeightsAnnotation(object, sharingServices);
   if (!weights.ok) return weights;
@@ -204,7 +230,7 @@ const parseSkipperIngressRules = (object: KubeObject, serviceNames: Sides): Resu
   const rolloutGroups = groups.filter(({ entries }) =>
     entries.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
   );
-  const text = object.metadata.annotations?.[WEIGHTS] ?? null;
+  const text = object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION] ?? null;
   return ok(
     rolloutGroups.map((group, index) => ({
       index,
@@ -216,33 +242,42 @@ const parseSkipperIngressRules = (object: KubeObject, serviceNames: Sides): Resu
   );
 };
 
-const removePathAndWeight = ({ at, weightAt }: Backend): readonly Operation[] => [removeAt(at), removeAt(weightAt)];
+const removePathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation[] => [
+  buildRemoveOperation(at),
+  buildRemoveOperation(weightAt),
+];
 
 /**
  * Restores the weights annotation to its exact original text, or removes it if it was absent. Returns null if it was
  * also edited outside the rollout.
  */
-const restoreWeightsAnnotation: NonNullable<Dialect['close']> = (rule, record, object) => {
-  const canaries = ofRole(rule, 'canary');
+const restoreWeightsAnnotation: NonNullable<RouteAdapter['close']> = (rule, record, object) => {
+  const canaries = listBackendsByRole(rule, 'canary');
   const weightOperations = rule.backends.flatMap((backend) => {
-    if (backend.role === 'canary') return [removeAt(backend.weightAt)];
+    if (backend.role === 'canary') return [buildRemoveOperation(backend.weightAt)];
     const originalWeight =
       backend.role === 'stable' ? record.stable[0] : record.foreign.find(({ key }) => key === backend.key);
-    return originalWeight === undefined ? [] : weightBack(backend, originalWeight);
+    return originalWeight === undefined ? [] : buildOriginalWeightOperations(backend, originalWeight);
   });
-  const originalText = textOf(fieldsOf(record.form)['text']);
-  const restoreOperations = textBack(object, { key: WEIGHTS, root: DECODED, before: originalText }, weightOperations);
-  return restoreOperations === null ? null : [...canaries.map(({ at }) => removeAt(at)), ...restoreOperations];
+  const originalText = asString(asRecord(record.form)['text']);
+  const restoreOperations = buildRestoreAnnotationOperations(
+    object,
+    { key: BACKEND_WEIGHTS_ANNOTATION, root: DECODED_POINTER_PREFIX, before: originalText },
+    weightOperations,
+  );
+  return restoreOperations === null
+    ? null
+    : [...canaries.map(({ at }) => buildRemoveOperation(at)), ...restoreOperations];
 };
 
-const isStableDefaultBackend = (object: KubeObject, { service }: Sides): boolean =>
-  specOf(object).defaultBackend?.service?.name === service;
+const isStableDefaultBackend = (object: KubeObject, { service }: ServiceNames): boolean =>
+  getIngressSpec(object).defaultBackend?.service?.name === service;
 
-const checkDefaultBackend = (route: Route, serviceNames: Sides): readonly Finding[] => {
+const checkDefaultBackend = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const { service } = serviceNames;
   if (!isStableDefaultBackend(route.object, serviceNames)) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-default-backend',
       route,
       `: spec.defaultBackend routes to Service ${service}, but only paths can be split`,
@@ -251,38 +286,39 @@ const checkDefaultBackend = (route: Route, serviceNames: Sides): readonly Findin
   ];
 };
 
-const checkTrafficPredicateAnnotation = (route: Route): readonly Finding[] =>
-  hasTraffic(route.object.metadata.annotations?.[PREDICATE_ANNOTATION] ?? '')
+const checkTrafficPredicateAnnotation = (route: WeightedRoute): readonly Finding[] =>
+  hasTrafficPredicate(route.object.metadata.annotations?.[PREDICATE_ANNOTATION] ?? '')
     ? [
-        routeFinding(
+        createRouteFinding(
           'skipper-traffic-predicate',
           route,
           `: annotation ${PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`,
-          `Use weights in ${WEIGHTS} instead.`,
+          `Use weights in ${BACKEND_WEIGHTS_ANNOTATION} instead.`,
         ),
       ]
     : [];
 
-const checkConsistentHashAnnotation = (route: Route): readonly Finding[] =>
+const checkConsistentHashAnnotation = (route: WeightedRoute): readonly Finding[] =>
   route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] === CONSISTENT_HASH
-    ? [stickyFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)]
+    ? [buildPodAffinityFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)]
     : [];
 
 /** Creates a function that counts the backends which share a rule's Ingress path. */
 const createPathBackendCounter = (object: KubeObject) => {
-  const groups = groupsOf(object);
-  return ({ signature }: Rule): number => groups.find((group) => group.signature === signature)?.entries.length ?? 1;
+  const groups = groupIngressBackendsByPath(object);
+  return ({ signature }: RouteRule): number =>
+    groups.find((group) => group.signature === signature)?.entries.length ?? 1;
 };
 
 const isSkipperIngress = (object: KubeObject): boolean =>
-  hasClass(object, 'skipper') || object.metadata.annotations?.[WEIGHTS] !== undefined;
+  hasIngressClass(object, 'skipper') || object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION] !== undefined;
 
 /**
  * The adapter for Skipper Ingresses. An annotation gives each Service a weight, which applies to every path that has
  * several Services.
  */
-export const skipperIngress: Dialect = {
-  kind: ingressKind('skipper'),
+export const skipperIngressAdapter: RouteAdapter = {
+  kind: createIngressKind('skipper'),
   // Skipper's weights are relative numbers. The rollout writes integers, because they are exact.
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
@@ -292,33 +328,42 @@ export const skipperIngress: Dialect = {
   leads: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
   insert: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
-    const firstEntry = groupsOf(object).find(({ entries }) => entries.some(({ at }) => at === stable.at))?.entries[0];
-    const backend = fieldsOf(stable.fields['backend']);
-    const service = copyOf(fieldsOf(backend['service']), { name: canaryService });
+    const firstEntry = groupIngressBackendsByPath(object).find(({ entries }) =>
+      entries.some(({ at }) => at === stable.at),
+    )?.entries[0];
+    const backend = asRecord(stable.fields['backend']);
+    const service = cloneJsonWithChanges(asRecord(backend['service']), { name: canaryService });
     return [
       // The canary is inserted ahead of its path's other entries, so that only its route gains Skipper predicates (see
       // `buildInsertFirstOperation`).
-      addAt(firstEntry?.at ?? stable.at, copyOf(stable.fields, { backend: copyOf(backend, { service }) })),
-      addAt(buildServiceWeightPointer(canaryService), canary),
+      buildAddOperation(
+        firstEntry?.at ?? stable.at,
+        cloneJsonWithChanges(stable.fields, { backend: cloneJsonWithChanges(backend, { service }) }),
+      ),
+      buildAddOperation(buildServiceWeightPointer(canaryService), canary),
     ];
   },
   remove: (_rule, backend) => removePathAndWeight(backend),
   close: restoreWeightsAnnotation,
-  rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/backend/service/name`, service)]),
+  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/backend/service/name`, service)]),
   undefine: ({ object }, { canaryService }) =>
-    canaryService !== null && Object.hasOwn(decodedFrom(object, WEIGHTS) ?? {}, canaryService)
-      ? [removeAt(buildServiceWeightPointer(canaryService))]
+    canaryService !== null &&
+    Object.hasOwn(parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {}, canaryService)
+      ? [buildRemoveOperation(buildServiceWeightPointer(canaryService))]
       : [],
   encode: ({ object }, operations, shouldTestOldText) =>
-    mergeSkipperIngressOperations(object, WEIGHTS, operations, shouldTestOldText),
+    mergeSkipperIngressOperations(object, BACKEND_WEIGHTS_ANNOTATION, operations, shouldTestOldText),
   check: (route, serviceNames, isRolloutStarted) =>
     isRolloutStarted
       ? []
       : [
           ...checkDefaultBackend(route, serviceNames),
           ...checkTrafficPredicateAnnotation(route),
-          ...outrankedByExtra(route, createPathBackendCounter(route.object)),
+          ...checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object)),
           ...checkConsistentHashAnnotation(route),
         ],
-  fields: ({ text }, { canaryService }) => [`${text}[${canaryService}]`, `metadata.annotations[${WEIGHTS}]`],
+  fields: ({ text }, { canaryService }) => [
+    `${text}[${canaryService}]`,
+    `metadata.annotations[${BACKEND_WEIGHTS_ANNOTATION}]`,
+  ],
 };

@@ -1,4 +1,4 @@
-import { addAt, type Operation } from '../../kube/objects/json-patch.ts';
+import { buildAddOperation, type PatchOperation } from '../../kube/objects/json-patch.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import type { Json } from '../../util/units.ts';
 import type { Backend } from '../base/weighted/dialect.ts';
@@ -8,7 +8,7 @@ import type { Backend } from '../base/weighted/dialect.ts';
  * weighted route, so together they would get more than the intended share.
  * https://opensource.zalando.com/skipper/reference/predicates/#traffic
  */
-export const hasTraffic = (predicates: string): boolean => /(^|&&)\s*Traffic(Segment)?\s*\(/.test(predicates);
+export const hasTrafficPredicate = (predicates: string): boolean => /(^|&&)\s*Traffic(Segment)?\s*\(/.test(predicates);
 
 /** Limits the text that is scanned, because it comes from the cluster and the regexes may take quadratic time. */
 const MAX_ESKIP_LENGTH = 10_000;
@@ -20,13 +20,14 @@ const STRING_LITERALS = /"(?:\\.|[^"\\])*"|`[^`]*`/g;
 const UNCOUNTED_PREDICATES = ['Path', 'PathSubtree', 'TrafficSegment'];
 
 /** Removes the string literals from Skipper predicates or routes, because they may contain any character. */
-export const withoutTexts = (eskip: string): string => eskip.slice(0, MAX_ESKIP_LENGTH).replaceAll(STRING_LITERALS, '');
+export const stripEskipStringLiterals = (eskip: string): string =>
+  eskip.slice(0, MAX_ESKIP_LENGTH).replaceAll(STRING_LITERALS, '');
 
 /**
  * Counts the predicates by which Skipper ranks routes with the same path (routing/datasource.go, processPredicates).
  */
 export const countPredicates = (predicates: string): number =>
-  [...withoutTexts(predicates).matchAll(/([A-Za-z]\w*)\s*\(([^()]*)\)/g)]
+  [...stripEskipStringLiterals(predicates).matchAll(/([A-Za-z]\w*)\s*\(([^()]*)\)/g)]
     .filter(([, name = '']) => !UNCOUNTED_PREDICATES.includes(name))
     .reduce((sum, [, name, value]) => sum + (name === 'Weight' ? Number(value) || 0 : 1), 0);
 
@@ -41,7 +42,7 @@ export const CONSISTENT_HASH = 'consistentHash';
  * more predicate for each additional backend. A cookie's value is matched as a regex:
  * https://opensource.zalando.com/skipper/reference/predicates/#cookie
  */
-export const predicatesFor = ({ kind, name, value }: Cohort, backendCount: number): readonly string[] => [
+export const buildPreviewPredicates = ({ kind, name, value }: Cohort, backendCount: number): readonly string[] => [
   kind === 'header' ? `Header("${name}", "${value}")` : `Cookie("${name}", "^${value}$")`,
   `Weight(${backendCount})`,
 ];
@@ -50,7 +51,7 @@ export const predicatesFor = ({ kind, name, value }: Cohort, backendCount: numbe
  * Skipper keeps only one `Header()` value for each header name, so the preview's predicate would replace the route's
  * own (eskip, Canonical).
  */
-export const alreadyMatches = (predicates: string, { kind, name }: Cohort): boolean =>
+export const hasCohortHeaderPredicate = (predicates: string, { kind, name }: Cohort): boolean =>
   kind === 'header' && new RegExp(`Header\\s*\\(\\s*["\`]${name}["\`]`, 'i').test(predicates);
 
 /**
@@ -60,5 +61,5 @@ export const alreadyMatches = (predicates: string, { kind, name }: Cohort): bool
  * https://github.com/zalando/skipper at v0.27.65: dataclients/kubernetes/traffic.go (trafficPredicateCalculator),
  * routing/matcher.go (leafWeight)
  */
-export const addFirst = ({ at }: Pick<Backend, 'at'>, value: Json): Operation =>
-  addAt(`${at.slice(0, at.lastIndexOf('/'))}/0`, value);
+export const buildInsertFirstOperation = ({ at }: Pick<Backend, 'at'>, value: Json): PatchOperation =>
+  buildAddOperation(`${at.slice(0, at.lastIndexOf('/'))}/0`, value);

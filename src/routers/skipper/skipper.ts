@@ -1,43 +1,61 @@
 import type { Finding } from '../../findings/finding.ts';
-import { addAt, type Operation, removeAt, testOf } from '../../kube/objects/json-patch.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { copiedAnnotations, copiedLabels } from '../../kube/objects/tracking.ts';
+import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../kube/objects/tracking.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { cannotPreview, routeFinding, stickyFinding } from '../base/findings.ts';
-import { pathsOf, specOf } from '../base/ingress.ts';
-import { routeKind } from '../base/kinds.ts';
+import { buildPodAffinityFinding, buildPreviewUnsupportedFinding, createRouteFinding } from '../base/findings.ts';
+import { getIngressSpec, listIngressPaths } from '../base/ingress.ts';
+import { createRouteKind } from '../base/kinds.ts';
 import {
-  firstText,
-  type PreviewRoute,
+  findFirstStringField,
+  formatPublicAddress,
+  type PreviewRouteAdapter,
   type PreviewRule,
-  type PreviewRules,
-  previewSides,
-  publicAddress,
+  type PreviewRulesAdapter,
+  toPreviewServiceNames,
 } from '../base/preview/dialect.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
-import { withPreview } from '../base/preview/sibling.ts';
-import type { Dialect, Role, Route, Rule, Sides } from '../base/weighted/dialect.ts';
+import { withPreviewRoutes } from '../base/preview/sibling.ts';
+import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
 import {
-  copyOf,
-  type Described,
-  type Listing,
-  readEntries,
-  readRules,
-  removeEntry,
-  roleOf,
+  type BackendDescription,
+  type BackendListFormat,
+  buildRemoveBackendOperations,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  parseBackendList,
+  parseRouteRules,
 } from '../base/weighted/entries.ts';
-import { weightedRouter } from '../base/weighted/router.ts';
-import { hasStable, ofRole } from '../base/weighted/rules.ts';
-import { groupsOf, skipperIngress, WEIGHTS } from './ingress.ts';
-import { addFirst, alreadyMatches, CONSISTENT_HASH, hasTraffic, predicatesFor } from './predicates.ts';
-import { EXTRA, isExtraOutranked, isOutranked, OWN, outrankedInGroup, rivalIn } from './route-priority.ts';
+import { createWeightedRouter } from '../base/weighted/router.ts';
+import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import { BACKEND_WEIGHTS_ANNOTATION, groupIngressBackendsByPath, skipperIngressAdapter } from './ingress.ts';
+import {
+  buildInsertFirstOperation,
+  buildPreviewPredicates,
+  CONSISTENT_HASH,
+  hasCohortHeaderPredicate,
+  hasTrafficPredicate,
+} from './predicates.ts';
+import {
+  checkRouteGroupPriorities,
+  parseRouteGroupRouteRank,
+  SKIPPER_PREDICATE_ANNOTATION,
+  SKIPPER_ROUTES_ANNOTATION,
+  wouldCanaryOutrankRoute,
+  wouldOutrankAnnotationRoute,
+} from './route-priority.ts';
 
-const listBackendDefinitions = (object: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])['backends']).map(fieldsOf);
+const listBackendDefinitions = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['backends']).map(asRecord);
 
 /** Returns the name of the preview backend, which routes to stable while the preview is off. */
 const toPreviewBackendName = (name: string): string => `${name}-preview`;
@@ -48,19 +66,21 @@ const toPreviewBackendName = (name: string): string => `${name}-preview`;
  */
 const listPreviewBackendNames = (
   object: KubeObject,
-  { preview, service }: Pick<Sides, 'preview' | 'service'>,
+  { preview, service }: Pick<ServiceNames, 'preview' | 'service'>,
 ): ReadonlySet<string> => {
   const definitions = preview === undefined ? [] : listBackendDefinitions(object);
   const definedNames = new Set(definitions.map(({ name }) => name));
   const stable = definitions.filter(({ serviceName }) => service !== null && serviceName === service);
   return new Set(
-    stable.map(({ name }) => toPreviewBackendName(textOf(name) ?? '')).filter((name) => definedNames.has(name)),
+    stable.map(({ name }) => toPreviewBackendName(asString(name) ?? '')).filter((name) => definedNames.has(name)),
   );
 };
 
 /** Returns true if the route uses a preview backend, whether the preview is on or off. */
 const isPreviewRoute = (route: unknown, previewNames: ReadonlySet<string>): boolean =>
-  listOf(fieldsOf(route)['backends']).some((entry) => previewNames.has(textOf(fieldsOf(entry)['backendName']) ?? ''));
+  asArray(asRecord(route)['backends']).some((entry) =>
+    previewNames.has(asString(asRecord(entry)['backendName']) ?? ''),
+  );
 
 /**
  * Returns the name of the canary's backend definition in a RouteGroup. Routes reference backends by name, and the
@@ -71,38 +91,41 @@ const toCanaryBackendName = (name: string): string => `${name}-canary`;
 interface BackendDefinition {
   readonly name: string;
   readonly at: string;
-  readonly role: Role;
-  readonly fields: Fields;
+  readonly role: BackendRole;
+  readonly fields: UnknownRecord;
 }
 
-const classifyBackendDefinitions = (object: KubeObject, serviceNames: Sides): readonly BackendDefinition[] => {
+const classifyBackendDefinitions = (object: KubeObject, serviceNames: ServiceNames): readonly BackendDefinition[] => {
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const previewNames = listPreviewBackendNames(object, serviceNames);
   return listBackendDefinitions(object).flatMap((fields, index) => {
-    const name = textOf(fields['name']);
+    const name = asString(fields['name']);
     if (name === null || previewNames.has(name)) return [];
-    const isService = ['service', '', null].includes(textOf(fields['type']));
-    const service = textOf(fields['serviceName']);
-    const role = roleOf(isService && service !== null ? { name: service, namespace } : null, serviceNames);
+    const isService = ['service', '', null].includes(asString(fields['type']));
+    const service = asString(fields['serviceName']);
+    const role = classifyBackendService(
+      isService && service !== null ? { name: service, namespace } : null,
+      serviceNames,
+    );
     return [{ name, at: `/spec/backends/${index}`, role, fields }];
   });
 };
 
-const ROUTE_GROUP = routeKind('zalando.org/v1', 'RouteGroup', 'routegroups');
+const ROUTE_GROUP = createRouteKind('zalando.org/v1', 'RouteGroup', 'routegroups');
 
 /**
  * Skipper treats an omitted weight as 0, and splits traffic evenly if all weights are 0.
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/traffic.go
  */
-const BACKEND_LIST_FORMAT: Listing = {
+const BACKEND_LIST_FORMAT: BackendListFormat = {
   weight: 'weight',
   absent: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
 };
 
 const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]) => {
   const stableNames = definitions.filter(({ role }) => role === 'stable').map(({ name }) => name);
-  return (entry: Fields): Described | null => {
-    const name = textOf(entry['backendName']);
+  return (entry: UnknownRecord): BackendDescription | null => {
+    const name = asString(entry['backendName']);
     if (name === null) return null;
     const definition = definitions.find((candidate) => candidate.name === name);
     const stableName = stableNames.find((stable) => toCanaryBackendName(stable) === name) ?? null;
@@ -122,9 +145,9 @@ const collectBackendLists = (
   object: KubeObject,
   previewNames: ReadonlySet<string>,
 ): readonly (readonly [text: string, list: unknown, matches: unknown])[] => {
-  const { defaultBackends, routes } = fieldsOf(object['spec']);
-  const routeLists = listOf(routes).flatMap((route, index) => {
-    const { backends, path, pathSubtree, pathRegexp, methods, predicates } = fieldsOf(route);
+  const { defaultBackends, routes } = asRecord(object['spec']);
+  const routeLists = asArray(routes).flatMap((route, index) => {
+    const { backends, path, pathSubtree, pathRegexp, methods, predicates } = asRecord(route);
     if (backends === undefined || (Array.isArray(backends) && backends.length === 0)) return [];
     if (isPreviewRoute(route, previewNames)) return [];
     return [
@@ -140,50 +163,53 @@ const collectBackendLists = (
 const fieldPathToJsonPointer = (text: string): string =>
   `/${text.replaceAll('[', '/').replaceAll(']', '').replaceAll('.', '/')}`;
 
-const parseRouteGroupRules = (object: KubeObject, serviceNames: Sides): Result<readonly Rule[], string> => {
-  const { backends: defined, routes } = fieldsOf(object['spec']);
-  if (!Array.isArray(defined) || !defined.every(isFields)) return problem('spec.backends is not a list of backends');
+const parseRouteGroupRules = (object: KubeObject, serviceNames: ServiceNames): Result<readonly RouteRule[], string> => {
+  const { backends: defined, routes } = asRecord(object['spec']);
+  if (!Array.isArray(defined) || !defined.every(isRecord)) return problem('spec.backends is not a list of backends');
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
   const describeEntry = createRouteGroupBackendParser(classifyBackendDefinitions(object, serviceNames));
-  return readRules(
+  return parseRouteRules(
     collectBackendLists(object, listPreviewBackendNames(object, serviceNames)),
     ([text, list, matches], index) => {
-      const backends = readEntries(list, fieldPathToJsonPointer(text), describeEntry, BACKEND_LIST_FORMAT);
+      const backends = parseBackendList(list, fieldPathToJsonPointer(text), describeEntry, BACKEND_LIST_FORMAT);
       if (backends === null) return `${text} is not a list of backends with integer weights`;
-      return { index, text, signature: canonical(matches), backends, form: null };
+      return { index, text, signature: toCanonicalJson(matches), backends, form: null };
     },
   );
 };
 
 const addCanaryBackendDefinitions = (
-  { object, rules: routeRules }: Route,
-  serviceNames: Sides,
-): readonly Operation[] => {
+  { object, rules: routeRules }: WeightedRoute,
+  serviceNames: ServiceNames,
+): readonly PatchOperation[] => {
   const definitions = classifyBackendDefinitions(object, serviceNames);
-  const usedNames = new Set(routeRules.flatMap((rule) => ofRole(rule, 'stable').map(({ name }) => name)));
+  const usedNames = new Set(routeRules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ name }) => name)));
   return definitions
     .filter(({ name, role }) => role === 'stable' && usedNames.has(name))
     .filter(({ name }) => !definitions.some((candidate) => candidate.name === toCanaryBackendName(name)))
     .map(({ name, fields }) =>
-      addAt(
+      buildAddOperation(
         '/spec/backends/-',
-        copyOf(fields, { name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
+        cloneJsonWithChanges(fields, { name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
       ),
     );
 };
 
-const removeCanaryBackendDefinitions = ({ object }: Route, serviceNames: Sides): readonly Operation[] => {
+const removeCanaryBackendDefinitions = (
+  { object }: WeightedRoute,
+  serviceNames: ServiceNames,
+): readonly PatchOperation[] => {
   const definitions = classifyBackendDefinitions(object, serviceNames).filter(({ role }) => role === 'canary');
   return [
     ...definitions.flatMap(({ at, name }) => [
-      testOf(`${at}/name`, name),
-      testOf(`${at}/serviceName`, serviceNames.canaryService),
+      buildTestOperation(`${at}/name`, name),
+      buildTestOperation(`${at}/serviceName`, serviceNames.canaryService),
     ]),
-    ...[...definitions].reverse().map(({ at }) => removeAt(at)),
+    ...[...definitions].reverse().map(({ at }) => buildRemoveOperation(at)),
   ];
 };
 
-const checkCanaryBackendNameConflict = (route: Route, serviceNames: Sides): readonly Finding[] => {
+const checkCanaryBackendNameConflict = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const definitions = classifyBackendDefinitions(route.object, serviceNames);
   const conflictingDefinition = definitions.find(
     ({ name, role }) =>
@@ -192,7 +218,7 @@ const checkCanaryBackendNameConflict = (route: Route, serviceNames: Sides): read
   );
   if (conflictingDefinition === undefined) return [];
   return [
-    routeFinding(
+    createRouteFinding(
       'route-name-conflict',
       route,
       `: spec.backends already defines ${conflictingDefinition.name}, the backend name needed for Service ${serviceNames.canaryService}`,
@@ -201,18 +227,18 @@ const checkCanaryBackendNameConflict = (route: Route, serviceNames: Sides): read
   ];
 };
 
-const checkTrafficPredicates = (route: Route): readonly Finding[] =>
-  listOf(fieldsOf(route.object['spec'])['routes']).flatMap((value, index) => {
-    const predicates = listOf(fieldsOf(value)['predicates']).map(textOf);
+const checkTrafficPredicates = (route: WeightedRoute): readonly Finding[] =>
+  asArray(asRecord(route.object['spec'])['routes']).flatMap((value, index) => {
+    const predicates = asArray(asRecord(value)['predicates']).map(asString);
     const routesToStable = route.rules.some(
-      (rule) => hasStable(rule) && rule.text === `spec.routes[${index}].backends`,
+      (rule) => hasStableBackend(rule) && rule.text === `spec.routes[${index}].backends`,
     );
     const defaultsToStable =
-      listOf(fieldsOf(value)['backends']).length === 0 &&
-      route.rules.some((rule) => hasStable(rule) && rule.text === 'spec.defaultBackends');
-    if (!(routesToStable || defaultsToStable) || !predicates.some((text) => hasTraffic(text ?? ''))) return [];
+      asArray(asRecord(value)['backends']).length === 0 &&
+      route.rules.some((rule) => hasStableBackend(rule) && rule.text === 'spec.defaultBackends');
+    if (!(routesToStable || defaultsToStable) || !predicates.some((text) => hasTrafficPredicate(text ?? ''))) return [];
     return [
-      routeFinding(
+      createRouteFinding(
         'skipper-traffic-predicate',
         route,
         `: spec.routes[${index}] splits its requests by a Traffic() predicate, which cannot be combined with weights`,
@@ -221,23 +247,26 @@ const checkTrafficPredicates = (route: Route): readonly Finding[] =>
     ];
   });
 
-const checkConsistentHashBackends = (route: Route, serviceNames: Sides): readonly Finding[] =>
+const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
   classifyBackendDefinitions(route.object, serviceNames)
     .filter(({ role, fields }) => role === 'stable' && fields['algorithm'] === CONSISTENT_HASH)
-    .map(({ name }) => stickyFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
+    .map(({ name }) => buildPodAffinityFinding(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`));
 
 /** The adapter for Skipper's RouteGroups: https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
-const routeGroupAdapter: Dialect = {
+const routeGroupAdapter: RouteAdapter = {
   kind: ROUTE_GROUP,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
   rules: parseRouteGroupRules,
   insert: (_rule, stable, { canary }) => [
-    addFirst(stable, copyOf(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary })),
+    buildInsertFirstOperation(
+      stable,
+      cloneJsonWithChanges(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary }),
+    ),
   ],
-  remove: removeEntry,
-  rename: ({ at, pair }) => [addAt(`${at}/backendName`, pair)],
+  remove: buildRemoveBackendOperations,
+  rename: ({ at, pair }) => [buildAddOperation(`${at}/backendName`, pair)],
   define: addCanaryBackendDefinitions,
   undefine: removeCanaryBackendDefinitions,
   check: (route, serviceNames, isRolloutStarted) =>
@@ -246,29 +275,30 @@ const routeGroupAdapter: Dialect = {
       : [
           ...checkCanaryBackendNameConflict(route, serviceNames),
           ...checkTrafficPredicates(route),
-          ...outrankedInGroup(route),
+          ...checkRouteGroupPriorities(route),
           ...checkConsistentHashBackends(route, serviceNames),
         ],
   fields: (rule, _sides, isScaled) => [
-    ...ofRole(rule, 'stable').map(({ name }) => `spec.backends[${toCanaryBackendName(name)}]`),
-    ...ofRole(rule, 'stable').map(({ name }) => `${rule.text}[${toCanaryBackendName(name)}]`),
-    isScaled ? `${rule.text}[].weight` : `${rule.text}[${ofRole(rule, 'stable')[0]?.name ?? ''}].weight`,
+    ...listBackendsByRole(rule, 'stable').map(({ name }) => `spec.backends[${toCanaryBackendName(name)}]`),
+    ...listBackendsByRole(rule, 'stable').map(({ name }) => `${rule.text}[${toCanaryBackendName(name)}]`),
+    isScaled ? `${rule.text}[].weight` : `${rule.text}[${listBackendsByRole(rule, 'stable')[0]?.name ?? ''}].weight`,
   ],
 };
 
-const getRouteGroupSpec = (object: KubeObject): Fields => fieldsOf(object['spec']);
-const listRouteGroupRoutes = (object: KubeObject): readonly Fields[] =>
-  listOf(getRouteGroupSpec(object)['routes']).map(fieldsOf);
+const getRouteGroupSpec = (object: KubeObject): UnknownRecord => asRecord(object['spec']);
+const listRouteGroupRoutes = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(getRouteGroupSpec(object)['routes']).map(asRecord);
 
 /**
  * A RouteGroup without routes has an implicit catch-all route, which must be written out when preview routes are added.
  * The empty lists mark it as added by the rollout.
  */
 const CATCH_ALL_ROUTE = { filters: [], methods: [], predicates: [] } as const;
-const isAddedCatchAllRoute = (route: Fields): boolean => canonical(route) === canonical(CATCH_ALL_ROUTE);
+const isAddedCatchAllRoute = (route: UnknownRecord): boolean =>
+  toCanonicalJson(route) === toCanonicalJson(CATCH_ALL_ROUTE);
 
 interface ResolvedRoute {
-  readonly route: Fields;
+  readonly route: UnknownRecord;
   readonly index: number;
   /**
    * The name of the stable backend that gets this route's traffic, or null if there is none. `backends` is the route's
@@ -284,25 +314,25 @@ interface ResolvedRoute {
  */
 const resolveStableBackendPerRoute = (object: KubeObject, stable: ReadonlySet<string>): readonly ResolvedRoute[] => {
   const routes = listRouteGroupRoutes(object);
-  return (routes.length === 0 ? [fieldsOf(CATCH_ALL_ROUTE)] : routes).map((route, index) => {
-    const routeBackends = listOf(route['backends']);
+  return (routes.length === 0 ? [asRecord(CATCH_ALL_ROUTE)] : routes).map((route, index) => {
+    const routeBackends = asArray(route['backends']);
     const entries = (
-      routeBackends.length === 0 ? listOf(getRouteGroupSpec(object)['defaultBackends']) : routeBackends
-    ).map(fieldsOf);
+      routeBackends.length === 0 ? asArray(getRouteGroupSpec(object)['defaultBackends']) : routeBackends
+    ).map(asRecord);
     const isEvenSplit = entries.every(({ weight }) => Number(weight ?? 0) === 0);
     const stableEntry = entries.find(
-      ({ backendName, weight }) => stable.has(textOf(backendName) ?? '') && (isEvenSplit || Number(weight ?? 0) > 0),
+      ({ backendName, weight }) => stable.has(asString(backendName) ?? '') && (isEvenSplit || Number(weight ?? 0) > 0),
     );
-    return { route, index, backend: textOf(stableEntry?.['backendName']), backends: entries.length };
+    return { route, index, backend: asString(stableEntry?.['backendName']), backends: entries.length };
   });
 };
 
-const listRoutePredicates = (route: Fields): readonly string[] =>
-  listOf(route['predicates']).flatMap((predicate) => textOf(predicate) ?? []);
+const listRoutePredicates = (route: UnknownRecord): readonly string[] =>
+  asArray(route['predicates']).flatMap((predicate) => asString(predicate) ?? []);
 
-const buildPreviewRoute = ({ route, backend, backends }: ResolvedRoute, cohort: Cohort): Fields => ({
+const buildPreviewRoute = ({ route, backend, backends }: ResolvedRoute, cohort: Cohort): UnknownRecord => ({
   ...route,
-  predicates: [...listRoutePredicates(route), ...predicatesFor(cohort, backends)],
+  predicates: [...listRoutePredicates(route), ...buildPreviewPredicates(cohort, backends)],
   backends: [{ backendName: toPreviewBackendName(backend ?? '') }],
 });
 
@@ -311,13 +341,13 @@ const findRouteOutrankedByPreview = (
   resolvedRoutes: readonly ResolvedRoute[],
   { route, index, backends }: ResolvedRoute,
 ): ResolvedRoute | undefined => {
-  const stableRank = rivalIn(route, index);
+  const stableRank = parseRouteGroupRouteRank(route, index);
   return resolvedRoutes.find((otherRoute) => {
-    const otherRank = rivalIn(otherRoute.route, otherRoute.index);
+    const otherRank = parseRouteGroupRouteRank(otherRoute.route, otherRoute.index);
     return (
       otherRoute.backend === null &&
       otherRank.path === stableRank.path &&
-      isOutranked(stableRank, otherRank, backends + 1)
+      wouldCanaryOutrankRoute(stableRank, otherRank, backends + 1)
     );
   });
 };
@@ -334,15 +364,15 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
   if (addedRoutes.length === 0) return [];
   const identity = addedRoutes.flatMap(({ route, at }) =>
     isAddedCatchAllRoute(route)
-      ? [testOf(at, CATCH_ALL_ROUTE)]
-      : listOf(route['backends']).map((entry, index) =>
-          testOf(`${at}/backends/${index}/backendName`, textOf(fieldsOf(entry)['backendName'])),
+      ? [buildTestOperation(at, CATCH_ALL_ROUTE)]
+      : asArray(route['backends']).map((entry, index) =>
+          buildTestOperation(`${at}/backends/${index}/backendName`, asString(asRecord(entry)['backendName'])),
         ),
   );
   const remove =
     addedRoutes.length === routes.length
-      ? [removeAt('/spec/routes')]
-      : [...addedRoutes].reverse().map(({ at }) => removeAt(at));
+      ? [buildRemoveOperation('/spec/routes')]
+      : [...addedRoutes].reverse().map(({ at }) => buildRemoveOperation(at));
   return [{ service: null, identity, point: () => [], remove }];
 };
 
@@ -352,16 +382,20 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
  * matches only the host: https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/hosts.go,
  * hostCatchAllRoutes).
  */
-const routeGroupPreviewAdapter: PreviewRules = {
+const routeGroupPreviewAdapter: PreviewRulesAdapter = {
   open: (object, service, targetService, cohort) => {
-    const serviceNames = previewSides(object, service, targetService);
+    const serviceNames = toPreviewServiceNames(object, service, targetService);
     const [conflictingName] = listPreviewBackendNames(object, serviceNames);
     const stable = classifyBackendDefinitions(object, serviceNames).filter(({ role }) => role === 'stable');
     const resolvedRoutes = resolveStableBackendPerRoute(object, new Set(stable.map(({ name }) => name)));
     const stableRoutes = resolvedRoutes.filter(({ backend }) => backend !== null);
     if (conflictingName !== undefined) return problem(`spec.backends already defines ${conflictingName}`);
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
-    if (stableRoutes.some(({ route }) => listRoutePredicates(route).some((text) => alreadyMatches(text, cohort))))
+    if (
+      stableRoutes.some(({ route }) =>
+        listRoutePredicates(route).some((text) => hasCohortHeaderPredicate(text, cohort)),
+      )
+    )
       return problem(`its rules already match on the header ${cohort.name}`);
     const outrankedRoute = stableRoutes
       .flatMap((stableRoute) => findRouteOutrankedByPreview(resolvedRoutes, stableRoute) ?? [])
@@ -374,39 +408,42 @@ const routeGroupPreviewAdapter: PreviewRules = {
     const definitions = stable
       .filter(({ name }) => usedNames.has(name))
       .map(({ name, fields }) =>
-        addAt('/spec/backends/-', copyOf(fields, { name: toPreviewBackendName(name), serviceName: targetService })),
+        buildAddOperation(
+          '/spec/backends/-',
+          cloneJsonWithChanges(fields, { name: toPreviewBackendName(name), serviceName: targetService }),
+        ),
       );
-    const routes = stableRoutes.map((stableRoute) => copyOf(buildPreviewRoute(stableRoute, cohort)));
-    const routeOperations: readonly Operation[] =
+    const routes = stableRoutes.map((stableRoute) => cloneJsonWithChanges(buildPreviewRoute(stableRoute, cohort)));
+    const routeOperations: readonly PatchOperation[] =
       listRouteGroupRoutes(object).length === 0
-        ? [addAt('/spec/routes', [copyOf(CATCH_ALL_ROUTE), ...routes])]
-        : routes.map((route) => addAt('/spec/routes/-', route));
+        ? [buildAddOperation('/spec/routes', [cloneJsonWithChanges(CATCH_ALL_ROUTE), ...routes])]
+        : routes.map((route) => buildAddOperation('/spec/routes/-', route));
     return ok([...definitions, ...routeOperations]);
   },
   address: (object, service) => {
-    const stable = classifyBackendDefinitions(object, previewSides(object, service, '')).filter(
+    const stable = classifyBackendDefinitions(object, toPreviewServiceNames(object, service, '')).filter(
       ({ role }) => role === 'stable',
     );
     const stableRoute = resolveStableBackendPerRoute(object, new Set(stable.map(({ name }) => name))).find(
       ({ backend }) => backend !== null,
     );
-    return publicAddress(
-      listOf(getRouteGroupSpec(object)['hosts'])[0],
-      firstText(stableRoute?.route ?? {}, 'path', 'pathSubtree'),
+    return formatPublicAddress(
+      asArray(getRouteGroupSpec(object)['hosts'])[0],
+      findFirstStringField(stableRoute?.route ?? {}, 'path', 'pathSubtree'),
     );
   },
   rules: (object, service, preview) => {
-    const previewNames = listPreviewBackendNames(object, previewSides(object, service, preview));
+    const previewNames = listPreviewBackendNames(object, toPreviewServiceNames(object, service, preview));
     const definitions = listBackendDefinitions(object).flatMap((fields, index): readonly PreviewRule[] => {
-      const name = textOf(fields['name']) ?? '';
+      const name = asString(fields['name']) ?? '';
       const pointer = `/spec/backends/${index}`;
       if (!previewNames.has(name)) return [];
       return [
         {
-          service: textOf(fields['serviceName']) ?? '',
-          identity: [testOf(`${pointer}/name`, name)],
-          point: (targetService) => [addAt(`${pointer}/serviceName`, targetService)],
-          remove: [removeAt(pointer)],
+          service: asString(fields['serviceName']) ?? '',
+          identity: [buildTestOperation(`${pointer}/name`, name)],
+          point: (targetService) => [buildAddOperation(`${pointer}/serviceName`, targetService)],
+          remove: [buildRemoveOperation(pointer)],
         },
       ];
     });
@@ -414,7 +451,7 @@ const routeGroupPreviewAdapter: PreviewRules = {
   },
   fields: (object, service) => [
     'spec.routes[]',
-    ...classifyBackendDefinitions(object, previewSides(object, service, ''))
+    ...classifyBackendDefinitions(object, toPreviewServiceNames(object, service, ''))
       .filter(({ role }) => role === 'stable')
       .map(({ name }) => `spec.backends[${toPreviewBackendName(name)}]`),
   ],
@@ -431,23 +468,26 @@ const CERT_MANAGER_ANNOTATIONS = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/
  * the route with the most predicates across all objects: https://github.com/zalando/skipper at v0.27.65
  * (dataclients/kubernetes/ingress.go, applyAnnotationPredicates; routing/matcher.go, leafWeight).
  */
-const ingressPreviewAdapter: PreviewRoute = {
+const ingressPreviewAdapter: PreviewRouteAdapter = {
   isOf: ({ kind }) => kind === 'Ingress',
-  boundBy: OWN,
+  boundBy: SKIPPER_PREDICATE_ANNOTATION,
   copy: (object, service, cohort) => {
-    const { tls: _tls, defaultBackend: _default, ...spec } = specOf(object);
-    const groups = groupsOf(object).filter(({ entries }) => entries.some((entry) => entry.service === service));
-    const ingressPredicates = object.metadata.annotations?.[OWN] ?? '';
+    const { tls: _tls, defaultBackend: _default, ...spec } = getIngressSpec(object);
+    const groups = groupIngressBackendsByPath(object).filter(({ entries }) =>
+      entries.some((entry) => entry.service === service),
+    );
+    const ingressPredicates = object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '';
     const maxBackends = Math.max(0, ...groups.map(({ entries }) => entries.length));
     if (groups.length === 0) return problem(`no path routes to Service ${service}`);
-    if (alreadyMatches(ingressPredicates, cohort))
-      return problem(`annotation ${OWN} already matches on the header ${cohort.name}`);
-    if (isExtraOutranked(object, maxBackends + 1))
+    if (hasCohortHeaderPredicate(ingressPredicates, cohort))
+      return problem(`annotation ${SKIPPER_PREDICATE_ANNOTATION} already matches on the header ${cohort.name}`);
+    if (wouldOutrankAnnotationRoute(object, maxBackends + 1))
       return problem(
-        `a route in annotation ${EXTRA} would lose requests that match both routes. Add \`Weight(${maxBackends + 1})\` to it`,
+        `a route in annotation ${SKIPPER_ROUTES_ANNOTATION} would lose requests that match both routes. Add \`Weight(${maxBackends + 1})\` to it`,
       );
-    const annotations = Object.entries(copiedAnnotations(object)).filter(
-      ([key]) => ![WEIGHTS, EXTRA].includes(key) && !CERT_MANAGER_ANNOTATIONS.test(key),
+    const annotations = Object.entries(buildAnnotationsForCopy(object)).filter(
+      ([key]) =>
+        ![BACKEND_WEIGHTS_ANNOTATION, SKIPPER_ROUTES_ANNOTATION].includes(key) && !CERT_MANAGER_ANNOTATIONS.test(key),
     );
     const rules = (spec.rules ?? []).flatMap((rule) => {
       const paths = (rule.http?.paths ?? []).filter(({ backend }) => backend.service?.name === service);
@@ -455,25 +495,26 @@ const ingressPreviewAdapter: PreviewRoute = {
     });
     const predicates = [
       ...(ingressPredicates === '' ? [] : [ingressPredicates]),
-      ...predicatesFor(cohort, maxBackends),
+      ...buildPreviewPredicates(cohort, maxBackends),
     ].join(' && ');
     return ok({
-      labels: copiedLabels(object),
-      annotations: { ...Object.fromEntries(annotations), [OWN]: predicates },
-      fields: { spec: copyOf({ ...spec, rules }) },
+      labels: buildLabelsForCopy(object),
+      annotations: { ...Object.fromEntries(annotations), [SKIPPER_PREDICATE_ANNOTATION]: predicates },
+      fields: { spec: cloneJsonWithChanges({ ...spec, rules }) },
     });
   },
   address: (object, service) => {
-    const path = pathsOf(object).find((candidate) => candidate.service === service);
-    return publicAddress(path?.host, path?.fields.path);
+    const path = listIngressPaths(object).find((candidate) => candidate.service === service);
+    return formatPublicAddress(path?.host, path?.fields.path);
   },
-  names: (copy) => pathsOf(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
+  names: (copy) =>
+    listIngressPaths(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
 };
 
-const skipperWeightedRouter = weightedRouter({
+const skipperWeightedRouter = createWeightedRouter({
   name: 'skipper',
   title: 'Skipper: Ingress with backend weights, and RouteGroup',
-  dialects: [skipperIngress, routeGroupAdapter],
+  dialects: [skipperIngressAdapter, routeGroupAdapter],
   // Skipper does not report in the status of an Ingress or a RouteGroup which weights it has applied.
   rung: 'V0',
   // Each Skipper instance polls the API server every 3s (source-poll-timeout), and then rebuilds its routes.
@@ -484,7 +525,7 @@ const skipperWeightedRouter = weightedRouter({
   ],
 });
 
-const ingressRouter = withPreview(skipperWeightedRouter, [ingressPreviewAdapter]);
+const ingressRouter = withPreviewRoutes(skipperWeightedRouter, [ingressPreviewAdapter]);
 const routeGroupRouter = withPreviewRules(skipperWeightedRouter, routeGroupPreviewAdapter);
 
 /** The router for a rollout that uses both an Ingress and a RouteGroup. Previews are not supported in that case. */
@@ -493,7 +534,8 @@ const mixedKindsRouter: TrafficRouter = {
   check: (cache, target, original) => {
     const cohort = original === undefined ? target.preview?.cohort : undefined;
     const reason = 'the rollout uses both an Ingress and a RouteGroup';
-    const previewFindings = cohort === undefined ? [] : target.routes.map((ref) => cannotPreview(ref, reason, cohort));
+    const previewFindings =
+      cohort === undefined ? [] : target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort));
     return [...skipperWeightedRouter.check(cache, target, original), ...previewFindings];
   },
 };
@@ -504,7 +546,7 @@ const selectRouterForTarget = ({ routes }: Pick<Target, 'routes'>): TrafficRoute
 };
 
 /** The router for Skipper, which sets weights in an Ingress annotation or in a RouteGroup. */
-export const skipper: TrafficRouter = {
+export const skipperRouter: TrafficRouter = {
   ...ingressRouter,
   ...(ingressRouter.preview === undefined
     ? {}

@@ -1,23 +1,35 @@
 // Implements `sticky: true` for TraefikServices with Traefik's own cookie for weighted services. Traefik ignores and
 // replaces a cookie for a service that is missing or has weight 0, so a rollback only has to set the weights (v3.7.1,
 // pkg/server/service/loadbalancer/wrr/wrr.go, ServeHTTP and Add).
-import { addAt, type Operation, removeAt, valueAt } from '../../kube/objects/json-patch.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import { cannotStick, type StickyDialect, type StickyRoute, type Version } from '../base/sticky/dialect.ts';
-import type { Backend, Dialect } from '../base/weighted/dialect.ts';
-import { copyOf } from '../base/weighted/entries.ts';
+import {
+  buildStickyUnsupportedFinding,
+  type StickyAdapter,
+  type StickyRoute,
+  type StickyVersion,
+} from '../base/sticky/dialect.ts';
+import type { Backend, RouteAdapter } from '../base/weighted/dialect.ts';
+import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 
 const STICKY_POINTER = '/spec/weighted/sticky';
 
-const readStickyConfig = ({ object }: StickyRoute): Json => (valueAt(object, STICKY_POINTER) ?? null) as Json;
+const readStickyConfig = ({ object }: StickyRoute): Json => (getValueAtPointer(object, STICKY_POINTER) ?? null) as Json;
 
 const hasRolloutCookie = (route: StickyRoute): boolean =>
-  textOf(valueAt(route.object, `${STICKY_POINTER}/cookie/name`))?.startsWith(route.cookie.name) === true;
+  asString(getValueAtPointer(route.object, `${STICKY_POINTER}/cookie/name`))?.startsWith(route.cookie.name) === true;
 
-const restoreStickyConfig = (route: StickyRoute): readonly Operation[] => {
+const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
   if (!hasRolloutCookie(route)) return [];
-  return [route.original === null ? removeAt(STICKY_POINTER) : addAt(STICKY_POINTER, route.original)];
+  return [
+    route.original === null ? buildRemoveOperation(STICKY_POINTER) : buildAddOperation(STICKY_POINTER, route.original),
+  ];
 };
 
 /**
@@ -25,21 +37,23 @@ const restoreStickyConfig = (route: StickyRoute): readonly Operation[] => {
  * rollout. The rollout therefore uses its own cookie name, even if the user has one. The name includes the port, so
  * that TraefikServices for different ports do not overwrite each other's cookie.
  */
-const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly Operation[] => {
+const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly PatchOperation[] => {
   const { name, maxAge } = route.cookie;
-  const originalCookie = fieldsOf(fieldsOf(route.original)['cookie']);
-  const desiredConfig = copyOf({
+  const originalCookie = asRecord(asRecord(route.original)['cookie']);
+  const desiredConfig = cloneJsonWithChanges({
     cookie: { httpOnly: true, ...originalCookie, name: `${name}-${stable?.fields['port']}`, maxAge },
   });
-  return canonical(desiredConfig) === canonical(readStickyConfig(route)) ? [] : [addAt(STICKY_POINTER, desiredConfig)];
+  return toCanonicalJson(desiredConfig) === toCanonicalJson(readStickyConfig(route))
+    ? []
+    : [buildAddOperation(STICKY_POINTER, desiredConfig)];
 };
 
-export const stickyTraefikService = (parseRules: Dialect['rules']): StickyDialect => {
+export const createTraefikStickyAdapter = (parseRules: RouteAdapter['rules']): StickyAdapter => {
   const listRouteBackends = ({ object, target }: StickyRoute): readonly Backend[] => {
     const rules = parseRules(object, target);
     return rules.ok ? rules.value.flatMap(({ backends }) => backends) : [];
   };
-  const listPinnedVersions = (route: StickyRoute): readonly Version[] =>
+  const listPinnedVersions = (route: StickyRoute): readonly StickyVersion[] =>
     listRouteBackends(route).flatMap(({ role, weight }) =>
       hasRolloutCookie(route) && role !== 'foreign' && weight > 0 ? [role] : [],
     );
@@ -49,7 +63,7 @@ export const stickyTraefikService = (parseRules: Dialect['rules']): StickyDialec
       route.ref.kind === 'TraefikService'
         ? []
         : [
-            cannotStick(
+            buildStickyUnsupportedFinding(
               route,
               'Traefik has a cookie for the version only on a weighted TraefikService',
               'Point an IngressRoute at a weighted TraefikService, and set `route` to that (docs/routers/traefik.md#sticky-sessions).',

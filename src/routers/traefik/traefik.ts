@@ -1,30 +1,49 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
-import { addAt, removeAt } from '../../kube/objects/json-patch.ts';
+import { buildAddOperation, buildRemoveOperation } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
-import { copiedLabels } from '../../kube/objects/tracking.ts';
-import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
-import type { RouteKind, TrafficRouter, UnsplitKind } from '../../ports/traffic-router.ts';
-import { cookiePattern } from '../../rollout/model/cohort-text.ts';
+import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import {
+  BALANCER_CONFLICT_ADVICE,
+  isSameTraefikPort,
+  listDifferingBalancerSettings,
+} from '../../kube/objects/traefik-balancers.ts';
+import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../ports/traffic-router.ts';
+import { buildCohortCookiePattern } from '../../rollout/model/cohort-text.ts';
 import type { Cohort, StableRequirement } from '../../rollout/model/traffic.ts';
-import { canonical, countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
+import {
+  asArray,
+  asCount,
+  asRecord,
+  asString,
+  isRecord,
+  toCanonicalJson,
+  type UnknownRecord,
+} from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import { routeFinding, splitsConnections } from '../base/findings.ts';
-import type { Unsplit } from '../base/kinds.ts';
-import type { PreviewRoute } from '../base/preview/dialect.ts';
-import { withPreview } from '../base/preview/sibling.ts';
-import { withSticky } from '../base/sticky/router.ts';
-import type { Backend, Dialect, Route, Rule, Sides } from '../base/weighted/dialect.ts';
-import { copyOf, type Described, namedEntries, readEntries, readRules, roleOf } from '../base/weighted/entries.ts';
-import { sidesOf, weightedRouter } from '../base/weighted/router.ts';
-import { ofRole } from '../base/weighted/rules.ts';
-import { stickyTraefikService } from './sticky.ts';
+import { buildSplitsConnectionsFinding, createRouteFinding } from '../base/findings.ts';
+import type { UnsplittableKindAdapter } from '../base/kinds.ts';
+import type { PreviewRouteAdapter } from '../base/preview/dialect.ts';
+import { withPreviewRoutes } from '../base/preview/sibling.ts';
+import { withStickySessions } from '../base/sticky/router.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import {
+  type BackendDescription,
+  classifyBackendService,
+  cloneJsonWithChanges,
+  createBackendListWriters,
+  parseBackendList,
+  parseRouteRules,
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter, toServiceNames } from '../base/weighted/router.ts';
+import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { createTraefikStickyAdapter } from './sticky.ts';
 
 // The TraefikService API reference:
 // https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/traefikservice/
 
-const createTraefikRouteKind = (kind: string, plural: string): RouteKind => ({
+const createTraefikRouteKind = (kind: string, plural: string): SupportedRouteKind => ({
   apiVersion: 'traefik.io/v1alpha1',
   kind,
   plural,
@@ -33,29 +52,32 @@ const createTraefikRouteKind = (kind: string, plural: string): RouteKind => ({
 });
 
 /** In Traefik, a name that contains `@` refers to a service of another provider, not to a Kubernetes Service. */
-const isKubernetesServiceEntry = (entry: Fields): boolean =>
-  ['Service', '', null].includes(textOf(entry['kind'])) && !String(entry['name']).includes('@');
+const isKubernetesServiceEntry = (entry: UnknownRecord): boolean =>
+  ['Service', '', null].includes(asString(entry['kind'])) && !String(entry['name']).includes('@');
 
 /** Returns the Kubernetes Service that a Traefik entry references, or null if it references something else. */
-const getBackendService = (entry: Fields, namespace: string): ServiceHost | null =>
+const getBackendService = (entry: UnknownRecord, namespace: string): ServiceHost | null =>
   isKubernetesServiceEntry(entry)
-    ? { name: textOf(entry['name']) ?? '', namespace: textOf(entry['namespace']) || namespace }
+    ? { name: asString(entry['name']) ?? '', namespace: asString(entry['namespace']) || namespace }
     : null;
 
 /** Returns the entry's port number or name. An entry that references a TraefikService has no port. */
-const getBackendPort = (entry: Fields): Json => countOf(entry['port']) ?? textOf(entry['port']);
+const getBackendPort = (entry: UnknownRecord): Json => asCount(entry['port']) ?? asString(entry['port']);
 
-const createTraefikBackendParser = (object: KubeObject, serviceNames: Sides): ((entry: Fields) => Described | null) => {
+const createTraefikBackendParser = (
+  object: KubeObject,
+  serviceNames: ServiceNames,
+): ((entry: UnknownRecord) => BackendDescription | null) => {
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   return (entry) => {
-    const name = textOf(entry['name']);
+    const name = asString(entry['name']);
     const port = getBackendPort(entry);
     if (name === null) return null;
     return {
-      role: roleOf(getBackendService(entry, namespace), serviceNames),
+      role: classifyBackendService(getBackendService(entry, namespace), serviceNames),
       name,
-      pair: canonical([port, entry['scheme'] ?? null]),
-      key: canonical([
+      pair: toCanonicalJson([port, entry['scheme'] ?? null]),
+      key: toCanonicalJson([
         isKubernetesServiceEntry(entry) ? 'Service' : entry['kind'],
         entry['namespace'] ?? namespace,
         name,
@@ -67,26 +89,31 @@ const createTraefikBackendParser = (object: KubeObject, serviceNames: Sides): ((
 };
 
 /** The adapter fields that all Traefik kinds share. Each has a list of weighted services, whose default weight is 1. */
-const commonAdapterFields: Pick<Dialect, 'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'fields'> = {
+const commonAdapterFields: Pick<
+  RouteAdapter,
+  'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'fields'
+> = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   // The canary is removed at weight 0, because it may be broken. A Traefik route fails entirely if any of its Services
   // has no ready endpoints, at any weight, unless `allowEmptyServices` is on
   // (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found").
   zeroWeightEntry: false,
-  ...namedEntries('name', ({ text }) => text),
+  ...createBackendListWriters('name', ({ text }) => text),
 };
 
 const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
 
 /** Returns true if one of these Traefik service entries sends requests to stable. */
-const hasActiveStableBackend = (list: readonly unknown[], object: KubeObject, serviceNames: Sides): boolean =>
+const hasActiveStableBackend = (list: readonly unknown[], object: KubeObject, serviceNames: ServiceNames): boolean =>
   list
-    .map(fieldsOf)
+    .map(asRecord)
     .some(
       (entry) =>
         entry['weight'] !== 0 &&
-        roleOf(getBackendService(entry, object.metadata.namespace ?? serviceNames.namespace), serviceNames) ===
-          'stable',
+        classifyBackendService(
+          getBackendService(entry, object.metadata.namespace ?? serviceNames.namespace),
+          serviceNames,
+        ) === 'stable',
     );
 
 // Unless a comment names another source, the Traefik behaviour described below is from github.com/traefik/traefik at
@@ -97,15 +124,15 @@ const DOCS_PAGE = 'docs/routers/traefik.md';
 type FindingFactory = (rule: RuleId, text: string, advice: string) => Finding;
 
 const createWarningFactory =
-  (route: Route): FindingFactory =>
+  (route: WeightedRoute): FindingFactory =>
   (rule, text, advice) =>
-    routeFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
+    createRouteFinding(rule, route, `: ${text}`, advice, { severity: 'warning' });
 
 /** Creates findings for side effects on stable's traffic. They are errors that the `allow` input can downgrade. */
 const createAllowableErrorFactory =
-  (route: Route): FindingFactory =>
+  (route: WeightedRoute): FindingFactory =>
   (rule, text, advice) =>
-    routeFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
+    createRouteFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
 
 /**
  * Without `allowEmptyServices`, Traefik returns 404 at every weight while no canary pod is ready (measured on 3.7.10).
@@ -124,8 +151,8 @@ const checkAllowEmptyServices = (stableBackends: readonly Backend[], warn: Findi
       ];
 
 /** Returns the setting that pins a client to a pod within one Traefik service, or null if there is none. */
-const findPodAffinitySetting = ({ sticky, strategy }: Fields): string | null => {
-  if (fieldsOf(sticky)['cookie'] !== undefined) return 'sticky.cookie';
+const findPodAffinitySetting = ({ sticky, strategy }: UnknownRecord): string | null => {
+  if (asRecord(sticky)['cookie'] !== undefined) return 'sticky.cookie';
   return strategy === 'hrw' ? 'strategy hrw' : null;
 };
 
@@ -135,7 +162,7 @@ const findPodAffinitySetting = ({ sticky, strategy }: Fields): string | null => 
  * pkg/server/service/loadbalancer/sticky.go).
  */
 const checkPodAffinity = (
-  { text }: Rule,
+  { text }: RouteRule,
   stableBackends: readonly Backend[],
   report: FindingFactory,
 ): readonly Finding[] => {
@@ -154,7 +181,7 @@ const checkPodAffinity = (
 
 /** The canary Service has no node ports, so with `nodePortLB` Traefik falls back to calling its pods by their IPs. */
 const checkNodePortLoadBalancing = (
-  { text }: Rule,
+  { text }: RouteRule,
   stableBackends: readonly Backend[],
   report: FindingFactory,
 ): readonly Finding[] =>
@@ -180,17 +207,17 @@ const buildVersionAffinityFinding = (canaryService: string, warn: FindingFactory
   );
 
 /** A TraefikService's checks only warn, because earlier releases of this action accepted these settings. */
-const checkTraefikService: NonNullable<Dialect['check']> = (
+const checkTraefikService: NonNullable<RouteAdapter['check']> = (
   route,
   { canaryService, sticky: cookie },
   isRolloutStarted,
 ) => {
   const warn = createWarningFactory(route);
-  const { sticky } = fieldsOf(fieldsOf(route.object['spec'])['weighted']);
-  const hasVersionCookie = fieldsOf(sticky)['cookie'] !== undefined;
+  const { sticky } = asRecord(asRecord(route.object['spec'])['weighted']);
+  const hasVersionCookie = asRecord(sticky)['cookie'] !== undefined;
   if (isRolloutStarted || canaryService === null) return [];
   return route.rules.flatMap((rule) => {
-    const stableBackends = ofRole(rule, 'stable');
+    const stableBackends = listBackendsByRole(rule, 'stable');
     if (stableBackends.length === 0) return [];
     return [
       ...checkAllowEmptyServices(stableBackends, warn),
@@ -207,7 +234,7 @@ const checkTraefikService: NonNullable<Dialect['check']> = (
 // The checks in this section cover side effects of adding a second service to an IngressRoute's rule.
 
 interface StableReference {
-  readonly rule: Rule;
+  readonly rule: RouteRule;
   readonly backend: Backend;
 }
 
@@ -216,25 +243,25 @@ interface StableReference {
  * port (fullServiceName). Rules for the same Service and port then share one definition, and the last rule's settings
  * apply to all.
  */
-const checkConflictingServiceSettings = (route: Route, report: FindingFactory): readonly Finding[] => {
+const checkConflictingServiceSettings = (route: WeightedRoute, report: FindingFactory): readonly Finding[] => {
   const references: readonly StableReference[] = route.rules.flatMap((rule) =>
-    ofRole(rule, 'stable').map((backend) => ({ rule, backend })),
+    listBackendsByRole(rule, 'stable').map((backend) => ({ rule, backend })),
   );
   return references.flatMap((reference, index) => {
     const earlierReference = references
       .slice(0, index)
-      .find(({ backend }) => isSamePort(backend.fields, reference.backend.fields));
+      .find(({ backend }) => isSameTraefikPort(backend.fields, reference.backend.fields));
     const hasSoleBackendRule = [reference, earlierReference].some((candidate) => candidate?.rule.backends.length === 1);
     const fields =
       earlierReference === undefined
         ? []
-        : differingSettings(earlierReference.backend.fields, reference.backend.fields);
+        : listDifferingBalancerSettings(earlierReference.backend.fields, reference.backend.fields);
     if (earlierReference === undefined || !hasSoleBackendRule || fields.length === 0) return [];
     return [
       report(
         'traefik-conflicting-settings',
         `${earlierReference.rule.text} and ${reference.rule.text} route to Service ${reference.backend.name} with different ${fields.join(', ')}. During the rollout, Traefik would apply one rule's settings to both`,
-        APART,
+        BALANCER_CONFLICT_ADVICE,
       ),
     ];
   });
@@ -244,14 +271,14 @@ const checkConflictingServiceSettings = (route: Route, report: FindingFactory): 
  * Rejects IngressRoute settings whose side effects stable's users would notice. Unlike for TraefikServices, no earlier
  * release accepted them.
  */
-const checkIngressRoute: NonNullable<Dialect['check']> = (route, { canaryService }, isRolloutStarted) => {
+const checkIngressRoute: NonNullable<RouteAdapter['check']> = (route, { canaryService }, isRolloutStarted) => {
   const reject = createAllowableErrorFactory(route);
-  const allStableBackends = route.rules.flatMap((rule) => ofRole(rule, 'stable'));
+  const allStableBackends = route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable'));
   if (isRolloutStarted || canaryService === null || allStableBackends.length === 0) return [];
   return [
     ...checkAllowEmptyServices(allStableBackends, createWarningFactory(route)),
     ...route.rules.flatMap((rule) => {
-      const stableBackends = ofRole(rule, 'stable');
+      const stableBackends = listBackendsByRole(rule, 'stable');
       return [
         ...checkPodAffinity(rule, stableBackends, reject),
         ...checkNodePortLoadBalancing(rule, stableBackends, reject),
@@ -261,14 +288,14 @@ const checkIngressRoute: NonNullable<Dialect['check']> = (route, { canaryService
   ];
 };
 
-const checkIngressRouteTcp: NonNullable<Dialect['check']> = (route, _sides, isRolloutStarted) =>
+const checkIngressRouteTcp: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) =>
   isRolloutStarted
     ? []
     : [
         ...route.rules.flatMap((rule) =>
-          checkNodePortLoadBalancing(rule, ofRole(rule, 'stable'), createAllowableErrorFactory(route)),
+          checkNodePortLoadBalancing(rule, listBackendsByRole(rule, 'stable'), createAllowableErrorFactory(route)),
         ),
-        splitsConnections(route),
+        buildSplitsConnectionsFinding(route),
       ];
 
 /**
@@ -279,25 +306,25 @@ const formatCohortMatcher = ({ kind, name, value }: Cohort, syntax: unknown): st
   const [exactMatcher, regexMatcher] = syntax === 'v2' ? ['Headers', 'HeadersRegexp'] : ['Header', 'HeaderRegexp'];
   return kind === 'header'
     ? `${exactMatcher}(\`${name}\`, \`${value}\`)`
-    : `${regexMatcher}(\`Cookie\`, \`${cookiePattern({ kind, name, value })}\`)`;
+    : `${regexMatcher}(\`Cookie\`, \`${buildCohortCookiePattern({ kind, name, value })}\`)`;
 };
 
-const listSpecRoutes = (object: unknown): readonly Fields[] =>
-  listOf(fieldsOf(fieldsOf(object)['spec'])['routes']).map(fieldsOf);
+const listSpecRoutes = (object: unknown): readonly UnknownRecord[] =>
+  asArray(asRecord(asRecord(object)['spec'])['routes']).map(asRecord);
 
 const isActiveBackendForService =
   (service: string, isOnlyEntry: boolean) =>
-  (entry: Fields): boolean =>
+  (entry: UnknownRecord): boolean =>
     isKubernetesServiceEntry(entry) && entry['name'] === service && (isOnlyEntry || entry['weight'] !== 0);
 
-const listActiveBackendsForService = (route: Fields, service: string): readonly Fields[] => {
-  const services = listOf(route['services']).map(fieldsOf);
+const listActiveBackendsForService = (route: UnknownRecord, service: string): readonly UnknownRecord[] => {
+  const services = asArray(route['services']).map(asRecord);
   return services.filter(isActiveBackendForService(service, services.length === 1));
 };
 
 /** A Traefik route's priority defaults to the length of its `match` rule (pkg/muxer/http, GetRulePriority). */
-const getEffectiveRoutePriority = ({ match, priority }: Fields): number =>
-  countOf(priority) || Buffer.byteLength(textOf(match) ?? '');
+const getEffectiveRoutePriority = ({ match, priority }: UnknownRecord): number =>
+  asCount(priority) || Buffer.byteLength(asString(match) ?? '');
 
 /**
  * Limits the length of a `match` rule that is scanned, because it comes from the cluster and the regexes may take
@@ -327,20 +354,20 @@ const mayMatchSameRequests = (match: string, otherMatch: string): boolean => {
  * Finds a route to another Service that would have the same priority as a preview route, or returns -1. Traefik
  * resolves such a tie arbitrarily (pkg/muxer/http, Less).
  */
-const findPriorityTieIndex = (allRoutes: readonly Fields[], stableRoutes: readonly Fields[]): number =>
+const findPriorityTieIndex = (allRoutes: readonly UnknownRecord[], stableRoutes: readonly UnknownRecord[]): number =>
   allRoutes.findIndex(
     (otherRoute) =>
       !stableRoutes.includes(otherRoute) &&
       stableRoutes.some(
         (route) =>
           getEffectiveRoutePriority(otherRoute) === getEffectiveRoutePriority(route) + 1 &&
-          mayMatchSameRequests(textOf(otherRoute['match']) ?? '', textOf(route['match']) ?? ''),
+          mayMatchSameRequests(asString(otherRoute['match']) ?? '', asString(route['match']) ?? ''),
       ),
   );
 
-const buildPreviewRoute = (route: Fields, service: string, cohort: Cohort): Fields => ({
+const buildPreviewRoute = (route: UnknownRecord, service: string, cohort: Cohort): UnknownRecord => ({
   ...route,
-  match: `(${textOf(route['match']) ?? ''}) && ${formatCohortMatcher(cohort, route['syntax'])}`,
+  match: `(${asString(route['match']) ?? ''}) && ${formatCohortMatcher(cohort, route['syntax'])}`,
   // The priority is explicit, because the default (the rule's length) could outrank longer paths that route to other
   // Services.
   priority: getEffectiveRoutePriority(route) + 1,
@@ -351,7 +378,7 @@ const buildPreviewRoute = (route: Fields, service: string, cohort: Cohort): Fiel
  * The preview is a separate IngressRoute with an extra header matcher:
  * https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/ingressroute/
  */
-const previewRoute: PreviewRoute = {
+const previewRoute: PreviewRouteAdapter = {
   isOf: ({ kind }) => kind === 'IngressRoute',
   copy: (object, service, cohort) => {
     const allRoutes = listSpecRoutes(object);
@@ -362,26 +389,26 @@ const previewRoute: PreviewRoute = {
       return problem(
         `spec.routes[${tieIndex}] would have the same priority and could lose requests that match both rules. Raise its \`priority\``,
       );
-    const spec = copyOf({
-      ...fieldsOf(object['spec']),
+    const spec = cloneJsonWithChanges({
+      ...asRecord(object['spec']),
       routes: stableRoutes.map((route) => buildPreviewRoute(route, service, cohort)),
     });
-    return ok({ labels: copiedLabels(object), fields: { spec } });
+    return ok({ labels: buildLabelsForCopy(object), fields: { spec } });
   },
   address: (object, service) => {
     const [route] = listSpecRoutes(object).filter(
       (candidate) => listActiveBackendsForService(candidate, service).length > 0,
     );
-    const match = textOf(route?.['match']) ?? '';
+    const match = asString(route?.['match']) ?? '';
     const [, host] = /\bHost\(`([^`]+)`/.exec(match) ?? [];
     const [, path = '/'] = /\bPath(?:Prefix)?\(`([^`]+)`/.exec(match) ?? [];
     return host === undefined ? null : `${host}${path}`;
   },
   names: (copy) =>
     listSpecRoutes(copy).flatMap((route, routeIndex) =>
-      listOf(route['services']).map(
+      asArray(route['services']).map(
         (entry, index) =>
-          [`/spec/routes/${routeIndex}/services/${index}/name`, textOf(fieldsOf(entry)['name']) ?? ''] as const,
+          [`/spec/routes/${routeIndex}/services/${index}/name`, asString(asRecord(entry)['name']) ?? ''] as const,
       ),
     ),
 };
@@ -394,7 +421,7 @@ const ALONE_WITH_ZERO = 'alone with a weight of 0';
  * treated as omitted (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd: kubernetes_http.go,
  * kubernetes_tcp.go, `len(route.Services)`).
  */
-const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<Rule, 'backends' | 'form'> => {
+const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<RouteRule, 'backends' | 'form'> => {
   const [firstBackend, ...others] = backends;
   return firstBackend === undefined || others.length > 0 || firstBackend.weight > 0
     ? { backends, form: null }
@@ -405,39 +432,42 @@ const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<Rule, 'b
  * Restores stable's original weight of 0, but only if it will be the rule's only service again. Next to a service that
  * was added since, weight 0 would stop its traffic.
  */
-const restoreSoleZeroWeight: NonNullable<Dialect['close']> = (rule) => {
-  const [firstBackend, ...others] = ofRole(rule, 'stable');
-  if (firstBackend === undefined || others.length > 0 || ofRole(rule, 'foreign').length > 0) return null;
-  return [addAt(firstBackend.weightAt, 0), ...[...ofRole(rule, 'canary')].reverse().map(({ at }) => removeAt(at))];
+const restoreSoleZeroWeight: NonNullable<RouteAdapter['close']> = (rule) => {
+  const [firstBackend, ...others] = listBackendsByRole(rule, 'stable');
+  if (firstBackend === undefined || others.length > 0 || listBackendsByRole(rule, 'foreign').length > 0) return null;
+  return [
+    buildAddOperation(firstBackend.weightAt, 0),
+    ...[...listBackendsByRole(rule, 'canary')].reverse().map(({ at }) => buildRemoveOperation(at)),
+  ];
 };
 
-const parseIngressRouteRules: Dialect['rules'] = (object, serviceNames) => {
-  const list = fieldsOf(object['spec'])['routes'] ?? [];
+const parseIngressRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const list = asRecord(object['spec'])['routes'] ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
-  return readRules(list, (route, index) => {
+  return parseRouteRules(list, (route, index) => {
     const text = `spec.routes[${index}].services`;
-    const services = isFields(route) ? (route['services'] ?? []) : null;
-    const backends = readEntries(
+    const services = isRecord(route) ? (route['services'] ?? []) : null;
+    const backends = parseBackendList(
       services,
       `/spec/routes/${index}/services`,
       createTraefikBackendParser(object, serviceNames),
     );
     if (backends === null) return `${text} ${INVALID_SERVICES_REASON}`;
-    const { match, priority } = fieldsOf(route);
-    return { index, text, signature: canonical([match, priority]), ...normaliseSoleBackendWeight(backends) };
+    const { match, priority } = asRecord(route);
+    return { index, text, signature: toCanonicalJson([match, priority]), ...normaliseSoleBackendWeight(backends) };
   });
 };
 
 /**
  * Returns true if an IngressRoute sends requests to stable, even if its services cannot be parsed as a weighted list.
  */
-const doesIngressRouteTargetStable: NonNullable<Dialect['leads']> = (object, serviceNames) =>
-  listOf(fieldsOf(object['spec'])['routes'])
-    .map((route) => listOf(fieldsOf(route)['services']))
+const doesIngressRouteTargetStable: NonNullable<RouteAdapter['leads']> = (object, serviceNames) =>
+  asArray(asRecord(object['spec'])['routes'])
+    .map((route) => asArray(asRecord(route)['services']))
     .some((services) => {
       const [firstBackend, ...others] = services;
       return hasActiveStableBackend(
-        others.length > 0 ? services : [{ ...fieldsOf(firstBackend), weight: 1 }],
+        others.length > 0 ? services : [{ ...asRecord(firstBackend), weight: 1 }],
         object,
         serviceNames,
       );
@@ -447,7 +477,7 @@ const doesIngressRouteTargetStable: NonNullable<Dialect['leads']> = (object, ser
  * Traefik documents `weight` only for TraefikServices, but builds the same load balancer from an IngressRoute's
  * services. That holds from 2.10, the first version to read this API group (kubernetes_http.go, buildServicesLB).
  */
-const ingressRouteAdapter: Dialect = {
+const ingressRouteAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), yields: true },
   rules: parseIngressRouteRules,
@@ -456,7 +486,7 @@ const ingressRouteAdapter: Dialect = {
   check: checkIngressRoute,
 };
 
-const ingressRouteTcpAdapter: Dialect = {
+const ingressRouteTcpAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('IngressRouteTCP', 'ingressroutetcps'),
   rules: parseIngressRouteRules,
@@ -477,20 +507,20 @@ const ADVICE_BY_UNWEIGHTED_FORM: Readonly<Record<string, string>> = {
 /** Explains an unusable TraefikService when auto-detection finds no route. */
 const describeUnweightedTraefikService: NonNullable<TrafficRouter['others']> = ({ kind, spec }) => {
   const [, wayOut] =
-    Object.entries(ADVICE_BY_UNWEIGHTED_FORM).find(([name]) => fieldsOf(spec)[name] !== undefined) ?? [];
+    Object.entries(ADVICE_BY_UNWEIGHTED_FORM).find(([name]) => asRecord(spec)[name] !== undefined) ?? [];
   return kind === 'TraefikService' && wayOut !== undefined
     ? { whose: 'references it, but has no weights', wayOut }
     : null;
 };
 
-const parseTraefikServiceRules: Dialect['rules'] = (object, serviceNames) => {
-  const spec = fieldsOf(object['spec']);
+const parseTraefikServiceRules: RouteAdapter['rules'] = (object, serviceNames) => {
+  const spec = asRecord(object['spec']);
   const { weighted } = spec;
-  if (!isFields(weighted)) {
+  if (!isRecord(weighted)) {
     const form = Object.keys(ADVICE_BY_UNWEIGHTED_FORM).find((name) => spec[name] !== undefined);
     return problem(form === undefined ? 'spec.weighted is missing' : (ADVICE_BY_UNWEIGHTED_FORM[form] ?? form));
   }
-  const backends = readEntries(
+  const backends = parseBackendList(
     weighted['services'] ?? [],
     '/spec/weighted/services',
     createTraefikBackendParser(object, serviceNames),
@@ -505,14 +535,14 @@ const parseTraefikServiceRules: Dialect['rules'] = (object, serviceNames) => {
  * Returns true if a TraefikService of any type sends requests to stable. `mirroring.mirrors` does not count, because
  * mirrors do not serve responses to users.
  */
-const doesTraefikServiceTargetStable: NonNullable<Dialect['leads']> = (object, serviceNames) => {
-  const { weighted, highestRandomWeight, mirroring, failover } = fieldsOf(object['spec']);
-  const { service, fallback } = fieldsOf(failover);
-  const lists = [weighted, highestRandomWeight].flatMap((form) => listOf(fieldsOf(form)['services']));
+const doesTraefikServiceTargetStable: NonNullable<RouteAdapter['leads']> = (object, serviceNames) => {
+  const { weighted, highestRandomWeight, mirroring, failover } = asRecord(object['spec']);
+  const { service, fallback } = asRecord(failover);
+  const lists = [weighted, highestRandomWeight].flatMap((form) => asArray(asRecord(form)['services']));
   return hasActiveStableBackend([...lists, mirroring, service, fallback], object, serviceNames);
 };
 
-const traefikServiceAdapter: Dialect = {
+const traefikServiceAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('TraefikService', 'traefikservices'),
   rules: parseTraefikServiceRules,
@@ -527,18 +557,18 @@ const traefikServiceAdapter: Dialect = {
 const LEGACY_API_VERSION = 'traefik.containo.us/v1alpha1';
 
 const createUnsplittableKindAdapter = (
-  type: UnsplitKind,
+  type: UnsplittableKind,
   routesToStable: typeof doesIngressRouteTargetStable,
-): Unsplit => ({
+): UnsplittableKindAdapter => ({
   kind: type,
-  leads: (object, service) => routesToStable(object, sidesOf(service)) === true,
+  leads: (object, service) => routesToStable(object, toServiceNames(service)) === true,
 });
 
 /**
  * The Traefik kinds that are not split. UDP weights are unsupported, and no status shows whether a controller still
  * serves objects of the legacy API group.
  */
-const UNSPLITTABLE_KINDS: readonly Unsplit[] = [
+const UNSPLITTABLE_KINDS: readonly UnsplittableKindAdapter[] = [
   createUnsplittableKindAdapter(
     createTraefikRouteKind('IngressRouteUDP', 'ingressrouteudps'),
     doesIngressRouteTargetStable,
@@ -555,7 +585,7 @@ const UNSPLITTABLE_KINDS: readonly Unsplit[] = [
   ),
 ];
 
-const traefikWeightedRouter = weightedRouter({
+const traefikWeightedRouter = createWeightedRouter({
   name: 'traefik',
   title: 'Traefik: IngressRoute, TraefikService and IngressRouteTCP',
   dialects: [ingressRouteAdapter, traefikServiceAdapter, ingressRouteTcpAdapter],
@@ -581,13 +611,13 @@ const NEEDS_READY_STABLE: StableRequirement = {
   unless: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
 };
 
-const routerWithPreviewAndSticky = withSticky(
-  withPreview(traefikWeightedRouter, [previewRoute]),
-  stickyTraefikService(parseTraefikServiceRules),
+const routerWithPreviewAndSticky = withStickySessions(
+  withPreviewRoutes(traefikWeightedRouter, [previewRoute]),
+  createTraefikStickyAdapter(parseTraefikServiceRules),
 );
 
 /** The router for Traefik's own kinds. None of them has a status that could confirm a weight. */
-export const traefik: TrafficRouter = {
+export const traefikRouter: TrafficRouter = {
   ...routerWithPreviewAndSticky,
   abilities: { ...routerWithPreviewAndSticky.abilities, needsReadyStable: NEEDS_READY_STABLE },
   others: describeUnweightedTraefikService,

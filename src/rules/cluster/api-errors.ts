@@ -1,7 +1,7 @@
 // Turns a failed API server call into a finding.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 
 const RULE_BY_PROBLEM_KIND: Readonly<Record<CallProblem['kind'], RuleId>> = {
@@ -41,7 +41,7 @@ const formatConnectionAdvice = (server: string, problem: CallProblem): string =>
 };
 
 /** Converts a failed API server call into the finding that rejects the rollout. */
-export const problemFinding = (problem: CallProblem, where: string, server: string): Finding => {
+export const toApiErrorFinding = (problem: CallProblem, where: string, server: string): Finding => {
   const causes = (problem.kind === 'invalid' ? problem.causes : [])
     .filter(({ message }) => !problem.message.includes(message))
     .map(({ field, message }) => `${field}: ${message}`)
@@ -50,5 +50,5 @@ export const problemFinding = (problem: CallProblem, where: string, server: stri
   const rule = isAdmissionRejection(problem) ? 'api-rejected' : RULE_BY_PROBLEM_KIND[problem.kind];
   const advice = rule === 'api-unreachable' ? formatConnectionAdvice(server, problem) : null;
   const mayBeTransient = problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isLasting !== true);
-  return finding(rule, where, message, advice, mayBeTransient ? { passes: 'perhaps' } : {});
+  return createFinding(rule, where, message, advice, mayBeTransient ? { passes: 'perhaps' } : {});
 };

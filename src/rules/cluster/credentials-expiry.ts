@@ -1,7 +1,7 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { predictingRollback } from '../../findings/rollback-risk.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
-import { shortestDuration } from '../../rollout/machine/make-plan.ts';
+import { estimateMinRolloutDuration } from '../../rollout/machine/make-plan.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
@@ -14,19 +14,21 @@ const CREDENTIALS_EXPIRY_ADVICE =
  * epoch ms, or null if they refresh or have no known expiry. The time that pods may take to become ready is added as a
  * margin.
  */
-export const credentialsEnd = (expiresAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
+export const checkClusterCredentialsExpiry = (expiresAt: Ms | null, now: Ms, plan: Plan): readonly Finding[] => {
   if (expiresAt === null) return [];
   const remainingMs = Math.max(0, expiresAt - now);
-  const requiredMs = shortestDuration(plan) + plan.timings.readyMs;
+  const requiredMs = estimateMinRolloutDuration(plan) + plan.timings.readyMs;
   const expiryText = `The cluster credentials expire in ${formatRoundedDuration(remainingMs)}`;
   if (remainingMs < requiredMs) {
     const message = `${expiryText}, but the rollout needs about ${formatRoundedDuration(requiredMs)}. It could be neither finished nor rolled back after that.`;
-    return [finding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE)];
+    return [createFinding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE)];
   }
   const { timeoutMs } = plan.timings;
   if (remainingMs >= timeoutMs) return [];
   const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-  return [finding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE, { severity: 'warning' })];
+  return [
+    createFinding('kubeconfig-expiry', 'kubeconfig', message, CREDENTIALS_EXPIRY_ADVICE, { severity: 'warning' }),
+  ];
 };
 
 /**
@@ -34,7 +36,7 @@ export const credentialsEnd = (expiresAt: Ms | null, now: Ms, plan: Plan): reado
  * data. An estimated expiry is only a warning. A header token is rejected only if it is certain to expire while the
  * analysis needs it. `scrapesPods` is true if counters are also scraped directly from the pods.
  */
-export const sourceCredentialsEnd = (
+export const checkMetricsCredentialsExpiry = (
   { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
   plan: Plan | null,
   scrapesPods: boolean,
@@ -48,19 +50,19 @@ export const sourceCredentialsEnd = (
   const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
   return (source?.credentialEnds?.() ?? []).flatMap(({ where, at, isKnown, from, advice }): readonly Finding[] => {
     const remainingMs = Math.max(0, at - now);
-    const requiredMs = shortestDuration(plan) + (from === 'login' ? readyMs : 0);
+    const requiredMs = estimateMinRolloutDuration(plan) + (from === 'login' ? readyMs : 0);
     const timingText = isKnown
       ? `expire in ${formatRoundedDuration(remainingMs)}`
       : 'usually expire one hour after they are issued';
     const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
     if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
       const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
-      return [finding('provider-credentials-expiry', where, message, advice)];
+      return [createFinding('provider-credentials-expiry', where, message, advice)];
     }
     const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
     if (isKnown && remainingMs >= timeoutMs) return [];
-    const warning = finding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
-    return [remainingMs < requiredMs && dependsOnProvider ? predictingRollback(warning, 'no-series') : warning];
+    const warning = createFinding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
+    return [remainingMs < requiredMs && dependsOnProvider ? withRollbackRisk(warning, 'no-series') : warning];
   });
 };
 

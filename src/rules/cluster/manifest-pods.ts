@@ -1,18 +1,18 @@
 // Detects mistakes in a pod template that the API server accepts: memory units, probe ports and image names.
-import { type Finding, finding } from '../../findings/finding.ts';
-import { predictingRollback } from '../../findings/rollback-risk.ts';
-import { writtenTemplate } from '../../kube/objects/manifest.ts';
-import { unlikelyImage } from '../../kube/objects/unlikely-image.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { withRollbackRisk } from '../../findings/rollback-risk.ts';
+import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
+import { describeLikelyImageMistake } from '../../kube/objects/unlikely-image.ts';
 import type { Manifest, Spec } from '../../rollout/model/spec.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
 const MAX_WARNINGS = 10;
 const PODS_CANNOT_START_RISK = { rollbackRisk: { cause: 'pods-do-not-start', isCertain: true } } as const;
 
 /** Warns about manifest mistakes that the API server accepts, but that keep pods from starting or from being probed. */
-export const podStartWarnings = (manifest: Manifest): readonly Finding[] => {
-  const podSpec = fieldsOf(writtenTemplate(manifest)['spec']);
-  const containers = [...listOf(podSpec['containers']), ...listOf(podSpec['initContainers'])].map(fieldsOf);
+export const checkPodStartProblems = (manifest: Manifest): readonly Finding[] => {
+  const podSpec = asRecord(getManifestPodTemplate(manifest)['spec']);
+  const containers = [...asArray(podSpec['containers']), ...asArray(podSpec['initContainers'])].map(asRecord);
   return [checkMemoryUnits, checkProbePortNames]
     .flatMap((check) => containers.flatMap((container) => check(container, manifest.file)))
     .slice(0, MAX_WARNINGS);
@@ -22,9 +22,9 @@ export const podStartWarnings = (manifest: Manifest): readonly Finding[] => {
  * Reports memory quantities with a missing or wrong unit. For example, `400m` is 0.4 bytes:
  * https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#meaning-of-memory
  */
-const checkMemoryUnits = (container: Fields, file: string): readonly Finding[] =>
+const checkMemoryUnits = (container: UnknownRecord, file: string): readonly Finding[] =>
   ['limits', 'requests'].flatMap((section) => {
-    const memory = fieldsOf(fieldsOf(container['resources'])[section])['memory'];
+    const memory = asRecord(asRecord(container['resources'])[section])['memory'];
     const [, number, milli] = /^([1-9]\d{0,4})(m?)$/.exec(String(memory)) ?? [];
     if (number === undefined) return [];
     const unit = milli === '' ? 'bytes' : 'thousandths of a byte';
@@ -32,7 +32,7 @@ const checkMemoryUnits = (container: Fields, file: string): readonly Finding[] =
       section === 'limits'
         ? 'which is too little to start a container'
         : 'so the scheduler reserves almost no memory for it';
-    return finding(
+    return createFinding(
       'container-memory-unit',
       file,
       `\`resources.${section}.memory\` of container \`${String(container['name'])}\` is ${number} ${unit}, ${effect}.`,
@@ -45,15 +45,15 @@ const checkMemoryUnits = (container: Fields, file: string): readonly Finding[] =
  * The kubelet resolves a probe's port name only in the probe's own container. See `ResolveContainerPort` in kubernetes
  * v1.36, pkg/probe/util.go.
  */
-const checkProbePortNames = (container: Fields, file: string): readonly Finding[] => {
-  const portNames = listOf(container['ports']).map((port) => fieldsOf(port)['name']);
+const checkProbePortNames = (container: UnknownRecord, file: string): readonly Finding[] => {
+  const portNames = asArray(container['ports']).map((port) => asRecord(port)['name']);
   return ['startupProbe', 'readinessProbe', 'livenessProbe'].flatMap((probe) => {
-    const { httpGet, tcpSocket } = fieldsOf(container[probe]);
-    const { port } = fieldsOf(httpGet ?? tcpSocket);
+    const { httpGet, tcpSocket } = asRecord(container[probe]);
+    const { port } = asRecord(httpGet ?? tcpSocket);
     if (typeof port !== 'string' || /^\d+$/.test(port) || portNames.includes(port)) return [];
     const preventsStart = probe !== 'livenessProbe';
     const effect = preventsStart ? 'the pods never become ready' : 'the probe can never run';
-    return finding(
+    return createFinding(
       'probe-port-undeclared',
       file,
       `The \`${probe}\` of container \`${String(container['name'])}\` uses port \`${port}\`, which the container does not declare, so ${effect}.`,
@@ -65,9 +65,9 @@ const checkProbePortNames = (container: Fields, file: string): readonly Finding[
 
 const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manifest'>): readonly string[] => {
   if (manifest === null) return images.map(({ image }) => image);
-  const { containers, initContainers } = fieldsOf(writtenTemplate(manifest)['spec']);
-  return [...listOf(containers), ...listOf(initContainers)].flatMap(
-    (container) => textOf(fieldsOf(container)['image']) ?? [],
+  const { containers, initContainers } = asRecord(getManifestPodTemplate(manifest)['spec']);
+  return [...asArray(containers), ...asArray(initContainers)].flatMap(
+    (container) => asString(asRecord(container)['image']) ?? [],
   );
 };
 
@@ -75,10 +75,10 @@ const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manife
  * Repeats the warning about a suspect image name as a finding. Config validation only logs it, but a plan must show it
  * in its report and its first line.
  */
-export const unlikelyImages = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] =>
+export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] =>
   [...new Set(listRequestedImages(spec))].flatMap((image) => {
-    const hint = unlikelyImage(image);
+    const hint = describeLikelyImageMistake(image);
     if (hint === null) return [];
     const message = `\`${image}\` ${hint}`;
-    return predictingRollback(finding('image-name-suspect', 'image', message), 'image');
+    return withRollbackRisk(createFinding('image-name-suspect', 'image', message), 'image');
   });

@@ -1,26 +1,31 @@
 // Detects GitOps tools and operators that may revert the rollout's changes, and builds snippets that make them ignore
 // those fields.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
-import { pointerPart, pointerParts } from '../../kube/objects/json-patch.ts';
+import { escapePointerSegment, splitJsonPointer } from '../../kube/objects/json-patch.ts';
 import {
-  groupOf,
+  formatObjectRef,
+  getApiGroup,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
-import { type Owner, ownerOf, ownerText, routeOwners } from '../../kube/objects/owner.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import { isInPlace } from '../../rollout/machine/phases/in-place.ts';
+import {
+  describeManagingTool,
+  findManagingTool,
+  listRouteOwners,
+  type ManagingTool,
+} from '../../kube/objects/owner.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import { isStableUpdatedInPlace } from '../../rollout/machine/phases/in-place.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { kindOf } from '../../rollout/model/workload-kind.ts';
+import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { deploymentRef } from '../../workloads/deployment/canary/arms.ts';
-import { plain } from '../../workloads/deployment/read/shape.ts';
+import { asArray, asRecord, asString } from '../../util/shape.ts';
+import { getDeploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 
 /**
  * A segment of a router's field path, from which the GitOps ignore snippets are built. Its text comes from object names
@@ -62,7 +67,7 @@ const toJsonPointer = (field: string): string => {
   const end = tokens.findIndex(({ kind, text }) => kind === 'entry' || (kind === 'entries' && text === ''));
   return tokens
     .slice(0, end === -1 ? tokens.length : end)
-    .map(({ text }) => `/${pointerPart(text)}`)
+    .map(({ text }) => `/${escapePointerSegment(text)}`)
     .join('');
 };
 
@@ -70,7 +75,11 @@ const toJsonPointer = (field: string): string => {
  * Builds the YAML that makes a GitOps tool ignore `fields`, given as router field paths or JSON Pointers. Returns null
  * if there are no fields, or for plain Helm, which never reverts by itself.
  */
-export const snippetFor = (owner: Owner, ref: ObjectRef, fields: readonly string[]): string | null => {
+export const buildGitOpsIgnoreSnippet = (
+  owner: ManagingTool,
+  ref: ObjectRef,
+  fields: readonly string[],
+): string | null => {
   if (fields.length === 0) return null;
   switch (owner.tool) {
     case 'argo-cd':
@@ -96,7 +105,7 @@ const toUniqueJsonPointers = (fields: readonly string[]): readonly string[] =>
 
 const quoteYamlString = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-const formatOwnerMetadataYaml = ({ name, namespace }: Owner): readonly string[] => [
+const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly string[] => [
   ...(name === null ? [] : ['metadata:', `  name: ${name}`]),
   ...(name === null || namespace === null ? [] : [`  namespace: ${namespace}`]),
 ];
@@ -111,7 +120,11 @@ const ARGO_CD_NOTE = ['# While this is set, a sync does not update these lists. 
  * Builds Argo CD's `ignoreDifferences` setting. See https://argo-cd.readthedocs.io/en/stable/user-guide/diffing/ and
  * …/sync-options/#respect-ignore-difference-configs
  */
-const buildArgoCdIgnoreSnippet = (owner: Owner, ref: ObjectRef, fields: readonly string[]): readonly string[] => {
+const buildArgoCdIgnoreSnippet = (
+  owner: ManagingTool,
+  ref: ObjectRef,
+  fields: readonly string[],
+): readonly string[] => {
   const jqPaths = removeDuplicates(fields.filter((field) => !isJsonPointer(field)).map(toJqPath));
   const pointers = fields.filter(isJsonPointer);
   return [
@@ -120,7 +133,7 @@ const buildArgoCdIgnoreSnippet = (owner: Owner, ref: ObjectRef, fields: readonly
     ...formatOwnerMetadataYaml(owner),
     'spec:',
     '  ignoreDifferences:',
-    `    - group: ${groupOf(ref) === '' ? '""' : groupOf(ref)}`,
+    `    - group: ${getApiGroup(ref) === '' ? '""' : getApiGroup(ref)}`,
     `      kind: ${ref.kind}`,
     `      name: ${ref.name}`,
     `      namespace: ${ref.namespace}`,
@@ -139,7 +152,7 @@ const buildArgoCdIgnoreSnippet = (owner: Owner, ref: ObjectRef, fields: readonly
 const formatFluxTargetYaml = (ref: ObjectRef, indent: string): readonly string[] =>
   [
     'target:',
-    ...(groupOf(ref) === '' ? [] : [`  group: ${groupOf(ref)}`]),
+    ...(getApiGroup(ref) === '' ? [] : [`  group: ${getApiGroup(ref)}`]),
     `  kind: ${ref.kind}`,
     `  name: ${ref.name}`,
     `  namespace: ${ref.namespace}`,
@@ -155,7 +168,7 @@ const KUSTOMIZATION_NOTE = [
  * https://fluxcd.io/flux/components/kustomize/kustomizations/#ignore-rules
  */
 const buildKustomizationIgnoreSnippet = (
-  owner: Owner,
+  owner: ManagingTool,
   ref: ObjectRef,
   pointers: readonly string[],
 ): readonly string[] => [
@@ -185,7 +198,7 @@ const CONFIG_SYNC_SNIPPET = [
  * https://fluxcd.io/flux/components/helm/helmreleases/#ignore-rules
  */
 const buildHelmReleaseIgnoreSnippet = (
-  owner: Owner,
+  owner: ManagingTool,
   ref: ObjectRef,
   pointers: readonly string[],
 ): readonly string[] => [
@@ -215,13 +228,13 @@ const KEEL_UPDATE_POLICY = /^(all|major|minor|patch|force)$|^(glob|regexp):/;
  * matches the policy.
  */
 const checkKeelPolicy = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const ref = deploymentRef(target, 'stable');
-  const metadata = objectIn(cache, ref)?.metadata;
+  const ref = getDeploymentRef(target, 'stable');
+  const metadata = getCachedObject(cache, ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL_POLICY_KEY] ?? metadata?.labels?.[KEEL_POLICY_KEY];
   if (policy === undefined || !KEEL_UPDATE_POLICY.test(policy)) return [];
-  const message = `${refText(ref)} has \`${KEEL_POLICY_KEY}: ${plain(policy)}\`. Keel may deploy an image to stable as soon as it is pushed, without canary steps, even after a rollback.`;
+  const message = `${formatObjectRef(ref)} has \`${KEEL_POLICY_KEY}: ${toSanitizedLine(policy)}\`. Keel may deploy an image to stable as soon as it is pushed, without canary steps, even after a rollback.`;
   const advice = `Remove ${KEEL_POLICY_KEY} from the Deployment, so that only releases change the image.`;
-  return [finding('keel-policy', refText(ref), message, advice)];
+  return [createFinding('keel-policy', formatObjectRef(ref), message, advice)];
 };
 
 interface ImageTrigger {
@@ -239,12 +252,12 @@ interface ImageTrigger {
  */
 const parseActiveImageTriggers = (text: string): readonly ImageTrigger[] => {
   try {
-    return listOf(JSON.parse(text))
-      .map(fieldsOf)
+    return asArray(JSON.parse(text))
+      .map(asRecord)
       .filter(({ paused }) => String(paused) !== 'true')
       .map(({ from, fieldPath }) => ({
-        stream: textOf(fieldsOf(from)['name']) ?? '?',
-        field: textOf(fieldPath) ?? '',
+        stream: asString(asRecord(from)['name']) ?? '?',
+        field: asString(fieldPath) ?? '',
       }));
   } catch {
     return [];
@@ -262,16 +275,16 @@ const isTriggerForReleasedContainer = ({ field }: ImageTrigger, { images, templa
  * undoes `kubectl set image` or a promotion: https://github.com/openshift/origin/issues/25662
  */
 const checkOpenShiftImageTriggers = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const ref = deploymentRef(target, 'stable');
-  const text = objectIn(cache, ref)?.metadata.annotations?.[IMAGE_TRIGGERS_ANNOTATION];
+  const ref = getDeploymentRef(target, 'stable');
+  const text = getCachedObject(cache, ref)?.metadata.annotations?.[IMAGE_TRIGGERS_ANNOTATION];
   const trigger =
     text === undefined
       ? undefined
       : parseActiveImageTriggers(text).find((candidate) => isTriggerForReleasedContainer(candidate, target));
   if (trigger === undefined) return [];
-  const message = `${refText(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${plain(trigger.stream)}.`;
+  const message = `${formatObjectRef(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${toSanitizedLine(trigger.stream)}.`;
   const advice = `Disable the trigger: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``;
-  return [finding('openshift-image-trigger', refText(ref), message, advice)];
+  return [createFinding('openshift-image-trigger', formatObjectRef(ref), message, advice)];
 };
 
 const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];
@@ -290,15 +303,15 @@ const listPromotedFieldPaths = ({ images, template }: Target): readonly FieldPat
         'f:image',
       ]);
 
-const findFieldOwner = (cache: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): Owner | null => {
-  const object = objectIn(cache, ref);
-  return object === null ? null : ownerOf(object, paths);
+const findFieldOwner = (cache: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): ManagingTool | null => {
+  const object = getCachedObject(cache, ref);
+  return object === null ? null : findManagingTool(object, paths);
 };
 
 // --- Ownership of the stable workload ---
 
 /** Describes when each GitOps tool reverts a change. The object does not show the tool's exact settings. */
-const REVERT_TIMING_BY_TOOL: Readonly<Record<Exclude<Owner['tool'], 'helm'>, string>> = {
+const REVERT_TIMING_BY_TOOL: Readonly<Record<Exclude<ManagingTool['tool'], 'helm'>, string>> = {
   'argo-cd': 'at its next sync, or within seconds if self-heal is enabled',
   kustomization: 'at its next reconciliation',
   'helm-release': 'at its next upgrade, or earlier if `driftDetection` is enabled',
@@ -316,12 +329,12 @@ const FLUX_V1_ANNOTATIONS = ['fluxcd.io/sync-checksum', 'flux.weave.works/antece
  * pkg/cluster/kubernetes/sync.go). This is only a warning, because the annotation remains after Flux 1 is uninstalled.
  */
 const checkFluxV1Ownership = (cache: ObjectCache, ref: ObjectRef): readonly Finding[] => {
-  const annotations = objectIn(cache, ref)?.metadata.annotations ?? {};
+  const annotations = getCachedObject(cache, ref)?.metadata.annotations ?? {};
   const annotation = FLUX_V1_ANNOTATIONS.find((key) => annotations[key] !== undefined);
   if (annotation === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
   const text = 'Flux 1 applied this object. If Flux 1 is still running, its next sync restores the old version.';
   const advice = `Set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md). If Flux 1 is no longer running, remove the annotation ${annotation}.`;
-  return [finding('flux-v1-managed', refText(ref), `${refText(ref)}: ${text}`, advice)];
+  return [createFinding('flux-v1-managed', formatObjectRef(ref), `${formatObjectRef(ref)}: ${text}`, advice)];
 };
 
 type OwnerReference = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
@@ -329,7 +342,8 @@ type OwnerReference = NonNullable<KubeObject['metadata']['ownerReferences']>[num
 /** An owner such as a ConfigMap, a ClusterRole or a SIG Apps Application usually exists only for garbage collection. */
 const PASSIVE_OWNER_GROUPS = ['', 'rbac.authorization.k8s.io', 'app.k8s.io'];
 
-const isGarbageCollectionOnlyOwner = (owner: OwnerReference): boolean => PASSIVE_OWNER_GROUPS.includes(groupOf(owner));
+const isGarbageCollectionOnlyOwner = (owner: OwnerReference): boolean =>
+  PASSIVE_OWNER_GROUPS.includes(getApiGroup(owner));
 
 const buildOwnerReferenceFinding = (
   ref: ObjectRef,
@@ -337,12 +351,12 @@ const buildOwnerReferenceFinding = (
   effect: string,
   rejectionAdvice: string | null,
 ): Finding => {
-  const where = refText(ref);
-  const name = plain(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
+  const where = formatObjectRef(ref);
+  const name = toSanitizedLine(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
   const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;
   return rejectionAdvice === null || isGarbageCollectionOnlyOwner(owner)
-    ? finding('owner-reference', where, message, null, { severity: 'warning' })
-    : finding('owner-reference', where, message, rejectionAdvice, { allow: 'drift' });
+    ? createFinding('owner-reference', where, message, null, { severity: 'warning' })
+    : createFinding('owner-reference', where, message, rejectionAdvice, { allow: 'drift' });
 };
 
 /**
@@ -350,12 +364,12 @@ const buildOwnerReferenceFinding = (
  * garbage collection, so `allow` can override the error. Owners with `controller: true` are rejected before the cluster
  * checks run.
  */
-const checkOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): readonly Finding[] => {
+const checkOwnerReferences = ({ spec, target }: RuleContext, cache: ObjectCache): readonly Finding[] => {
   const checkObject = (ref: ObjectRef, effect: string, rejectionAdvice: string | null): readonly Finding[] =>
-    (objectIn(cache, ref)?.metadata.ownerReferences ?? [])
+    (getCachedObject(cache, ref)?.metadata.ownerReferences ?? [])
       .filter(({ controller }) => controller !== true)
       .map((owner) => buildOwnerReferenceFinding(ref, owner, effect, rejectionAdvice));
-  const [workloadRef] = kindOf(target).updatesStable ? [] : target.routes;
+  const [workloadRef] = getWorkloadKind(target).updatesStable ? [] : target.routes;
   const advice =
     workloadRef === undefined
       ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
@@ -363,12 +377,12 @@ const checkOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): 
   const stableFindings =
     spec.conduct.until?.kind === 'promotion'
       ? []
-      : checkObject(workloadRef ?? deploymentRef(target, 'stable'), 'it will undo the promotion', advice);
+      : checkObject(workloadRef ?? getDeploymentRef(target, 'stable'), 'it will undo the promotion', advice);
   const canaryFindings =
-    kindOf(target).canary !== 'borrowed'
+    getWorkloadKind(target).canary !== 'borrowed'
       ? []
       : checkObject(
-          deploymentRef(target, 'canary'),
+          getDeploymentRef(target, 'canary'),
           'it may reset the image and replicas while the canary has traffic',
           'Use a Deployment without an owner, or remove `canary-deployment`.',
         );
@@ -380,26 +394,33 @@ const checkOwnerReferences = ({ spec, target }: Situation, cache: ObjectCache): 
   ];
 };
 
-const checkStableOwnership = ({ spec, target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
-  const [workloadRef] = kindOf(target).updatesStable ? [] : target.routes;
-  const ref = workloadRef ?? deploymentRef(target, 'stable');
+const checkStableOwnership = ({ spec, target, plan }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+  const [workloadRef] = getWorkloadKind(target).updatesStable ? [] : target.routes;
+  const ref = workloadRef ?? getDeploymentRef(target, 'stable');
   const owner = findFieldOwner(cache, ref, listPromotedFieldPaths(target));
   if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : checkFluxV1Ownership(cache, ref);
   if (owner.tool === 'helm')
-    return [finding('helm-managed', refText(ref), `${refText(ref)}: ${describeHelmOwnership(owner)}`, HELM_ADVICE)];
+    return [
+      createFinding(
+        'helm-managed',
+        formatObjectRef(ref),
+        `${formatObjectRef(ref)}: ${describeHelmOwnership(owner)}`,
+        HELM_ADVICE,
+      ),
+    ];
   // With `until: promotion`, the GitOps tool itself updates stable.
   if (spec.conduct.until?.kind === 'promotion') return [];
   const managedPart = target.template === null ? 'image' : 'pod template';
-  const text = `its ${managedPart} is managed by ${ownerText(owner)}, which would revert the promotion ${REVERT_TIMING_BY_TOOL[owner.tool]}.`;
-  const canStopAtPromotion = workloadRef === undefined && (plan === null || !isInPlace(plan));
+  const text = `its ${managedPart} is managed by ${describeManagingTool(owner)}, which would revert the promotion ${REVERT_TIMING_BY_TOOL[owner.tool]}.`;
+  const canStopAtPromotion = workloadRef === undefined && (plan === null || !isStableUpdatedInPlace(plan));
   const untilPromotionAdvice =
     'Set `until: promotion` to end the job when the canary has passed. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).';
   const gitOnlyAdvice = 'Release through git instead of this step, and let the GitOps controller update stable.';
   return [
-    finding(
+    createFinding(
       'gitops-owns-stable',
-      refText(ref),
-      `${refText(ref)}: ${text}`,
+      formatObjectRef(ref),
+      `${formatObjectRef(ref)}: ${text}`,
       canStopAtPromotion ? untilPromotionAdvice : gitOnlyAdvice,
       {
         allow: 'drift',
@@ -412,8 +433,8 @@ const checkStableOwnership = ({ spec, target, plan }: Situation, cache: ObjectCa
  * Helm's three-way merge resets the image to the chart's value at each upgrade, even if the chart did not change:
  * https://helm.sh/docs/faq/changes_since_helm2/#improved-upgrade-strategy-3-way-strategic-merge-patches
  */
-const describeHelmOwnership = (owner: Owner): string =>
-  `it is managed by ${ownerText(owner)}. After a promotion, the next \`helm upgrade\` restores the old version.`;
+const describeHelmOwnership = (owner: ManagingTool): string =>
+  `it is managed by ${describeManagingTool(owner)}. After a promotion, the next \`helm upgrade\` restores the old version.`;
 
 /** The Helm warning is also shown after a rollback, so its advice does not name the new tag. */
 const HELM_ADVICE =
@@ -421,17 +442,17 @@ const HELM_ADVICE =
 
 // --- Ownership of the canary, the routes and the autoscaler ---
 
-const checkCanaryOwnership = ({ target }: Situation, cache: ObjectCache): readonly Finding[] => {
-  if (kindOf(target).canary !== 'borrowed') return [];
-  const ref = deploymentRef(target, 'canary');
+const checkCanaryOwnership = ({ target }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+  if (getWorkloadKind(target).canary !== 'borrowed') return [];
+  const ref = getDeploymentRef(target, 'canary');
   const owner = findFieldOwner(cache, ref, [...listPromotedFieldPaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return [];
-  const text = `the canary is managed by ${ownerText(owner)}, which may revert its image and replicas while it has traffic.`;
+  const text = `the canary is managed by ${describeManagingTool(owner)}, which may revert its image and replicas while it has traffic.`;
   return [
-    finding(
+    createFinding(
       'gitops-owns-canary',
-      refText(ref),
-      `${refText(ref)}: ${text}`,
+      formatObjectRef(ref),
+      `${formatObjectRef(ref)}: ${text}`,
       'Configure it to ignore both fields (docs/guides/gitops.md).',
       {
         allow: 'drift',
@@ -440,9 +461,9 @@ const checkCanaryOwnership = ({ target }: Situation, cache: ObjectCache): readon
   ];
 };
 
-const checkRouteOwnership = ({ target, plan, fields }: Situation, cache: ObjectCache): readonly Finding[] =>
-  routeOwners(cache, target.routes, fields).flatMap(({ route, owner }) => {
-    const snippet = snippetFor(owner, route, fields[refKey(route)] ?? []);
+const checkRouteOwnership = ({ target, plan, fields }: RuleContext, cache: ObjectCache): readonly Finding[] =>
+  listRouteOwners(cache, target.routes, fields).flatMap(({ route, owner }) => {
+    const snippet = buildGitOpsIgnoreSnippet(owner, route, fields[toCacheKey(route)] ?? []);
     if (snippet === null) return [];
     const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
     const detectionText =
@@ -455,29 +476,36 @@ const checkRouteOwnership = ({ target, plan, fields }: Situation, cache: ObjectC
         : `${detectionText}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
     const text =
       target.selectors === undefined
-        ? `the route backends are managed by ${ownerText(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`
-        : `its selector is managed by ${ownerText(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
-    return [finding('gitops-owns-route', refText(route), `${refText(route)}: ${text}`, snippet)];
+        ? `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`
+        : `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
+    return [createFinding('gitops-owns-route', formatObjectRef(route), `${formatObjectRef(route)}: ${text}`, snippet)];
   });
 
 /** Converts the JSON Pointer `/spec/minReplicas` to the `managedFields` path `f:spec`, `f:minReplicas`. */
-const toManagedFieldsPath = (pointer: string): FieldPath => pointerParts(pointer).map((part) => `f:${part}`);
+const toManagedFieldsPath = (pointer: string): FieldPath => splitJsonPointer(pointer).map((part) => `f:${part}`);
 
-const checkAutoscalerOwnership = ({ target: { autoscaler } }: Situation, cache: ObjectCache): readonly Finding[] => {
+const checkAutoscalerOwnership = ({ target: { autoscaler } }: RuleContext, cache: ObjectCache): readonly Finding[] => {
   if (autoscaler === null) return [];
   const pointers = autoscaler.fields.map(({ path }) => path);
   const owner = findFieldOwner(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
-  const snippet = owner === null ? null : snippetFor(owner, autoscaler.ref, pointers);
+  const snippet = owner === null ? null : buildGitOpsIgnoreSnippet(owner, autoscaler.ref, pointers);
   if (owner === null || snippet === null) return [];
-  const text = `the autoscaler fields that pin stable's size are managed by ${ownerText(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;
-  return [finding('gitops-owns-autoscaler', refText(autoscaler.ref), `${refText(autoscaler.ref)}: ${text}`, snippet)];
+  const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;
+  return [
+    createFinding(
+      'gitops-owns-autoscaler',
+      formatObjectRef(autoscaler.ref),
+      `${formatObjectRef(autoscaler.ref)}: ${text}`,
+      snippet,
+    ),
+  ];
 };
 
 /**
  * Detects tools that may revert objects to their state in git or in a Helm chart. The objects do not show whether a
  * revert will actually happen.
  */
-export const gitops: ClusterRule = {
+export const gitopsCheck: ClusterCheck = {
   name: 'gitops',
   ofAll: true,
   reads: () => [],

@@ -1,13 +1,19 @@
 // Determines whether a PromQL selector that has no series can ever match.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import type { Matcher } from '../../promql/matcher.ts';
-import type { Selector } from '../../promql/selectors.ts';
-import { comesWithFailure, isStatus, prospectOf } from '../../promql/statuses.ts';
-import { codeOf, listed, MOST_SHOWN, shown, whereOf } from './shown.ts';
+import type { LabelMatcher } from '../../promql/matcher.ts';
+import type { CompiledSelector } from '../../promql/selectors.ts';
+import { isFailureOnlyLabel, isStatusCodeOrClass, predictFutureMatch } from '../../promql/statuses.ts';
+import {
+  formatLabelValues,
+  formatMetricCodeSpan,
+  formatMetricText,
+  formatQueryLocation,
+  MAX_SHOWN_VALUES,
+} from './shown.ts';
 
-export type Presence = 'now' | 'past' | 'never' | 'unknown';
-export type LabelTest = Pick<Matcher, 'text' | 'label' | 'matches'>;
+export type SeriesPresence = 'now' | 'past' | 'never' | 'unknown';
+export type LabelTest = Pick<LabelMatcher, 'text' | 'label' | 'matches'>;
 
 /**
  * Queries a metrics provider about a metric's series from all workloads. Stable's series alone would not show the
@@ -18,7 +24,7 @@ export interface SeriesIndex {
    * Returns when any series satisfied these matchers. `past` means recently. `unknown` means not at present, with no
    * history available.
    */
-  has(metric: string, matchers: readonly LabelTest[]): Promise<Presence>;
+  has(metric: string, matchers: readonly LabelTest[]): Promise<SeriesPresence>;
   /** Returns the labels of some series that satisfy the matchers, each with one example value. */
   labels(metric: string, matchers: readonly LabelTest[]): Promise<ReadonlyMap<string, string>>;
   /**
@@ -29,17 +35,21 @@ export interface SeriesIndex {
 }
 
 /** A selector that matches no series of stable, together with the metric's other selectors that do. */
-export interface Empty {
+export interface EmptySelector {
   readonly metric: string;
   /** The selector's name in messages: `failures`, or one selector of a `query`. */
   readonly what: string;
   /** The consequence while the selector matches nothing, such as "no request counts as a failure". */
   readonly effect: string;
-  readonly selector: Selector;
-  readonly others: readonly Selector[];
+  readonly selector: CompiledSelector;
+  readonly others: readonly CompiledSelector[];
 }
 
-export const emptyFailures = (metric: string, selector: Selector, requests: Selector): Empty => ({
+export const describeEmptyFailuresSelector = (
+  metric: string,
+  selector: CompiledSelector,
+  requests: CompiledSelector,
+): EmptySelector => ({
   metric,
   what: '`failures`',
   effect: 'no request counts as a failure',
@@ -47,22 +57,25 @@ export const emptyFailures = (metric: string, selector: Selector, requests: Sele
   others: [requests],
 });
 
-export interface Diagnosis {
+export interface SelectorDiagnosis {
   readonly findings: readonly Finding[];
   /** Harmless findings, shown only by `command: plan`. */
   readonly notices: readonly Finding[];
 }
 
-export const NOTHING: Diagnosis = { findings: [], notices: [] };
+export const EMPTY_DIAGNOSIS: SelectorDiagnosis = { findings: [], notices: [] };
 
 /**
  * Checks whether a selector without series can ever match. A missing series counts as zero, which is correct before the
  * first failure but hides every failure if the selector is wrong.
  */
-export const checkEmptySelector = async (seriesIndex: SeriesIndex, emptySelector: Empty): Promise<Diagnosis> => {
+export const checkEmptySelector = async (
+  seriesIndex: SeriesIndex,
+  emptySelector: EmptySelector,
+): Promise<SelectorDiagnosis> => {
   const { selector, others } = emptySelector;
   const { metric } = selector;
-  if (metric === null) return NOTHING;
+  if (metric === null) return EMPTY_DIAGNOSIS;
   const siblings = others.filter((other) => other.metric === metric);
   const requiredMatchers = listMatchersRequiringLabel(selector);
   const siblingLabels = new Set(
@@ -87,13 +100,13 @@ export const checkEmptySelector = async (seriesIndex: SeriesIndex, emptySelector
     siblings,
     distinctMatchers,
   );
-  if (otherAppFindings.length > 0) return { ...NOTHING, findings: otherAppFindings };
-  if (presence === 'now') return NOTHING;
+  if (otherAppFindings.length > 0) return { ...EMPTY_DIAGNOSIS, findings: otherAppFindings };
+  if (presence === 'now') return EMPTY_DIAGNOSIS;
   if (presence === 'past') return checkRemovedLabels(seriesIndex, emptySelector, metric, distinctLabelMatchers);
   if (siblings.length === 0 && !hasSeriesExisted(await seriesIndex.has(metric, [])))
-    return { ...NOTHING, findings: [await buildUnknownMetricFinding(seriesIndex, emptySelector, metric)] };
+    return { ...EMPTY_DIAGNOSIS, findings: [await buildUnknownMetricFinding(seriesIndex, emptySelector, metric)] };
   const diagnoses = await Promise.all(
-    [...new Set([...newLabelMatchers, ...distinctMatchers])].map(async (matcher): Promise<Diagnosis> => {
+    [...new Set([...newLabelMatchers, ...distinctMatchers])].map(async (matcher): Promise<SelectorDiagnosis> => {
       const remainingMatchers = requiredMatchers.filter((candidate) => candidate !== matcher);
       const isOfStable = siblings.length > 0 || hasSeriesExisted(await seriesIndex.has(metric, remainingMatchers));
       const unmatched = { metric, matcher, isOfStable };
@@ -102,27 +115,27 @@ export const checkEmptySelector = async (seriesIndex: SeriesIndex, emptySelector
         : 'now';
       if (!hasSeriesExisted(labelPresence) && (isOfStable || others.length > 0))
         return {
-          ...NOTHING,
+          ...EMPTY_DIAGNOSIS,
           findings: [await buildUnknownLabelFinding(seriesIndex, emptySelector, unmatched, labelPresence)],
         };
       const valueDiagnosis =
         hasSeriesExisted(labelPresence) && distinctMatchers.includes(matcher)
           ? await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched)
-          : NOTHING;
+          : EMPTY_DIAGNOSIS;
       // Without other selectors, a matcher may name pods or a Service that have had no failure yet, so only errors are
       // kept.
       return others.length > 0
         ? valueDiagnosis
-        : { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isError) };
+        : { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
     }),
   );
-  return joined(diagnoses);
+  return mergeDiagnoses(diagnoses);
 };
 
 /** A matcher that no series satisfies. */
 interface UnmatchedMatcher {
   readonly metric: string;
-  readonly matcher: Matcher;
+  readonly matcher: LabelMatcher;
   /**
    * True if some series satisfy all the other matchers. Series of other apps prove little, because those apps may use
    * different labels.
@@ -130,7 +143,7 @@ interface UnmatchedMatcher {
   readonly isOfStable: boolean;
 }
 
-const hasSeriesExisted = (presence: Presence): boolean => presence === 'now' || presence === 'past';
+const hasSeriesExisted = (presence: SeriesPresence): boolean => presence === 'now' || presence === 'past';
 
 /**
  * Detects labels that only other apps use, so that stable's failures would never match. If other apps have the label on
@@ -138,10 +151,10 @@ const hasSeriesExisted = (presence: Presence): boolean => presence === 'now' || 
  */
 const checkLabelsOnlyOtherAppsUse = async (
   seriesIndex: SeriesIndex,
-  emptySelector: Empty,
+  emptySelector: EmptySelector,
   metric: string,
-  siblings: readonly Selector[],
-  distinctMatchers: readonly Matcher[],
+  siblings: readonly CompiledSelector[],
+  distinctMatchers: readonly LabelMatcher[],
 ): Promise<readonly Finding[]> => {
   const findingLists = await Promise.all(
     distinctMatchers.map(async (matcher): Promise<readonly Finding[]> => {
@@ -160,9 +173,9 @@ const checkLabelsOnlyOtherAppsUse = async (
         }),
       );
       if (stableLabelData.every(({ has }) => has === 'never')) {
-        if (comesWithFailure(matcher)) return [];
+        if (isFailureOnlyLabel(matcher)) return [];
         const availableLabelsText = await describeAvailableLabels(seriesIndex, emptySelector, metric);
-        const message = `can never match: in ${shown(metric)}, only other apps' series have the label ${shown(label)}, and stable's do not.${availableLabelsText}`;
+        const message = `can never match: in ${formatMetricText(metric)}, only other apps' series have the label ${formatMetricText(label)}, and stable's do not.${availableLabelsText}`;
         return [
           buildSelectorFinding('label', emptySelector, 'error', message, "Use a label that stable's series have."),
         ];
@@ -170,7 +183,7 @@ const checkLabelsOnlyOtherAppsUse = async (
       // A wrong value is reported only if the correction is obvious, because stable's earlier pods may have had any
       // value.
       const corrections = stableLabelData.flatMap(({ values }) => {
-        const prediction = prospectOf(matcher, values);
+        const prediction = predictFutureMatch(matcher, values);
         const hasClearCorrection = prediction.kind === 'never' && prediction.instead !== null;
         return hasClearCorrection
           ? [buildImpossibleValueFinding(emptySelector, metric, matcher, values, prediction.instead)]
@@ -188,10 +201,10 @@ const checkLabelsOnlyOtherAppsUse = async (
  */
 const checkRemovedLabels = async (
   seriesIndex: SeriesIndex,
-  emptySelector: Empty,
+  emptySelector: EmptySelector,
   metric: string,
-  requiredMatchers: readonly Matcher[],
-): Promise<Diagnosis> => {
+  requiredMatchers: readonly LabelMatcher[],
+): Promise<SelectorDiagnosis> => {
   const findingLists = await Promise.all(
     requiredMatchers.map(async (matcher) => {
       if ((await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher)])) !== 'past') return [];
@@ -211,12 +224,12 @@ const checkRemovedLabels = async (
         : [];
     }),
   );
-  return { ...NOTHING, findings: findingLists.flat() };
+  return { ...EMPTY_DIAGNOSIS, findings: findingLists.flat() };
 };
 
-export const isError = ({ severity }: Finding): boolean => severity === 'error';
+export const isErrorFinding = ({ severity }: Finding): boolean => severity === 'error';
 
-export const joined = (diagnoses: readonly Diagnosis[]): Diagnosis => ({
+export const mergeDiagnoses = (diagnoses: readonly SelectorDiagnosis[]): SelectorDiagnosis => ({
   findings: diagnoses.flatMap(({ findings }) => findings),
   notices: diagnoses.flatMap(({ notices }) => notices),
 });
@@ -229,12 +242,12 @@ const RULE_BY_UNKNOWN_PART = {
 
 const buildSelectorFinding = (
   unknownPart: keyof typeof RULE_BY_UNKNOWN_PART,
-  { metric, what }: Empty,
+  { metric, what }: EmptySelector,
   severity: Finding['severity'],
   message: string,
   advice: string | null,
 ): Finding =>
-  finding(RULE_BY_UNKNOWN_PART[unknownPart], whereOf({ metric }), `${what} ${message}`, advice, {
+  createFinding(RULE_BY_UNKNOWN_PART[unknownPart], formatQueryLocation({ metric }), `${what} ${message}`, advice, {
     severity,
     ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
   });
@@ -243,16 +256,17 @@ const buildSelectorFinding = (
  * Lists the matchers that require their label to exist. Prometheus treats a missing label as empty, so a matcher that
  * accepts the empty string requires none.
  */
-const listMatchersRequiringLabel = ({ matchers }: Selector): readonly Matcher[] =>
+const listMatchersRequiringLabel = ({ matchers }: CompiledSelector): readonly LabelMatcher[] =>
   matchers.filter(({ matches }) => !matches(''));
 
 /**
  * Compares two matchers without their label names, because two metrics may store a pod's name under different labels.
  */
-const hasSameOperatorAndValue = (a: Matcher, b: Matcher): boolean => a.operator === b.operator && a.value === b.value;
+const hasSameOperatorAndValue = (a: LabelMatcher, b: LabelMatcher): boolean =>
+  a.operator === b.operator && a.value === b.value;
 
 /** Builds a matcher that requires the label to exist, with any value. */
-const buildLabelExistsMatcher = ({ label }: Matcher): LabelTest => ({
+const buildLabelExistsMatcher = ({ label }: LabelMatcher): LabelTest => ({
   text: `${/^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label)}!=""`,
   label,
   matches: (value) => value !== '',
@@ -261,7 +275,7 @@ const buildLabelExistsMatcher = ({ label }: Matcher): LabelTest => ({
 const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 
 /** Negates a matcher by replacing the operator in its source text, which preserves the quoting of its value. */
-const negateMatcher = ({ text, label, operator, matches }: Matcher): LabelTest => {
+const negateMatcher = ({ text, label, operator, matches }: LabelMatcher): LabelTest => {
   const operatorIndex = text.indexOf(operator, text.indexOf(label) + label.length);
   const negatedText = `${text.slice(0, operatorIndex)}${NEGATED_OPERATORS[operator]}${text.slice(operatorIndex + operator.length)}`;
   return { text: negatedText, label, matches: (value) => !matches(value) };
@@ -271,7 +285,7 @@ const TOTAL_SUFFIX = '_total';
 
 const buildUnknownMetricFinding = async (
   seriesIndex: SeriesIndex,
-  emptySelector: Empty,
+  emptySelector: EmptySelector,
   metric: string,
 ): Promise<Finding> => {
   // OpenMetrics adds the `_total` suffix to counters, and some providers drop it.
@@ -283,24 +297,24 @@ const buildUnknownMetricFinding = async (
     'metric',
     emptySelector,
     'warning',
-    `matches nothing yet: metric ${shown(metric)} does not exist. Until it does, ${emptySelector.effect}.`,
+    `matches nothing yet: metric ${formatMetricText(metric)} does not exist. Until it does, ${emptySelector.effect}.`,
     hasAlternative
-      ? `Metric ${shown(alternativeName)} exists. Check which name is correct.`
+      ? `Metric ${formatMetricText(alternativeName)} exists. Check which name is correct.`
       : 'Check the name. A counter that only appears with the first error looks the same as a typo.',
   );
 };
 
 const buildUnknownLabelFinding = async (
   seriesIndex: SeriesIndex,
-  emptySelector: Empty,
+  emptySelector: EmptySelector,
   { metric, matcher, isOfStable }: UnmatchedMatcher,
-  labelPresence: Presence,
+  labelPresence: SeriesPresence,
 ): Promise<Finding> => {
   const { label } = matcher;
-  const isForFailures = comesWithFailure(matcher);
+  const isForFailures = isFailureOnlyLabel(matcher);
   if (labelPresence === 'never' && (isForFailures || !isOfStable)) {
     const explanation = isForFailures ? ', which only appears with the first error' : '';
-    const message = `matches nothing yet: no series of ${shown(metric)} has the label ${shown(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
+    const message = `matches nothing yet: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
     return buildSelectorFinding(
       'label',
       emptySelector,
@@ -314,7 +328,7 @@ const buildUnknownLabelFinding = async (
     'label',
     emptySelector,
     labelPresence === 'never' ? 'error' : 'warning',
-    `can never match: no series of ${shown(metric)} has the label ${shown(label)}${labelPresence === 'past' ? ' any more' : ''}.${availableLabelsText}`,
+    `can never match: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${labelPresence === 'past' ? ' any more' : ''}.${availableLabelsText}`,
     'Use a label that the series have.',
   );
 };
@@ -325,17 +339,17 @@ const buildUnknownLabelFinding = async (
  */
 const describeAvailableLabels = async (
   seriesIndex: SeriesIndex,
-  { others }: Empty,
+  { others }: EmptySelector,
   metric: string,
 ): Promise<string> => {
   const matchers = others.find((other) => other.metric === metric)?.matchers ?? [];
   const labels = [...(await seriesIndex.labels(metric, matchers))]
     .filter(([label]) => label !== '__name__')
-    .sort(([, a], [, b]) => Number(isStatus(b)) - Number(isStatus(a)));
+    .sort(([, a], [, b]) => Number(isStatusCodeOrClass(b)) - Number(isStatusCodeOrClass(a)));
   const descriptions = await Promise.all(
-    labels.slice(0, MOST_SHOWN).map(async ([label, value]) => {
-      const values = isStatus(value) ? await seriesIndex.values(metric, label, matchers) : null;
-      return values === null ? shown(label) : `${shown(label)} (${listed(values)})`;
+    labels.slice(0, MAX_SHOWN_VALUES).map(async ([label, value]) => {
+      const values = isStatusCodeOrClass(value) ? await seriesIndex.values(metric, label, matchers) : null;
+      return values === null ? formatMetricText(label) : `${formatMetricText(label)} (${formatLabelValues(values)})`;
     }),
   );
   const omittedText = labels.length > descriptions.length ? ' and others' : '';
@@ -344,43 +358,43 @@ const describeAvailableLabels = async (
 
 const checkUnknownLabelValue = async (
   seriesIndex: SeriesIndex,
-  emptySelector: Empty,
+  emptySelector: EmptySelector,
   { metric, matcher, isOfStable }: UnmatchedMatcher,
-): Promise<Diagnosis> => {
-  if ((await seriesIndex.has(metric, [matcher])) !== 'never') return NOTHING;
+): Promise<SelectorDiagnosis> => {
+  if ((await seriesIndex.has(metric, [matcher])) !== 'never') return EMPTY_DIAGNOSIS;
   const values = await seriesIndex.values(metric, matcher.label, []);
-  const prediction = values === null ? ({ kind: 'open' } as const) : prospectOf(matcher, values);
+  const prediction = values === null ? ({ kind: 'open' } as const) : predictFutureMatch(matcher, values);
   if (prediction.kind === 'never' && isOfStable)
     return {
-      ...NOTHING,
+      ...EMPTY_DIAGNOSIS,
       findings: [buildImpossibleValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],
     };
   const valuesText = describeLabelValues(matcher, values);
-  const message = `matches nothing yet: no series of ${shown(metric)} has ${codeOf(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
+  const message = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
   return prediction.kind === 'will'
-    ? { ...NOTHING, notices: [buildSelectorFinding('value', emptySelector, 'warning', message, null)] }
+    ? { ...EMPTY_DIAGNOSIS, notices: [buildSelectorFinding('value', emptySelector, 'warning', message, null)] }
     : {
-        ...NOTHING,
+        ...EMPTY_DIAGNOSIS,
         findings: [buildSelectorFinding('value', emptySelector, 'warning', message, 'Check the label value.')],
       };
 };
 
 const buildImpossibleValueFinding = (
-  emptySelector: Empty,
+  emptySelector: EmptySelector,
   metric: string,
-  matcher: Matcher,
+  matcher: LabelMatcher,
   values: readonly string[],
   suggestion: string | null,
 ): Finding => {
-  const message = `can never match: in ${shown(metric)}, ${describeLabelValues(matcher, values)}, and never ${codeOf(matcher.text)}.`;
+  const message = `can never match: in ${formatMetricText(metric)}, ${describeLabelValues(matcher, values)}, and never ${formatMetricCodeSpan(matcher.text)}.`;
   return buildSelectorFinding(
     'value',
     emptySelector,
     'error',
     message,
-    suggestion === null ? 'Use a value that the label can have.' : `Use ${codeOf(suggestion)}.`,
+    suggestion === null ? 'Use a value that the label can have.' : `Use ${formatMetricCodeSpan(suggestion)}.`,
   );
 };
 
-const describeLabelValues = ({ label }: Matcher, values: readonly string[] | null): string =>
-  `${shown(label)} is ${values === null || values.length === 0 ? 'something else' : listed(values)}`;
+const describeLabelValues = ({ label }: LabelMatcher, values: readonly string[] | null): string =>
+  `${formatMetricText(label)} is ${values === null || values.length === 0 ? 'something else' : formatLabelValues(values)}`;

@@ -1,8 +1,8 @@
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { selectorsIn } from '../../promql/selectors.ts';
+import { listQuerySelectors } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { whereOf } from './shown.ts';
+import { formatQueryLocation } from './shown.ts';
 
 /** Matches a rate-like operation in a recording rule's name, such as `rate5m`, `sum_irate` or `ratio_rate1h`. */
 const RATE_OPERATION = /(?:^|_)(?:i?rate|increase|i?delta|deriv|ratio|mean|avg)(?:(?:\d+[smhdwy])+)?(?:_|$)/;
@@ -26,13 +26,16 @@ type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };
  * Reports selectors that must select counters but do not. `explainGauge` returns the reason why a metric is not a
  * counter, or null.
  */
-export const gaugesIn = (query: CounterQuery, explainGauge: (name: string) => string | null): readonly Finding[] => {
+export const checkGaugesUsedAsCounters = (
+  query: CounterQuery,
+  explainGauge: (name: string) => string | null,
+): readonly Finding[] => {
   const selectors =
     query.kind === 'latency'
       ? [['histogram', query.histogram] as const]
       : [['requests', query.requests] as const, ['failures', query.failures] as const];
   return selectors.flatMap(([key, text]) => {
-    const name = selectorsIn(text)[0]?.metric ?? null;
+    const name = listQuerySelectors(text)[0]?.metric ?? null;
     const reason = name === null ? null : explainGauge(name);
     return reason === null ? [] : [buildGaugeFinding(query, key, `${name} ${reason}`)];
   });
@@ -42,16 +45,18 @@ export const gaugesIn = (query: CounterQuery, explainGauge: (name: string) => st
  * A name that looks like a recorded rate is only a warning, because naming is a convention. Pre-flight rejects the
  * series if stable's history shows that they decrease.
  */
-export const recordedRatesIn = (query: CounterQuery): readonly Finding[] =>
-  gaugesIn(query, (name) => (isRecordedRate(name) ? 'is named like a recorded rate' : null)).map((gaugeFinding) => ({
-    ...gaugeFinding,
-    severity: 'warning',
-  }));
+export const checkRecordedRatesUsedAsCounters = (query: CounterQuery): readonly Finding[] =>
+  checkGaugesUsedAsCounters(query, (name) => (isRecordedRate(name) ? 'is named like a recorded rate' : null)).map(
+    (gaugeFinding) => ({
+      ...gaugeFinding,
+      severity: 'warning',
+    }),
+  );
 
 const buildGaugeFinding = ({ metric }: CounterQuery, key: string, reason: string): Finding =>
-  finding(
+  createFinding(
     'counter-is-gauge',
-    whereOf({ metric }),
+    formatQueryLocation({ metric }),
     `\`${key}\` must select counters, but ${reason}.`,
     'Select the raw counters, or use `query` for this value.',
     { allow: METRIC_ALLOWANCES.gauge },

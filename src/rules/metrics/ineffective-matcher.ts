@@ -1,54 +1,61 @@
 // Detects negative PromQL label matchers that exclude nothing.
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import type { Matcher } from '../../promql/matcher.ts';
-import { type LabelledSeries, readSelector } from '../../promql/selectors.ts';
-import { excludesFailures, isStatus, prospectOf, SUCCESS_SPELLINGS } from '../../promql/statuses.ts';
-import { codeOf, listed, shown } from './shown.ts';
+import type { LabelMatcher } from '../../promql/matcher.ts';
+import { compileSelector, type LabelledSeries } from '../../promql/selectors.ts';
+import {
+  excludesServerErrors,
+  isStatusCodeOrClass,
+  predictFutureMatch,
+  SUCCESS_SPELLINGS,
+} from '../../promql/statuses.ts';
+import { formatLabelValues, formatMetricCodeSpan, formatMetricText } from './shown.ts';
 
 /**
  * Reports a matcher such as `code!~"5.."` that excludes no failures, because the label is missing or has different
  * values. The success rate would then always be 100%. `stableSeries` holds stable's series that the selector matches.
  */
-export const keepsFailures = (
+export const checkMatcherExcludesFailures = (
   where: string,
   selector: string,
   stableSeries: readonly LabelledSeries[],
 ): readonly Finding[] => {
-  const parsedSelector = readSelector(selector);
+  const parsedSelector = compileSelector(selector);
   const matchers =
-    parsedSelector.ok && stableSeries.length > 0 ? parsedSelector.value.matchers.filter(excludesFailures) : [];
+    parsedSelector.ok && stableSeries.length > 0 ? parsedSelector.value.matchers.filter(excludesServerErrors) : [];
   const problems = matchers.flatMap((matcher) => explainIneffectiveMatcher(matcher, stableSeries) ?? []);
   // One effective matcher is enough, because a query may be written for apps that use either of two status labels.
   if (problems.length < matchers.length) return [];
   return problems.map(({ text, why, advice }) =>
-    finding(
+    createFinding(
       'selector-keeps-failures',
       where,
-      `${codeOf(text)} excludes nothing, so every failure counts as a success: ${why}.`,
+      `${formatMetricCodeSpan(text)} excludes nothing, so every failure counts as a success: ${why}.`,
       advice,
       { allow: METRIC_ALLOWANCES.unseen },
     ),
   );
 };
 
-const explainIneffectiveMatcher = (matcher: Matcher, stableSeries: readonly LabelledSeries[]) => {
+const explainIneffectiveMatcher = (matcher: LabelMatcher, stableSeries: readonly LabelledSeries[]) => {
   const { text, label, matches } = matcher;
   const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
   if (values.length === 0) {
     const names = stableSeries.flatMap(({ labels }) =>
-      Object.keys(labels).filter((name) => name !== 'le' && isStatus(labels[name] ?? '')),
+      Object.keys(labels).filter((name) => name !== 'le' && isStatusCodeOrClass(labels[name] ?? '')),
     );
     const advice =
-      names.length === 0 ? 'Use a metric with a status label.' : `The status is in: ${listed([...new Set(names)])}.`;
-    return { text, why: `no series of stable has the label ${shown(label)}`, advice };
+      names.length === 0
+        ? 'Use a metric with a status label.'
+        : `The status is in: ${formatLabelValues([...new Set(names)])}.`;
+    return { text, why: `no series of stable has the label ${formatMetricText(label)}`, advice };
   }
-  const prediction = prospectOf({ ...matcher, matches: (value) => !matches(value) }, values);
+  const prediction = predictFutureMatch({ ...matcher, matches: (value) => !matches(value) }, values);
   if (prediction.kind !== 'never' || prediction.instead === null) return null;
   return {
     text,
-    why: `${shown(label)} is ${listed(values)}`,
-    advice: `Use ${codeOf(prediction.instead.replace('=~', '!~'))}.`,
+    why: `${formatMetricText(label)} is ${formatLabelValues(values)}`,
+    advice: `Use ${formatMetricCodeSpan(prediction.instead.replace('=~', '!~'))}.`,
   };
 };
 
@@ -56,12 +63,12 @@ const explainIneffectiveMatcher = (matcher: Matcher, stableSeries: readonly Labe
  * Reports a matcher such as `status!="OK"` that matches every request, because successes are labelled `200`. Call this
  * only for a query that exceeds its `max` on stable, because other queries may intend to match all requests.
  */
-export const keepsSuccesses = (
+export const checkMatcherExcludesSuccesses = (
   where: string,
   selector: string,
   stableSeries: readonly LabelledSeries[],
 ): readonly Finding[] => {
-  const parsedSelector = readSelector(selector);
+  const parsedSelector = compileSelector(selector);
   return (parsedSelector.ok ? parsedSelector.value.matchers : []).flatMap(
     ({ text, label, operator, matches }): readonly Finding[] => {
       const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
@@ -70,11 +77,11 @@ export const keepsSuccesses = (
       if (!isMeantToExcludeSuccesses || successValues === undefined || !successValues.every(matches)) return [];
       const suggestion = successValues.length === 1 ? `${label}!="${successValues[0]}"` : `${label}=~"5.."`;
       return [
-        finding(
+        createFinding(
           'selector-keeps-successes',
           where,
-          `${codeOf(text)} excludes no successes, so every request counts as a failure: ${shown(label)} is ${listed(values)}.`,
-          `Use ${codeOf(suggestion)}.`,
+          `${formatMetricCodeSpan(text)} excludes no successes, so every request counts as a failure: ${formatMetricText(label)} is ${formatLabelValues(values)}.`,
+          `Use ${formatMetricCodeSpan(suggestion)}.`,
           { allow: METRIC_ALLOWANCES.unseen },
         ),
       ];

@@ -1,22 +1,22 @@
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { quantileFactor } from '../../promql/arithmetic.ts';
+import { findQuantileScaleFactor } from '../../promql/arithmetic.ts';
 import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { whereOf } from './shown.ts';
+import { formatQueryLocation } from './shown.ts';
 
 /**
  * Reports a `max` that a quantile can never exceed. For a quantile in the `+Inf` bucket, Prometheus returns the highest
  * finite bound, however slow the requests were:
  * https://prometheus.io/docs/prometheus/latest/querying/functions/#histogram_quantile
  */
-export const beyondLastBucket = (
+export const checkThresholdAboveLastBucket = (
   query: BoundQuery,
   bucketSeries: readonly LabelledSeries[],
   isOnlyMetric: boolean,
 ): readonly Finding[] => {
   if (query.kind !== 'measured') return [];
-  const [max, factor] = [query.limits?.max ?? null, quantileFactor(query.query)];
+  const [max, factor] = [query.limits?.max ?? null, findQuantileScaleFactor(query.query)];
   const highestBound = bucketSeries
     .map(({ labels }) => Number(labels['le']))
     .filter(Number.isFinite)
@@ -24,10 +24,10 @@ export const beyondLastBucket = (
   if (max === null || factor === null || highestBound === 0 || max < highestBound * factor) return [];
   const maxQuantile = Number((highestBound * factor).toPrecision(6));
   return [
-    finding(
+    createFinding(
       'histogram-max-unreachable',
-      whereOf(query),
-      `\`max: ${max}\` of ${whereOf(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
+      formatQueryLocation(query),
+      `\`max: ${max}\` of ${formatQueryLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
       `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
       {
         // If other metrics can fail the canary, this is only a warning, so that a working workflow is not rejected.

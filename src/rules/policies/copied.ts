@@ -2,53 +2,72 @@
 // monitors that miss the canary's pods, or that label its series so that a query misses them.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { predictingRollback } from '../../findings/rollback-risk.ts';
-import { COPIED, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listIn, listRef, type ObjectCache, refText, SERVICE } from '../../kube/objects/objects.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
+import { withRollbackRisk } from '../../findings/rollback-risk.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
+import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
+  type KubeObject,
+  type ObjectCache,
+  SERVICE,
+} from '../../kube/objects/objects.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { AskedMetric, CopiedKind } from '../../rollout/model/spec.ts';
-import { kindOf } from '../../rollout/model/workload-kind.ts';
-import { fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
+import type { ConfiguredMetric, CopiedKind } from '../../rollout/model/spec.ts';
+import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
+import { asArray, asRecord, asString } from '../../util/shape.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
 import {
-  type Covered,
-  canaryAlone,
-  copyRef,
-  coverageIn,
-  lackingCopies,
-  lackingPeers,
-  peersRef,
+  buildPeerPolicyRef,
+  buildPolicyCopyRef,
+  type CoverageTargets,
+  getPolicyCoverage,
+  listCanaryOnlyNetworkPolicies,
+  listPoliciesMissingCanaryPeer,
+  listPoliciesToCopy,
 } from '../../workloads/deployment/canary/copied-policies.ts';
-import { directionsOf, selectsPods } from '../../workloads/deployment/canary/network-policies.ts';
 import {
-  isTaken,
-  metricsServicesOf,
-  monitorsLacking,
-  SCRAPE,
-  type Scraped,
-  scrapedCopyRef,
+  getNetworkPolicyDirections,
+  networkPolicySelectsPods,
+} from '../../workloads/deployment/canary/network-policies.ts';
+import {
+  buildMetricsServiceCopyRef,
+  findStableOnlyMetricsServices,
+  isObjectNameTaken,
+  listMonitorsToCopy,
+  type MetricsService,
+  PROMETHEUS_SCRAPE_ANNOTATION,
 } from '../../workloads/deployment/canary/scraped.ts';
-import { items } from '../../workloads/deployment/read/shape.ts';
-import { copyAdvice, coveredIn, isMade, listing, mismatch, oneSided } from './mismatch.ts';
+import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
+import {
+  buildOptionalListPermission,
+  buildPolicyMismatchFinding,
+  buildSingleVersionPolicyFinding,
+  formatCopyPermissionAdvice,
+  getCoverageTargets,
+  isPlannedCopy,
+} from './mismatch.ts';
 
-const listMetricsServices = (cache: ObjectCache, target: Target): readonly Scraped[] => {
-  const stable = deploymentIn(cache, target, 'stable');
-  const existingCanary = kindOf(target).canary !== 'borrowed' ? null : deploymentIn(cache, target, 'canary');
-  return stable === null ? [] : metricsServicesOf(cache, target, stable, existingCanary);
+const listMetricsServices = (cache: ObjectCache, target: Target): readonly MetricsService[] => {
+  const stable = findVersionDeployment(cache, target, 'stable');
+  const existingCanary =
+    getWorkloadKind(target).canary !== 'borrowed' ? null : findVersionDeployment(cache, target, 'canary');
+  return stable === null ? [] : findStableOnlyMetricsServices(cache, target, stable, existingCanary);
 };
 
 /** Explains why a metrics Service cannot be copied for the canary. API server rejections are left to the dry run. */
 const explainServiceCopyObstacles = (
-  metricsService: Scraped,
+  metricsService: MetricsService,
   cache: ObjectCache,
   { namespace, companions }: Target,
 ): readonly string[] => {
-  const ref = scrapedCopyRef(metricsService.service, namespace);
-  if (isTaken(cache, ref)) return [`Rename or delete ${refText(ref)}, because the canary's copy needs that name.`];
-  return monitorsLacking(metricsService, namespace, companions).map(
+  const ref = buildMetricsServiceCopyRef(metricsService.service, namespace);
+  if (isObjectNameTaken(cache, ref))
+    return [`Rename or delete ${formatObjectRef(ref)}, because the canary's copy needs that name.`];
+  return listMonitorsToCopy(metricsService, namespace, companions).map(
     ({ kind, object }) =>
       `${kind} ${object.metadata.name} selects labels that a copied Service does not have, so it must be copied too. \`copy: ${kind}\` prints the Role for that.`,
   );
@@ -61,10 +80,12 @@ const ALTERNATIVE_SCRAPE_ADVICE =
  * Helm charts often have a separate Service for the metrics port, with its own monitor. Unless that Service is copied,
  * the canary is not scraped.
  */
-const checkMetricsServiceMonitors = ({ target, spec }: Situation, cache: ObjectCache): readonly Finding[] => {
+const checkMetricsServiceMonitors = ({ target, spec }: RuleContext, cache: ObjectCache): readonly Finding[] => {
   const { namespace } = target;
   const metricsServices = spec.metrics.length === 0 ? [] : listMetricsServices(cache, target);
-  const uncopiedService = metricsServices.find(({ service }) => !isMade(target, scrapedCopyRef(service, namespace)));
+  const uncopiedService = metricsServices.find(
+    ({ service }) => !isPlannedCopy(target, buildMetricsServiceCopyRef(service, namespace)),
+  );
   if (uncopiedService === undefined) return [];
   const [monitor] = uncopiedService.monitors;
   const { name } = uncopiedService.service.metadata;
@@ -72,14 +93,14 @@ const checkMetricsServiceMonitors = ({ target, spec }: Situation, cache: ObjectC
     monitor === undefined
       ? `Service ${namespace}/${name}`
       : `${monitor.kind} ${namespace}/${monitor.object.metadata.name}`;
-  const scraperText = monitor === undefined ? `The scrape job for annotation ${SCRAPE}` : where;
+  const scraperText = monitor === undefined ? `The scrape job for annotation ${PROMETHEUS_SCRAPE_ANNOTATION}` : where;
   const message = `${scraperText} discovers stable's pods through Service ${name}, which does not select the canary's pods. The canary would not be scraped, and a metric that depends on it would end the release with \`metric-no-data\`.`;
   const [obstacle] = metricsServices.flatMap((metricsService) =>
     explainServiceCopyObstacles(metricsService, cache, target),
   );
   const advice =
     obstacle === undefined ? ALTERNATIVE_SCRAPE_ADVICE : `${obstacle} Alternatively, ${ALTERNATIVE_SCRAPE_ADVICE}`;
-  return [predictingRollback(finding('monitor-second-service', where, message, advice), 'no-series')];
+  return [withRollbackRisk(createFinding('monitor-second-service', where, message, advice), 'no-series')];
 };
 
 /**
@@ -91,16 +112,16 @@ const listLabelsHoldingServiceName = (
   monitor: KubeObject,
   serviceLabels: Readonly<Record<string, string>>,
 ): readonly string[] => {
-  const spec = fieldsOf(monitor['spec']);
-  const hasNoRelabeling = items(spec['endpoints']).every(
+  const spec = asRecord(monitor['spec']);
+  const hasNoRelabeling = asRecordArray(spec['endpoints']).every(
     ({ honorLabels, relabelings, metricRelabelings }) =>
-      honorLabels !== true && items(relabelings).length + items(metricRelabelings).length === 0,
+      honorLabels !== true && asRecordArray(relabelings).length + asRecordArray(metricRelabelings).length === 0,
   );
   if (!hasNoRelabeling) return [];
-  return Object.hasOwn(serviceLabels, textOf(spec['jobLabel']) ?? '') ? ['service'] : ['job', 'service'];
+  return Object.hasOwn(serviceLabels, asString(spec['jobLabel']) ?? '') ? ['service'] : ['job', 'service'];
 };
 
-const listPromqlExpressions = (metric: AskedMetric): readonly string[] => {
+const listPromqlExpressions = (metric: ConfiguredMetric): readonly string[] => {
   if (metric.kind === 'preset' || metric.store !== undefined || metric.endpoint !== undefined) return [];
   if (metric.kind === 'counted') return [metric.requests, metric.failures];
   return [metric.kind === 'latency' ? metric.histogram : metric.query];
@@ -135,20 +156,20 @@ interface MonitoredService {
 }
 
 const listMonitoredRouteServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] => {
-  const coverage = coveredIn(cache, target);
+  const coverage = getCoverageTargets(cache, target);
   if (coverage?.services == null || coverage.hosts === null) return [];
-  const monitors = listIn(cache, listRef(COPIED.ServiceMonitor, target.namespace)).filter(
-    (monitor) => coverageIn('ServiceMonitor', monitor, coverage) !== 'neither',
+  const monitors = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, target.namespace)).filter(
+    (monitor) => getPolicyCoverage('ServiceMonitor', monitor, coverage) !== 'neither',
   );
   return [{ name: coverage.hosts.stable, copy: coverage.hosts.canary, labels: coverage.services.stable, monitors }];
 };
 
 const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] =>
   listMetricsServices(cache, target).flatMap(({ service, monitors }) => {
-    const ref = scrapedCopyRef(service, target.namespace);
+    const ref = buildMetricsServiceCopyRef(service, target.namespace);
     const { name, labels = {} } = service.metadata;
     const serviceMonitors = monitors.filter(({ kind }) => kind === 'ServiceMonitor').map(({ object }) => object);
-    return isMade(target, ref) ? [{ name, copy: ref.name, labels, monitors: serviceMonitors }] : [];
+    return isPlannedCopy(target, ref) ? [{ name, copy: ref.name, labels, monitors: serviceMonitors }] : [];
   });
 
 /**
@@ -156,8 +177,8 @@ const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): reado
  * may intentionally read stable for both versions.
  */
 const checkHardcodedServiceName = (
-  { target, spec }: Situation,
-  metric: AskedMetric,
+  { target, spec }: RuleContext,
+  metric: ConfiguredMetric,
   monitoredService: MonitoredService,
 ): readonly Finding[] => {
   const { name, copy, labels, monitors } = monitoredService;
@@ -172,14 +193,14 @@ const checkHardcodedServiceName = (
   // Only a `query` metric is rejected. Counters may also be scraped directly from the pods, without a monitor's labels.
   const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';
   const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
-  const noSeriesFinding = finding(
+  const noSeriesFinding = createFinding(
     'monitor-label-selects-stable',
     `metric "${metric.name}"`,
     `Metric "${metric.name}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${copy}.`,
     `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${matcher.label}${suggestion}\`.`,
     isError ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' },
   );
-  return [affectsVerdict ? predictingRollback(noSeriesFinding, 'no-series') : noSeriesFinding];
+  return [affectsVerdict ? withRollbackRisk(noSeriesFinding, 'no-series') : noSeriesFinding];
 };
 
 /**
@@ -191,10 +212,10 @@ const listLabelsCopiedFromService = ({
   monitors,
 }: MonitoredService): readonly (readonly [label: string, value: string | undefined])[] =>
   monitors.flatMap((monitor) => {
-    const { jobLabel, targetLabels } = fieldsOf(monitor['spec']);
-    const keys = listOf(targetLabels).flatMap((key) => textOf(key) ?? []);
+    const { jobLabel, targetLabels } = asRecord(monitor['spec']);
+    const keys = asArray(targetLabels).flatMap((key) => asString(key) ?? []);
     return [
-      ['job', labels[textOf(jobLabel) ?? '']] as const,
+      ['job', labels[asString(jobLabel) ?? '']] as const,
       ...keys.map((key) => [key.replace(/\W/g, '_'), labels[key]] as const),
     ];
   });
@@ -204,8 +225,8 @@ const listLabelsCopiedFromService = ({
  * monitor would select it. This is only a warning, because the series may come from another scrape target.
  */
 const checkSharedServiceLabel = (
-  { target }: Situation,
-  metric: AskedMetric,
+  { target }: RuleContext,
+  metric: ConfiguredMetric,
   monitoredService: MonitoredService,
 ): readonly Finding[] => {
   const stableNames = new Map([
@@ -221,7 +242,7 @@ const checkSharedServiceLabel = (
     );
   if (matcher === undefined) return [];
   return [
-    finding(
+    createFinding(
       'monitor-label-shared',
       `metric "${metric.name}"`,
       `Metric "${metric.name}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.copy}, which has the same labels as ${monitoredService.name}.`,
@@ -234,7 +255,7 @@ const checkSharedServiceLabel = (
  * Reports metrics that would miss the canary's series or count them as stable's. Such a metric has data for stable, so
  * no other check notices before the canary gets traffic.
  */
-const checkMetricsAgainstMonitorLabels = (context: Situation, cache: ObjectCache): readonly Finding[] => {
+const checkMetricsAgainstMonitorLabels = (context: RuleContext, cache: ObjectCache): readonly Finding[] => {
   const metricsServices = listMonitoredMetricsServices(cache, context.target);
   const monitoredServices = [...listMonitoredRouteServices(cache, context.target), ...metricsServices];
   return context.spec.metrics.flatMap((metric) => [
@@ -246,7 +267,7 @@ const checkMetricsAgainstMonitorLabels = (context: Situation, cache: ObjectCache
 type ConsequenceDescriber = (
   policy: KubeObject,
   policies: readonly KubeObject[],
-  coverage: Covered,
+  coverage: CoverageTargets,
   target: Target,
 ) => string;
 
@@ -255,10 +276,10 @@ type ConsequenceDescriber = (
  * policy selects the canary, and otherwise limited to that policy's rules.
  */
 const describeNetworkPolicyGap: ConsequenceDescriber = (policy, policies, { pods }, { deployment }) => {
-  const others = policies.filter((other) => other !== policy && selectsPods(other, pods.canary));
+  const others = policies.filter((other) => other !== policy && networkPolicySelectsPods(other, pods.canary));
   const isCanaryIsolated = (direction: 'ingress' | 'egress'): boolean =>
-    others.some((other) => directionsOf(other).includes(direction));
-  const texts = directionsOf(policy).map((direction) =>
+    others.some((other) => getNetworkPolicyDirections(other).includes(direction));
+  const texts = getNetworkPolicyDirections(policy).map((direction) =>
     direction === 'ingress'
       ? isCanaryIsolated(direction)
         ? `clients that can reach ${deployment} could not reach the canary`
@@ -292,12 +313,12 @@ const CONSEQUENCE_BY_KIND: Partial<Readonly<Record<CopiedKind, ConsequenceDescri
 const checkNetworkPolicyPeers = (
   target: Target,
   policies: readonly KubeObject[],
-  coverage: Covered,
+  coverage: CoverageTargets,
 ): readonly Finding[] =>
-  lackingPeers(policies, coverage)
-    .filter(({ policy }) => !isMade(target, peersRef(policy, target.namespace)))
+  listPoliciesMissingCanaryPeer(policies, coverage)
+    .filter(({ policy }) => !isPlannedCopy(target, buildPeerPolicyRef(policy, target.namespace)))
     .map(({ policy, missing }) =>
-      mismatch('network-policy-peer-mismatch', target, {
+      buildPolicyMismatchFinding('network-policy-peer-mismatch', target, {
         kind: 'NetworkPolicy',
         name: policy.metadata.name,
         fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
@@ -308,7 +329,7 @@ const checkNetworkPolicyPeers = (
               : `the pods that the policy restricts could reach ${target.deployment} but not the canary`,
           )
           .join(', and '),
-        advice: copyAdvice('NetworkPolicy'),
+        advice: formatCopyPermissionAdvice('NetworkPolicy'),
       }),
     );
 
@@ -327,23 +348,29 @@ const buildMissingCopyFinding = (
   consequence: string,
 ): Finding => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
-  if (verb === undefined) return oneSided(rule, target, kind, name, 'stable', consequence);
+  if (verb === undefined) return buildSingleVersionPolicyFinding(rule, target, kind, name, 'stable', consequence);
   const fact = `${verb} ${target.service ?? ''} but not the canary's`;
-  return mismatch(rule, target, { kind, name, fact, consequence, advice: copyAdvice(kind) });
+  return buildPolicyMismatchFinding(rule, target, {
+    kind,
+    name,
+    fact,
+    consequence,
+    advice: formatCopyPermissionAdvice(kind),
+  });
 };
 
 /** Reports objects of this kind that cover only one version and are not copied for the other. */
-export const findOneSided = (
+export const checkPoliciesCoverBothVersions = (
   rule: RuleId,
   kind: CopiedKind,
   target: Target,
   cache: ObjectCache,
 ): readonly Finding[] => {
-  const coverage = coveredIn(cache, target);
+  const coverage = getCoverageTargets(cache, target);
   if (coverage === null) return [];
-  const objects = listIn(cache, listRef(COPIED[kind], target.namespace));
-  const missingCopyFindings = lackingCopies(kind, objects, coverage)
-    .filter((object) => !isMade(target, copyRef(kind, object, coverage)))
+  const objects = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS[kind], target.namespace));
+  const missingCopyFindings = listPoliciesToCopy(kind, objects, coverage)
+    .filter((object) => !isPlannedCopy(target, buildPolicyCopyRef(kind, object, coverage)))
     .map((object) =>
       buildMissingCopyFinding(
         rule,
@@ -354,8 +381,8 @@ export const findOneSided = (
       ),
     );
   if (kind !== 'NetworkPolicy') return missingCopyFindings;
-  const canaryOnlyFindings = canaryAlone(objects, coverage).map((object) =>
-    oneSided(rule, target, kind, object.metadata.name, 'canary', ''),
+  const canaryOnlyFindings = listCanaryOnlyNetworkPolicies(objects, coverage).map((object) =>
+    buildSingleVersionPolicyFinding(rule, target, kind, object.metadata.name, 'canary', ''),
   );
   return [...missingCopyFindings, ...canaryOnlyFindings, ...checkNetworkPolicyPeers(target, objects, coverage)];
 };
@@ -365,21 +392,21 @@ const createPolicyCoverageCheck = (
   rule: RuleId,
   kinds: readonly CopiedKind[],
   why: string,
-): ClusterRule => ({
+): ClusterCheck => ({
   name,
-  reads: ({ target }) => kinds.map((kind) => listRef(COPIED[kind], target.namespace)),
-  permissions: kinds.map((kind) => listing(COPIED[kind], why)),
-  find: ({ target }, cache) => kinds.flatMap((kind) => findOneSided(rule, kind, target, cache)),
+  reads: ({ target }) => kinds.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], target.namespace)),
+  permissions: kinds.map((kind) => buildOptionalListPermission(COPIED_RESOURCE_KINDS[kind], why)),
+  find: ({ target }, cache) => kinds.flatMap((kind) => checkPoliciesCoverBothVersions(rule, kind, target, cache)),
 });
 
-export const networkPolicies = createPolicyCoverageCheck(
+export const networkPoliciesCheck = createPolicyCoverageCheck(
   'network-policies',
   'network-policy-mismatch',
   ['NetworkPolicy'],
   'detect NetworkPolicies that do not cover the canary',
 );
 
-export const disruptionBudgets = createPolicyCoverageCheck(
+export const disruptionBudgetsCheck = createPolicyCoverageCheck(
   'disruption-budgets',
   'pdb-misses-canary',
   ['PodDisruptionBudget'],
@@ -394,7 +421,7 @@ const WARNING_ONLY_KINDS: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceSc
  */
 const downgradeToWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
 
-export const monitors: ClusterRule = {
+export const monitorsCheck: ClusterCheck = {
   ...createPolicyCoverageCheck(
     'monitors',
     'monitor-misses-canary',
@@ -402,10 +429,12 @@ export const monitors: ClusterRule = {
     'detect monitors that do not scrape the canary',
   ),
   reads: ({ target }) =>
-    [...MONITOR_KINDS.map((kind) => COPIED[kind]), SERVICE].map((type) => listRef(type, target.namespace)),
+    [...MONITOR_KINDS.map((kind) => COPIED_RESOURCE_KINDS[kind]), SERVICE].map((type) =>
+      createListRef(type, target.namespace),
+    ),
   find: (context, cache) => [
     ...MONITOR_KINDS.flatMap((kind) =>
-      findOneSided('monitor-misses-canary', kind, context.target, cache).map((monitorFinding) =>
+      checkPoliciesCoverBothVersions('monitor-misses-canary', kind, context.target, cache).map((monitorFinding) =>
         WARNING_ONLY_KINDS.includes(kind) ? downgradeToWarning(monitorFinding) : monitorFinding,
       ),
     ),

@@ -1,38 +1,45 @@
 import type { Finding } from '../../findings/finding.ts';
-import { COPIED } from '../../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import {
+  createListRef,
+  getCachedList,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { selectedLabels } from '../../workloads/deployment/canary/copied-policies.ts';
-import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
-import { matches } from '../../workloads/deployment/read/selectors.ts';
-import { type LabelSelector, selectorOf, texts } from '../../workloads/deployment/read/shape.ts';
-import { alone, coveredIn, listing, mismatch, type Policy, resource } from './mismatch.ts';
-import { onStableAlone } from './services.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { getPolicySelectorLabels } from '../../workloads/deployment/canary/copied-policies.ts';
+import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
+import { asStringMap, type LabelSelector, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
 import {
-  findDestinationRules,
-  findMiddlewares,
-  findServiceProfiles,
-  findUnappliedRoutes,
-  MIDDLEWARE,
-  middlewareReads,
+  buildOptionalListPermission,
+  buildPolicyMismatchFinding,
+  checkSingleVersionPolicies,
+  defineResourceKind,
+  getCoverageTargets,
+  type PolicyKind,
+} from './mismatch.ts';
+import { checkStableOnlyServicePolicies } from './services.ts';
+import {
+  checkDestinationRules,
+  checkLinkerdOverrideMiddlewares,
+  checkLinkerdServiceProfiles,
+  checkMeshAppliesRoutes,
+  listMiddlewareReads,
+  listServiceProfileReads,
   SERVICE_PROFILE,
-  serviceProfileReads,
+  TRAEFIK_MIDDLEWARE,
 } from './unapplied-routes.ts';
 
 // Consul treats the canary as a separate service, and its config entries apply by service name. File paths cited in the
 // Consul checks below refer to github.com/hashicorp/consul 1.22.0.
 
 const defineConsulKind = (kind: string, plural: string): ResourceKind =>
-  resource('consul.hashicorp.com/v1alpha1', kind, plural);
+  defineResourceKind('consul.hashicorp.com/v1alpha1', kind, plural);
 const SERVICE_DEFAULTS = defineConsulKind('ServiceDefaults', 'servicedefaults');
 const SERVICE_INTENTIONS = defineConsulKind('ServiceIntentions', 'serviceintentions');
 const SERVICE_RESOLVER = defineConsulKind('ServiceResolver', 'serviceresolvers');
@@ -40,10 +47,10 @@ const CONSUL_KINDS = [SERVICE_DEFAULTS, SERVICE_INTENTIONS, SERVICE_RESOLVER];
 
 /** Consul config entries are listed only for a Consul route, so that other users do not need the RBAC permission. */
 const listConsulReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'consul' ? CONSUL_KINDS.map((type) => listRef(type, namespace)) : [];
+  router === 'consul' ? CONSUL_KINDS.map((type) => createListRef(type, namespace)) : [];
 
 const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) =>
-  listing(type, 'detect Consul config entries that do not cover the canary'),
+  buildOptionalListPermission(type, 'detect Consul config entries that do not cover the canary'),
 );
 
 interface ConsulServiceNames {
@@ -58,7 +65,7 @@ interface ConsulServiceNames {
 const isConfigEntryForService =
   (service: string) =>
   ({ kind, metadata, spec }: KubeObject): boolean =>
-    (kind === SERVICE_INTENTIONS.kind ? fieldsOf(fieldsOf(spec)['destination'])['name'] : metadata.name) === service;
+    (kind === SERVICE_INTENTIONS.kind ? asRecord(asRecord(spec)['destination'])['name'] : metadata.name) === service;
 
 const CONSUL_CONSEQUENCES: Readonly<Record<string, string>> = {
   // See recordServiceProtocol in Consul's agent/consul/discoverychain/compile.go.
@@ -74,10 +81,10 @@ const checkStableOnlyConsulEntries = (
   { stable, canary }: ConsulServiceNames,
 ): readonly Finding[] =>
   CONSUL_KINDS.flatMap((type) => {
-    const objects = listIn(cache, listRef(type, target.namespace));
+    const objects = getCachedList(cache, createListRef(type, target.namespace));
     if (objects.some(isConfigEntryForService(canary))) return [];
     return objects.filter(isConfigEntryForService(stable)).map(({ metadata: { name } }) =>
-      mismatch('consul-config-mismatch', target, {
+      buildPolicyMismatchFinding('consul-config-mismatch', target, {
         kind: type.kind,
         name,
         fact: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
@@ -91,14 +98,15 @@ const checkStableOnlyConsulEntries = (
  * ServiceDefaults without a protocol mean tcp, regardless of ProxyDefaults. See recordServiceProtocol in Consul's
  * agent/consul/discoverychain/compile.go.
  */
-const getConsulProtocol = ({ spec }: KubeObject): string => (textOf(fieldsOf(spec)['protocol']) || 'tcp').toLowerCase();
+const getConsulProtocol = ({ spec }: KubeObject): string =>
+  (asString(asRecord(spec)['protocol']) || 'tcp').toLowerCase();
 
 const checkConsulProtocolMismatch = (
   cache: ObjectCache,
   target: Target,
   { stable, canary }: ConsulServiceNames,
 ): readonly Finding[] => {
-  const defaults = listIn(cache, listRef(SERVICE_DEFAULTS, target.namespace));
+  const defaults = getCachedList(cache, createListRef(SERVICE_DEFAULTS, target.namespace));
   const [stableDefaults, canaryDefaults] = [
     defaults.find(isConfigEntryForService(stable)),
     defaults.find(isConfigEntryForService(canary)),
@@ -110,7 +118,7 @@ const checkConsulProtocolMismatch = (
   )
     return [];
   return [
-    mismatch('consul-protocol-mismatch', target, {
+    buildPolicyMismatchFinding('consul-protocol-mismatch', target, {
       kind: SERVICE_DEFAULTS.kind,
       name: canaryDefaults.metadata.name,
       fact: `sets protocol ${getConsulProtocol(canaryDefaults)} for service ${canary}, but service ${stable} uses ${getConsulProtocol(stableDefaults)}`,
@@ -120,8 +128,8 @@ const checkConsulProtocolMismatch = (
   ];
 };
 
-const listIntentionSources = ({ spec }: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(spec)['sources']).map(fieldsOf);
+const listIntentionSources = ({ spec }: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(spec)['sources']).map(asRecord);
 
 /**
  * Reports intentions that have stable as a source but not the canary, which makes its calls under its own service name.
@@ -132,11 +140,11 @@ const checkCanaryInIntentionSources = (
   target: Target,
   { stable, canary }: ConsulServiceNames,
 ): readonly Finding[] =>
-  listIn(cache, listRef(SERVICE_INTENTIONS, target.namespace)).flatMap((intentions) => {
+  getCachedList(cache, createListRef(SERVICE_INTENTIONS, target.namespace)).flatMap((intentions) => {
     const sourceNames = listIntentionSources(intentions).map(({ name }) => name);
     if (!sourceNames.includes(stable) || sourceNames.includes(canary)) return [];
     return [
-      mismatch('consul-config-mismatch', target, {
+      buildPolicyMismatchFinding('consul-config-mismatch', target, {
         kind: SERVICE_INTENTIONS.kind,
         name: intentions.metadata.name,
         fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
@@ -155,13 +163,13 @@ const checkConsulHashBalancing = (
   target: Target,
   { stable }: ConsulServiceNames,
 ): readonly Finding[] =>
-  listIn(cache, listRef(SERVICE_RESOLVER, target.namespace))
+  getCachedList(cache, createListRef(SERVICE_RESOLVER, target.namespace))
     .filter(isConfigEntryForService(stable))
     .filter(({ spec }) =>
-      ['ring_hash', 'maglev'].includes(textOf(fieldsOf(fieldsOf(spec)['loadBalancer'])['policy']) ?? ''),
+      ['ring_hash', 'maglev'].includes(asString(asRecord(asRecord(spec)['loadBalancer'])['policy']) ?? ''),
     )
     .map(({ metadata: { name } }) =>
-      mismatch('mesh-consistent-hash', target, {
+      buildPolicyMismatchFinding('mesh-consistent-hash', target, {
         kind: SERVICE_RESOLVER.kind,
         name,
         fact: 'pins each client to a pod by hash, but not to a version',
@@ -194,7 +202,7 @@ const defineKumaKind = (kind: string, plural: string): ResourceKind => ({
  * MeshService. See https://github.com/kumahq/kuma at 348b652 (pkg/plugins/policies/NAME/plugin/v1alpha1/plugin.go,
  * applyToRealResources).
  */
-const KUMA_DESTINATION_POLICIES: readonly Policy[] = [
+const KUMA_DESTINATION_POLICIES: readonly PolicyKind[] = [
   {
     type: defineKumaKind('MeshCircuitBreaker', 'meshcircuitbreakers'),
     consequence: 'clients would eject failing stable pods, but keep calling failing canary pods',
@@ -214,7 +222,7 @@ const KUMA_DESTINATION_POLICIES: readonly Policy[] = [
 ];
 
 /** Kuma policies that apply to the proxies of the pods that they select. */
-const KUMA_POD_POLICIES: readonly Policy[] = [
+const KUMA_POD_POLICIES: readonly PolicyKind[] = [
   {
     type: defineKumaKind('MeshTrafficPermission', 'meshtrafficpermissions'),
     consequence: 'the canary would have different authorization rules than stable',
@@ -229,18 +237,18 @@ const ALL_KUMA_POLICIES = [...KUMA_DESTINATION_POLICIES, ...KUMA_POD_POLICIES];
 
 /** Kuma policies are listed only for a Kuma route, so that other users do not need the RBAC permission. */
 const listKumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'kuma' ? ALL_KUMA_POLICIES.map(({ type }) => listRef(type, namespace)) : [];
+  router === 'kuma' ? ALL_KUMA_POLICIES.map(({ type }) => createListRef(type, namespace)) : [];
 
 const KUMA_PERMISSIONS = ALL_KUMA_POLICIES.map(({ type }) =>
-  listing(type, 'detect Kuma policies that do not cover the canary'),
+  buildOptionalListPermission(type, 'detect Kuma policies that do not cover the canary'),
 );
 
 /**
  * A Kuma `targetRef` can identify a MeshService by name, by a tag such as `checkout_shop_svc_80`, or by the
  * `kuma.io/display-name` label.
  */
-const referencesMeshService = (ref: Fields, service: string, namespace: string): boolean => {
-  const name = textOf(ref['name']) ?? textOf(fieldsOf(ref['labels'])['kuma.io/display-name']) ?? '';
+const referencesMeshService = (ref: UnknownRecord, service: string, namespace: string): boolean => {
+  const name = asString(ref['name']) ?? asString(asRecord(ref['labels'])['kuma.io/display-name']) ?? '';
   const isSameNamespace = ref['namespace'] === undefined || ref['namespace'] === namespace;
   return (
     ref['kind'] === 'MeshService' &&
@@ -252,21 +260,22 @@ const referencesMeshService = (ref: Fields, service: string, namespace: string):
 const targetsMeshService =
   (service: string, namespace: string) =>
   ({ spec }: KubeObject): boolean =>
-    listOf(fieldsOf(spec)['to']).some((to) =>
-      referencesMeshService(fieldsOf(fieldsOf(to)['targetRef']), service, namespace),
+    asArray(asRecord(spec)['to']).some((to) =>
+      referencesMeshService(asRecord(asRecord(to)['targetRef']), service, namespace),
     );
 
 const buildKumaMismatchFinding = (
   target: Target,
-  { type, consequence }: Policy,
+  { type, consequence }: PolicyKind,
   name: string,
   fact: string,
   advice: string,
-): Finding => mismatch('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
+): Finding =>
+  buildPolicyMismatchFinding('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
 
-const checkKumaDestinationPolicies = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
+const checkKumaDestinationPolicies = (cache: ObjectCache, target: Target, policy: PolicyKind): readonly Finding[] => {
   const { service, canaryService, namespace } = target;
-  const objects = listIn(cache, listRef(policy.type, namespace));
+  const objects = getCachedList(cache, createListRef(policy.type, namespace));
   if (service === null || canaryService === null || objects.some(targetsMeshService(canaryService, namespace)))
     return [];
   const fact = `applies to MeshService ${service} but not the canary's`;
@@ -280,16 +289,16 @@ const checkKumaDestinationPolicies = (cache: ObjectCache, target: Target, policy
 const isKumaBuiltInLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
 
 /** Reports Kuma policies that select only stable's proxies. A proxy has the labels of its pod. */
-const checkKumaPodPolicies = (cache: ObjectCache, target: Target, policy: Policy): readonly Finding[] => {
-  const coverageTargets = coveredIn(cache, target);
+const checkKumaPodPolicies = (cache: ObjectCache, target: Target, policy: PolicyKind): readonly Finding[] => {
+  const coverageTargets = getCoverageTargets(cache, target);
   const { service, namespace } = target;
   if (coverageTargets === null || service === null) return [];
-  return listIn(cache, listRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
-    const ref = fieldsOf(fieldsOf(spec)['targetRef']);
-    const requiredLabels = Object.entries(texts(ref['labels'] ?? ref['tags'])).filter(
+  return getCachedList(cache, createListRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
+    const ref = asRecord(asRecord(spec)['targetRef']);
+    const requiredLabels = Object.entries(asStringMap(ref['labels'] ?? ref['tags'])).filter(
       ([key]) => !isKumaBuiltInLabel(key),
     );
-    const coverage = coverageOf(
+    const coverage = computeVersionCoverage(
       (labels) => requiredLabels.every(([key, value]) => labels[key] === value),
       coverageTargets.pods,
     );
@@ -309,24 +318,24 @@ const checkKumaPolicies = (cache: ObjectCache, target: Target): readonly Finding
       ]
     : [];
 
-interface MeshPolicyKind extends Policy {
+interface MeshPolicyKind extends PolicyKind {
   /** Returns the policy's pod selector, or null if the policy applies to the whole namespace or to a Service. */
   readonly selector: (object: KubeObject) => LabelSelector | null;
 }
 
 const defineIstioKind = (group: string, kind: string, plural: string): ResourceKind =>
-  resource(`${group}.istio.io/v1`, kind, plural);
+  defineResourceKind(`${group}.istio.io/v1`, kind, plural);
 
 /** Istio policies select pods by labels only, without match expressions. */
 const getIstioWorkloadSelector = (policy: KubeObject): LabelSelector | null => {
-  const matchLabels = selectedLabels(policy);
+  const matchLabels = getPolicySelectorLabels(policy);
   return matchLabels === null ? null : { matchLabels, matchExpressions: [] };
 };
 
 /** A Linkerd Server selects its pods with `podSelector`: https://linkerd.io/2/reference/authorization-policy/#server */
 const getLinkerdServerSelector = (object: KubeObject): LabelSelector | null => {
-  const { podSelector } = fieldsOf(object['spec']);
-  return isFields(podSelector) ? selectorOf(podSelector) : null;
+  const { podSelector } = asRecord(object['spec']);
+  return isRecord(podSelector) ? parseKubeLabelSelector(podSelector) : null;
 };
 
 const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
@@ -365,54 +374,56 @@ const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
   },
 ];
 
-const DESTINATION_RULE = COPIED.DestinationRule;
+const DESTINATION_RULE = COPIED_RESOURCE_KINDS.DestinationRule;
 
 const checkMeshPolicyCoverage = (
   cache: ObjectCache,
   target: Target,
   { type, selector, consequence }: MeshPolicyKind,
 ): readonly Finding[] => {
-  const coverageTargets = coveredIn(cache, target);
+  const coverageTargets = getCoverageTargets(cache, target);
   if (coverageTargets === null) return [];
-  const objects = listIn(cache, listRef(type, target.namespace));
+  const objects = getCachedList(cache, createListRef(type, target.namespace));
   const policyCoverage = objects.map((object) => {
     const podSelector = selector(object);
     const coverage =
       podSelector === null
         ? 'neither'
-        : coverageOf((podLabels) => matches(podSelector, podLabels), coverageTargets.pods);
+        : computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
     return { object, coverage } as const;
   });
   return [
-    ...alone('mesh-policy-mismatch', target, type.kind, policyCoverage, consequence),
-    ...onStableAlone(target, objects, type, consequence),
+    ...checkSingleVersionPolicies('mesh-policy-mismatch', target, type.kind, policyCoverage, consequence),
+    ...checkStableOnlyServicePolicies(target, objects, type, consequence),
   ];
 };
 
-export const meshPolicies: ClusterRule = {
+export const meshPoliciesCheck: ClusterCheck = {
   name: 'mesh-policies',
   reads: ({ target }, cache) => [
-    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) => listRef(type, target.namespace)),
-    ...serviceProfileReads(cache, target),
-    ...middlewareReads(target),
+    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
+      createListRef(type, target.namespace),
+    ),
+    ...listServiceProfileReads(cache, target),
+    ...listMiddlewareReads(target),
     ...listKumaReads(target),
     ...listConsulReads(target),
   ],
   permissions: [
     ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
-      listing(type, 'detect mesh policies that do not cover the canary'),
+      buildOptionalListPermission(type, 'detect mesh policies that do not cover the canary'),
     ),
-    listing(SERVICE_PROFILE, 'detect Linkerd ServiceProfiles that override the route'),
-    listing(MIDDLEWARE, 'detect headers that bypass the canary'),
+    buildOptionalListPermission(SERVICE_PROFILE, 'detect Linkerd ServiceProfiles that override the route'),
+    buildOptionalListPermission(TRAEFIK_MIDDLEWARE, 'detect headers that bypass the canary'),
     ...KUMA_PERMISSIONS,
     ...CONSUL_PERMISSIONS,
   ],
   find: ({ target }, cache) => [
-    ...findDestinationRules(cache, target),
+    ...checkDestinationRules(cache, target),
     ...MESH_POLICY_KINDS.flatMap((policy) => checkMeshPolicyCoverage(cache, target, policy)),
-    ...findServiceProfiles(cache, target),
-    ...findUnappliedRoutes(cache, target),
-    ...findMiddlewares(cache, target),
+    ...checkLinkerdServiceProfiles(cache, target),
+    ...checkMeshAppliesRoutes(cache, target),
+    ...checkLinkerdOverrideMiddlewares(cache, target),
     ...checkKumaPolicies(cache, target),
     ...checkConsulConfigEntries(cache, target),
   ],

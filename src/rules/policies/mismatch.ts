@@ -1,52 +1,57 @@
 // Builds findings about policies that cover only one of the two versions.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { copiedKindOf } from '../../kube/objects/copied-kinds.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { findCopiedKind } from '../../kube/objects/copied-kinds.ts';
 import {
-  groupOf,
+  getApiGroup,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
   type ResourceKind,
-  refKey,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
-import { copiedLabels } from '../../kube/objects/tracking.ts';
+import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { COPIED_KINDS } from '../../rollout/model/spec.ts';
-import { kindOf } from '../../rollout/model/workload-kind.ts';
-import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
-import { type Covered, copyRef, isCounterpart } from '../../workloads/deployment/canary/copied-policies.ts';
-import { type Coverage, podLabels } from '../../workloads/deployment/canary/coverage.ts';
+import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
+import { getServiceRef } from '../../workloads/deployment/canary/arms.ts';
+import {
+  areSamePolicyExceptSelector,
+  buildPolicyCopyRef,
+  type CoverageTargets,
+} from '../../workloads/deployment/canary/copied-policies.ts';
+import { type Coverage, getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
 
 /**
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable
  * does not exist.
  */
-export const coveredIn = (cache: ObjectCache, target: Target): Covered | null => {
-  const pods = podLabels(cache, target);
+export const getCoverageTargets = (cache: ObjectCache, target: Target): CoverageTargets | null => {
+  const pods = getPodLabelsByVersion(cache, target);
   const { service, canaryService, namespace } = target;
   const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };
-  const stableService = service === null ? null : objectIn(cache, serviceRef(target, service));
+  const stableService = service === null ? null : getCachedObject(cache, getServiceRef(target, service));
   if (pods === null) return null;
   if (stableService === null || canaryService === null) return { namespace, pods, services: null, hosts };
   const existingCanaryService =
-    kindOf(target).canary !== 'borrowed' ? null : objectIn(cache, serviceRef(target, canaryService));
-  const canaryLabels = existingCanaryService?.metadata.labels ?? copiedLabels(stableService);
+    getWorkloadKind(target).canary !== 'borrowed' ? null : getCachedObject(cache, getServiceRef(target, canaryService));
+  const canaryLabels = existingCanaryService?.metadata.labels ?? buildLabelsForCopy(stableService);
   return { namespace, pods, services: { stable: stableService.metadata.labels ?? {}, canary: canaryLabels }, hosts };
 };
 
-export const isCopied = (kind: string): boolean => COPIED_KINDS.some((copiedKind) => copiedKind === kind);
+export const isCopyableKind = (kind: string): boolean => COPIED_KINDS.some((copiedKind) => copiedKind === kind);
 
-export const isMade = (target: Target, ref: ObjectRef): boolean =>
-  target.companions.some((companion) => refKey(companion.ref) === refKey(ref));
+export const isPlannedCopy = (target: Target, ref: ObjectRef): boolean =>
+  target.companions.some((companion) => toCacheKey(companion.ref) === toCacheKey(ref));
 
 /** True if the rollout creates a copy of this policy for the canary. */
-export const hasCopy = (target: Target, policy: KubeObject): boolean => {
-  const copiedKind = copiedKindOf(policy);
+export const hasCanaryCopy = (target: Target, policy: KubeObject): boolean => {
+  const copiedKind = findCopiedKind(policy);
   return (
-    copiedKind !== null && isMade(target, copyRef(copiedKind, policy, { namespace: target.namespace, hosts: null }))
+    copiedKind !== null &&
+    isPlannedCopy(target, buildPolicyCopyRef(copiedKind, policy, { namespace: target.namespace, hosts: null }))
   );
 };
 
@@ -55,7 +60,7 @@ const describeCanaryLabels = ({ relabel }: Target): string => {
   return changedLabels.length === 0 ? '' : ` (the canary's pods have ${changedLabels.join(', ')})`;
 };
 
-export interface Mismatch {
+export interface PolicyMismatch {
   readonly kind: ResourceKind['kind'];
   readonly name: string;
   /** How the policy treats the versions differently, such as "selects stable's pods". */
@@ -66,22 +71,22 @@ export interface Mismatch {
 }
 
 /** Builds the finding for a policy mismatch. If it is an error, the user can allow it with `KIND/NAME`. */
-export const mismatch = (
+export const buildPolicyMismatchFinding = (
   rule: RuleId,
   target: Target,
-  { kind, name, fact, consequence, advice }: Mismatch,
+  { kind, name, fact, consequence, advice }: PolicyMismatch,
 ): Finding => {
   const where = `${kind} ${target.namespace}/${name}`;
-  const mismatchFinding = finding(rule, where, `${where} ${fact}: ${consequence}.`, advice);
+  const mismatchFinding = createFinding(rule, where, `${where} ${fact}: ${consequence}.`, advice);
   return mismatchFinding.severity === 'error' ? { ...mismatchFinding, allow: `${kind}/${name}` } : mismatchFinding;
 };
 
 /** The advice names RBAC, because the policy is copied by default if the permissions are granted. */
-export const copyAdvice = (kind: string): string =>
+export const formatCopyPermissionAdvice = (kind: string): string =>
   `Missing RBAC permissions to copy it for the canary. Grant get, list, create, patch and delete on ${kind} objects.`;
 
 /** Builds the finding for a policy that selects the pods of only one version. */
-export const oneSided = (
+export const buildSingleVersionPolicyFinding = (
   rule: RuleId,
   target: Target,
   kind: string,
@@ -90,16 +95,16 @@ export const oneSided = (
   consequence: string,
 ): Finding =>
   coverage === 'stable'
-    ? mismatch(rule, target, {
+    ? buildPolicyMismatchFinding(rule, target, {
         kind,
         name,
         fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
         consequence,
-        advice: isCopied(kind)
-          ? copyAdvice(kind)
+        advice: isCopyableKind(kind)
+          ? formatCopyPermissionAdvice(kind)
           : `Select by labels that both versions have${describeCanaryLabels(target)}.`,
       })
-    : mismatch(rule, target, {
+    : buildPolicyMismatchFinding(rule, target, {
         kind,
         name,
         fact: `selects the canary's pods but not those of Deployment ${target.deployment}`,
@@ -108,7 +113,7 @@ export const oneSided = (
       });
 
 /** Reports policies that cover only one version, unless the other version has an equivalent policy or gets a copy. */
-export const alone = (
+export const checkSingleVersionPolicies = (
   rule: RuleId,
   target: Target,
   kind: string,
@@ -119,26 +124,30 @@ export const alone = (
     coverage === 'stable' || coverage === 'canary' ? [{ object, coverage }] : [],
   );
   const hasCounterpart = (policy: KubeObject, version: Coverage): boolean =>
-    singleVersionPolicies.some(({ object, coverage }) => coverage !== version && isCounterpart(policy, object));
+    singleVersionPolicies.some(
+      ({ object, coverage }) => coverage !== version && areSamePolicyExceptSelector(policy, object),
+    );
   return singleVersionPolicies
-    .filter(({ object, coverage }) => !hasCounterpart(object, coverage) && !hasCopy(target, object))
-    .map(({ object, coverage }) => oneSided(rule, target, kind, object.metadata.name, coverage, consequence));
+    .filter(({ object, coverage }) => !hasCounterpart(object, coverage) && !hasCanaryCopy(target, object))
+    .map(({ object, coverage }) =>
+      buildSingleVersionPolicyFinding(rule, target, kind, object.metadata.name, coverage, consequence),
+    );
 };
 
-export const resource = (apiVersion: string, kind: string, plural: string): ResourceKind => ({
+export const defineResourceKind = (apiVersion: string, kind: string, plural: string): ResourceKind => ({
   apiVersion,
   kind,
   plural,
 });
 
 /** A policy kind, and the consequence if such a policy covers only stable. */
-export interface Policy {
+export interface PolicyKind {
   readonly type: ResourceKind;
   readonly consequence: string;
 }
 
-export const listing = (type: ResourceKind, why: string) => ({
-  group: groupOf(type),
+export const buildOptionalListPermission = (type: ResourceKind, why: string) => ({
+  group: getApiGroup(type),
   resource: type.plural,
   verbs: [],
   optional: ['list'],

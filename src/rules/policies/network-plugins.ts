@@ -1,12 +1,17 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { listIn, listRef, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
+import { createListRef, getCachedList, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
-import { coverageOf } from '../../workloads/deployment/canary/coverage.ts';
-import { ciliumCoverage } from '../../workloads/deployment/canary/network-policies.ts';
-import { alone, coveredIn, listing, oneSided } from './mismatch.ts';
+import { asRecord, asString } from '../../util/shape.ts';
+import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { getCiliumPolicyCoverage } from '../../workloads/deployment/canary/network-policies.ts';
+import {
+  buildOptionalListPermission,
+  buildSingleVersionPolicyFinding,
+  checkSingleVersionPolicies,
+  getCoverageTargets,
+} from './mismatch.ts';
 
 type Labels = Readonly<Record<string, string>>;
 type LabelPredicate = (labels: Labels) => boolean;
@@ -113,7 +118,7 @@ const parseOrExpression: (text: string, depth: number) => ParseResult<LabelPredi
  * `all()`.
  * https://docs.tigera.io/calico/latest/reference/resources/networkpolicy#selectors
  */
-export const calicoSelector = (text: string): LabelPredicate | null => {
+export const parseCalicoSelector = (text: string): LabelPredicate | null => {
   if (text.trim() === '') return () => true;
   const parsed = text.length > MAX_SELECTOR_LENGTH ? null : parseOrExpression(text.trim(), 0);
   return parsed?.rest === '' ? parsed.value : null;
@@ -131,52 +136,63 @@ const CALICO_POLICY_KINDS: readonly ResourceKind[] = [
 const CALICO_POLICY_NAME = 'CalicoNetworkPolicy';
 
 const checkCiliumPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const coverageTargets = coveredIn(cache, target);
+  const coverageTargets = getCoverageTargets(cache, target);
   if (coverageTargets === null) return [];
-  return alone(
+  return checkSingleVersionPolicies(
     'network-policy-mismatch',
     target,
-    COPIED.CiliumNetworkPolicy.kind,
-    listIn(cache, listRef(COPIED.CiliumNetworkPolicy, target.namespace)).map((object) => ({
+    COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind,
+    getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.CiliumNetworkPolicy, target.namespace)).map((object) => ({
       object,
-      coverage: ciliumCoverage(object, coverageTargets.pods),
+      coverage: getCiliumPolicyCoverage(object, coverageTargets.pods),
     })),
     NETWORK_ACCESS_CONSEQUENCE,
   );
 };
 
 const buildUnparsedSelectorFinding = (target: Target, name: string): Finding =>
-  finding(
+  createFinding(
     'calico-selector-unknown',
     `${CALICO_POLICY_NAME} ${target.namespace}/${name}`,
     `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
   );
 
 const checkCalicoPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const coverageTargets = coveredIn(cache, target);
+  const coverageTargets = getCoverageTargets(cache, target);
   if (coverageTargets === null) return [];
-  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) => listIn(cache, listRef(type, target.namespace)));
+  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) =>
+    getCachedList(cache, createListRef(type, target.namespace)),
+  );
   const policies = [...new Map(listedPolicies.map((policy) => [policy.metadata.name, policy])).values()];
   return policies.flatMap((policy) => {
     const { name } = policy.metadata;
-    const test = calicoSelector(textOf(fieldsOf(policy['spec'])['selector']) ?? '');
+    const test = parseCalicoSelector(asString(asRecord(policy['spec'])['selector']) ?? '');
     if (test === null) return [buildUnparsedSelectorFinding(target, name)];
     // Calico adds these labels to every pod, and selectors can match them. They are the same for both versions.
     const implicitLabels = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
-    const coverage = coverageOf((labels) => test({ ...labels, ...implicitLabels }), coverageTargets.pods);
+    const coverage = computeVersionCoverage((labels) => test({ ...labels, ...implicitLabels }), coverageTargets.pods);
     return coverage === 'stable' || coverage === 'canary'
-      ? [oneSided('network-policy-mismatch', target, CALICO_POLICY_NAME, name, coverage, NETWORK_ACCESS_CONSEQUENCE)]
+      ? [
+          buildSingleVersionPolicyFinding(
+            'network-policy-mismatch',
+            target,
+            CALICO_POLICY_NAME,
+            name,
+            coverage,
+            NETWORK_ACCESS_CONSEQUENCE,
+          ),
+        ]
       : [];
   });
 };
 
-const NETWORK_PLUGIN_KINDS = [COPIED.CiliumNetworkPolicy, ...CALICO_POLICY_KINDS];
+const NETWORK_PLUGIN_KINDS = [COPIED_RESOURCE_KINDS.CiliumNetworkPolicy, ...CALICO_POLICY_KINDS];
 
-export const networkPlugins: ClusterRule = {
+export const networkPluginsCheck: ClusterCheck = {
   name: 'network-plugins',
-  reads: ({ target }) => NETWORK_PLUGIN_KINDS.map((type) => listRef(type, target.namespace)),
+  reads: ({ target }) => NETWORK_PLUGIN_KINDS.map((type) => createListRef(type, target.namespace)),
   permissions: NETWORK_PLUGIN_KINDS.map((type) =>
-    listing(type, 'detect Cilium and Calico policies that do not cover the canary'),
+    buildOptionalListPermission(type, 'detect Cilium and Calico policies that do not cover the canary'),
   ),
   find: ({ target }, cache) => [...checkCiliumPolicies(cache, target), ...checkCalicoPolicies(cache, target)],
 };

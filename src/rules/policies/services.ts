@@ -1,27 +1,38 @@
 // Detects gateway policies and backend settings that apply only to stable's Service.
 import type { Finding } from '../../findings/finding.ts';
-import { COPIED, copiedKindOf } from '../../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, findCopiedKind } from '../../kube/objects/copied-kinds.ts';
 import {
-  groupOf,
+  createListRef,
+  getApiGroup,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
-import { APART, differingSettings, isSamePort } from '../../kube/objects/traefik-balancers.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
+import {
+  BALANCER_CONFLICT_ADVICE,
+  isSameTraefikPort,
+  listDifferingBalancerSettings,
+} from '../../kube/objects/traefik-balancers.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { kindOf } from '../../rollout/model/workload-kind.ts';
-import { type Fields, fieldsOf, isFields, listOf, textOf } from '../../util/shape.ts';
-import { serviceRef } from '../../workloads/deployment/canary/arms.ts';
-import { targetServices } from '../../workloads/deployment/canary/copied-policies.ts';
-import { matches } from '../../workloads/deployment/read/selectors.ts';
-import { items, selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { copyAdvice, hasCopy, listing, mismatch, type Policy, resource } from './mismatch.ts';
+import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
+import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { getServiceRef } from '../../workloads/deployment/canary/arms.ts';
+import { listPolicyTargetServices } from '../../workloads/deployment/canary/copied-policies.ts';
+import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
+import { asRecordArray, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
+import {
+  buildOptionalListPermission,
+  buildPolicyMismatchFinding,
+  defineResourceKind,
+  formatCopyPermissionAdvice,
+  hasCanaryCopy,
+  type PolicyKind,
+} from './mismatch.ts';
 
 /**
  * Envoy Gateway puts all backends of a rule into one Envoy cluster, with their weights as locality weights. From 1.5.0,
@@ -34,8 +45,8 @@ const BACKEND_TRAFFIC_POLICY_KIND = 'BackendTrafficPolicy';
 const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
 const usesConsistentHash = ({ spec }: KubeObject): boolean => {
-  const { type, zoneAware } = fieldsOf(fieldsOf(spec)['loadBalancer']);
-  return type === 'ConsistentHash' && listOf(fieldsOf(zoneAware)['weightedZones']).length === 0;
+  const { type, zoneAware } = asRecord(asRecord(spec)['loadBalancer']);
+  return type === 'ConsistentHash' && asArray(asRecord(zoneAware)['weightedZones']).length === 0;
 };
 
 /**
@@ -49,9 +60,9 @@ const selectPoliciesByTargetRef = (
   matchesSection: (sectionName: unknown) => boolean,
 ): readonly KubeObject[] =>
   policies.filter(({ spec }) => {
-    const { targetRef, targetRefs } = fieldsOf(spec);
-    return [targetRef, ...listOf(targetRefs)]
-      .filter(isFields)
+    const { targetRef, targetRefs } = asRecord(spec);
+    return [targetRef, ...asArray(targetRefs)]
+      .filter(isRecord)
       .some(
         (ref) =>
           ref['group'] === GATEWAY_API_GROUP &&
@@ -62,7 +73,7 @@ const selectPoliciesByTargetRef = (
   });
 
 /**
- * Selects the policies whose `targetSelectors` match a route's labels. Gateways are not matched, because their labels
+ * Selects the policies whose `buildScrapeTargetSelectors` match a route's labels. Gateways are not matched, because their labels
  * are not read.
  */
 const selectPoliciesByTargetSelector = (
@@ -71,8 +82,8 @@ const selectPoliciesByTargetSelector = (
   labels: Readonly<Record<string, string>>,
 ): readonly KubeObject[] =>
   policies.filter(({ spec }) =>
-    items(fieldsOf(spec)['targetSelectors']).some(
-      (selector) => selector['kind'] === kind && matches(selectorOf(selector), labels),
+    asRecordArray(asRecord(spec)['targetSelectors']).some(
+      (selector) => selector['kind'] === kind && matchesLabelSelector(parseKubeLabelSelector(selector), labels),
     ),
   );
 
@@ -87,7 +98,7 @@ const pickMostSpecificPolicies = (levels: readonly (readonly KubeObject[])[]): r
  */
 const selectGatewayPolicies = (
   policies: readonly KubeObject[],
-  { name, sectionName }: Fields,
+  { name, sectionName }: UnknownRecord,
 ): readonly KubeObject[] =>
   sectionName === undefined
     ? selectPoliciesByTargetRef(policies, 'Gateway', name, () => true)
@@ -103,8 +114,8 @@ const selectGatewayPolicies = (
 const selectEffectivePolicies = (
   ref: ObjectRef,
   labels: Readonly<Record<string, string>>,
-  rule: Fields,
-  parents: readonly Fields[],
+  rule: UnknownRecord,
+  parents: readonly UnknownRecord[],
   policies: readonly KubeObject[],
 ): readonly KubeObject[] =>
   pickMostSpecificPolicies([
@@ -122,13 +133,13 @@ const selectEffectivePolicies = (
   ]);
 
 /** Lists the route rules that point to stable and have no backend with filters. */
-const listRulesSharingEnvoyCluster = (spec: Fields, { service }: Target): readonly Fields[] =>
-  listOf(spec['rules'])
-    .map(fieldsOf)
+const listRulesSharingEnvoyCluster = (spec: UnknownRecord, { service }: Target): readonly UnknownRecord[] =>
+  asArray(spec['rules'])
+    .map(asRecord)
     .filter((rule) => {
-      const backends = listOf(rule['backendRefs']).map(fieldsOf);
+      const backends = asArray(rule['backendRefs']).map(asRecord);
       return (
-        backends.some(({ name }) => name === service) && backends.every(({ filters }) => listOf(filters).length === 0)
+        backends.some(({ name }) => name === service) && backends.every(({ filters }) => asArray(filters).length === 0)
       );
     });
 
@@ -139,11 +150,11 @@ const checkEnvoyGatewayConsistentHash = (
 ): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const { namespace } = target;
-    if (groupOf(ref) !== GATEWAY_API_GROUP || ref.namespace !== namespace) return [];
-    const route = objectIn(cache, ref);
-    const [spec, labels] = [fieldsOf(route?.['spec']), route?.metadata.labels ?? {}];
-    const parents = listOf(spec['parentRefs'])
-      .map(fieldsOf)
+    if (getApiGroup(ref) !== GATEWAY_API_GROUP || ref.namespace !== namespace) return [];
+    const route = getCachedObject(cache, ref);
+    const [spec, labels] = [asRecord(route?.['spec']), route?.metadata.labels ?? {}];
+    const parents = asArray(spec['parentRefs'])
+      .map(asRecord)
       .filter(
         (parent) => (parent['kind'] ?? 'Gateway') === 'Gateway' && (parent['namespace'] ?? namespace) === namespace,
       );
@@ -151,7 +162,7 @@ const checkEnvoyGatewayConsistentHash = (
       selectEffectivePolicies(ref, labels, rule, parents, policies),
     );
     return [...new Set(effectivePolicies)].filter(usesConsistentHash).map(({ metadata: { name } }) =>
-      mismatch('envoy-gateway-consistent-hash', target, {
+      buildPolicyMismatchFinding('envoy-gateway-consistent-hash', target, {
         kind: BACKEND_TRAFFIC_POLICY_KIND,
         name,
         fact: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,
@@ -189,11 +200,11 @@ const MANUAL_UPSTREAM_FIELDS = [
   'preconnectPolicy',
 ];
 
-const collectUpstreamRefs = (value: unknown): readonly Fields[] => {
+const collectUpstreamRefs = (value: unknown): readonly UnknownRecord[] => {
   if (Array.isArray(value)) return value.flatMap(collectUpstreamRefs);
-  if (!isFields(value)) return [];
+  if (!isRecord(value)) return [];
   const { upstream } = value;
-  return [...(isFields(upstream) ? [upstream] : []), ...Object.values(value).flatMap(collectUpstreamRefs)];
+  return [...(isRecord(upstream) ? [upstream] : []), ...Object.values(value).flatMap(collectUpstreamRefs)];
 };
 
 /** Lists the discovered Gloo Upstreams that the routes use for stable, which have names such as `shop-checkout-80`. */
@@ -202,19 +213,21 @@ const listStableUpstreamRefs = (
   { router, routes, namespace, service }: Target,
 ): readonly ListRef[] => {
   if (router !== 'gloo') return [];
-  const upstreamRefs = routes.flatMap((ref) => collectUpstreamRefs(objectIn(cache, ref)?.['spec']));
+  const upstreamRefs = routes.flatMap((ref) => collectUpstreamRefs(getCachedObject(cache, ref)?.['spec']));
   return upstreamRefs.flatMap((upstream) => {
-    const [name, upstreamNamespace] = [textOf(upstream['name']) ?? '', textOf(upstream['namespace'])];
+    const [name, upstreamNamespace] = [asString(upstream['name']) ?? '', asString(upstream['namespace'])];
     const isStableUpstream = /^[0-9]+$/.test(name.replace(`${namespace}-${service}-`, ''));
     return upstreamNamespace === null || !isStableUpstream
       ? []
-      : [{ ...listRef(GLOO_UPSTREAM, upstreamNamespace), fieldSelector: `metadata.name=${name}` }];
+      : [{ ...createListRef(GLOO_UPSTREAM, upstreamNamespace), fieldSelector: `metadata.name=${name}` }];
   });
 };
 
 /** Upstreams are usually in Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md. */
 const listGlooUpstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
-  target.canaryService === null || kindOf(target).canary === 'borrowed' ? [] : listStableUpstreamRefs(cache, target);
+  target.canaryService === null || getWorkloadKind(target).canary === 'borrowed'
+    ? []
+    : listStableUpstreamRefs(cache, target);
 
 /**
  * True if Gloo derives this Upstream setting from the Service's annotations or port names (serviceconverter/). The
@@ -233,7 +246,7 @@ const isSettingDerivedFromService = (service: KubeObject | null, field: string):
 };
 
 const buildUpstreamSettingsFinding = (target: Target, name: string, fields: readonly string[]): Finding => {
-  const finding = mismatch('gloo-upstream-settings', target, {
+  const finding = buildPolicyMismatchFinding('gloo-upstream-settings', target, {
     kind: GLOO_UPSTREAM.kind,
     name,
     fact: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
@@ -247,13 +260,13 @@ const buildUpstreamSettingsFinding = (target: Target, name: string, fields: read
 
 /** Reports settings of stable's Gloo Upstream that the canary's Upstream would lack. */
 const checkGlooUpstreamSettings = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
+  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
   return listGlooUpstreamReads(cache, target)
-    .flatMap((ref) => listIn(cache, ref).map((upstream) => ({ upstream, home: ref.namespace })))
+    .flatMap((ref) => getCachedList(cache, ref).map((upstream) => ({ upstream, home: ref.namespace })))
     .flatMap(({ upstream: { metadata, spec }, home }) => {
       const isSet = (value: unknown): boolean => value != null && !(Array.isArray(value) && value.length === 0);
       const fields = MANUAL_UPSTREAM_FIELDS.filter(
-        (field) => isSet(fieldsOf(spec)[field]) && !isSettingDerivedFromService(service, field),
+        (field) => isSet(asRecord(spec)[field]) && !isSettingDerivedFromService(service, field),
       );
       return fields.length === 0
         ? []
@@ -261,12 +274,13 @@ const checkGlooUpstreamSettings = (cache: ObjectCache, target: Target): readonly
     });
 };
 
-const defineTraefikKind = (kind: string, plural: string): ResourceKind => resource('traefik.io/v1alpha1', kind, plural);
+const defineTraefikKind = (kind: string, plural: string): ResourceKind =>
+  defineResourceKind('traefik.io/v1alpha1', kind, plural);
 const INGRESS_ROUTE = defineTraefikKind('IngressRoute', 'ingressroutes');
 const TRAEFIK_SERVICE = defineTraefikKind('TraefikService', 'traefikservices');
 
 const listServicesPerRoute = ({ spec }: KubeObject): readonly (readonly unknown[])[] =>
-  listOf(fieldsOf(spec)['routes']).map((route) => listOf(fieldsOf(route)['services']));
+  asArray(asRecord(spec)['routes']).map((route) => asArray(asRecord(route)['services']));
 
 /**
  * Lists the entries whose Traefik load balancer is named after their Service and port: all entries of a TraefikService,
@@ -277,11 +291,11 @@ const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
     return listServicesPerRoute(object)
       .filter(({ length }) => length > 1)
       .flat();
-  const { weighted, highestRandomWeight, mirroring, failover } = fieldsOf(object['spec']);
-  const { service, fallback } = fieldsOf(failover);
+  const { weighted, highestRandomWeight, mirroring, failover } = asRecord(object['spec']);
+  const { service, fallback } = asRecord(failover);
   return [
-    ...[weighted, highestRandomWeight].flatMap((form) => listOf(fieldsOf(form)['services'])),
-    ...[mirroring, ...listOf(fieldsOf(mirroring)['mirrors']), service, fallback],
+    ...[weighted, highestRandomWeight].flatMap((form) => asArray(asRecord(form)['services'])),
+    ...[mirroring, ...asArray(asRecord(mirroring)['mirrors']), service, fallback],
   ];
 };
 
@@ -294,14 +308,17 @@ const listSoleServiceEntries = (object: KubeObject): readonly unknown[] =>
     .filter(({ length }) => length === 1)
     .flat();
 
-const selectStableServiceEntries = (entries: readonly unknown[], { service, namespace }: Target): readonly Fields[] =>
+const selectStableServiceEntries = (
+  entries: readonly unknown[],
+  { service, namespace }: Target,
+): readonly UnknownRecord[] =>
   entries
-    .filter(isFields)
+    .filter(isRecord)
     .filter(
       ({ kind, name, namespace: entryNamespace }) =>
         name === service &&
-        (textOf(kind) || 'Service') === 'Service' &&
-        (textOf(entryNamespace) || namespace) === namespace,
+        (asString(kind) || 'Service') === 'Service' &&
+        (asString(entryNamespace) || namespace) === namespace,
     )
     // These fields configure a mirroring TraefikService, not its Service, so they are excluded from the comparison.
     .map((entry) => ({ ...entry, mirrors: null, mirrorBody: null, maxBodySize: null, percent: null }));
@@ -312,14 +329,14 @@ const selectStableServiceEntries = (entries: readonly unknown[], { service, name
  * (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go: buildServicesLB,
  * fullServiceName).
  */
-export const findSharedBalancers = (cache: ObjectCache, target: Target): readonly Finding[] => {
+export const checkTraefikSharedBalancers = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const rolloutRoutes = target.routes
     .filter(({ kind, apiVersion }) => kind === INGRESS_ROUTE.kind && apiVersion === INGRESS_ROUTE.apiVersion)
-    .flatMap((ref) => objectIn(cache, ref) ?? []);
+    .flatMap((ref) => getCachedObject(cache, ref) ?? []);
   const isRolloutRoute = ({ kind, metadata }: KubeObject): boolean =>
     kind === INGRESS_ROUTE.kind && rolloutRoutes.some((route) => route.metadata.name === metadata.name);
   const traefikObjects = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) =>
-    listIn(cache, listRef(type, target.namespace)),
+    getCachedList(cache, createListRef(type, target.namespace)),
   );
   return rolloutRoutes.flatMap((route) => {
     const soleEntries = selectStableServiceEntries(listSoleServiceEntries(route), target);
@@ -332,23 +349,25 @@ export const findSharedBalancers = (cache: ObjectCache, target: Target): readonl
         target,
       );
       const fields = soleEntries.flatMap((soleEntry) =>
-        entries.filter((entry) => isSamePort(soleEntry, entry)).flatMap((entry) => differingSettings(soleEntry, entry)),
+        entries
+          .filter((entry) => isSameTraefikPort(soleEntry, entry))
+          .flatMap((entry) => listDifferingBalancerSettings(soleEntry, entry)),
       );
       if (fields.length === 0) return [];
       return [
-        mismatch('traefik-shared-balancer', target, {
+        buildPolicyMismatchFinding('traefik-shared-balancer', target, {
           kind: other.kind,
           name: other.metadata.name,
           fact: `reaches Service ${target.service} with a different ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
           consequence: "during the rollout, Traefik would apply one route's settings to both",
-          advice: APART,
+          advice: BALANCER_CONFLICT_ADVICE,
         }),
       ];
     });
   });
 };
 
-const BACKEND_TRAFFIC_POLICY = resource(
+const BACKEND_TRAFFIC_POLICY = defineResourceKind(
   'gateway.envoyproxy.io/v1alpha1',
   'BackendTrafficPolicy',
   'backendtrafficpolicies',
@@ -359,48 +378,52 @@ const HEALTH_CHECK_CONSEQUENCE =
   'the load balancer would health-check the canary differently from stable, and could mark it unhealthy';
 
 /** The gateway controllers' policy kinds that attach to a Service. Other API versions of each kind are found too. */
-const SERVICE_POLICY_KINDS: readonly Policy[] = [
+const SERVICE_POLICY_KINDS: readonly PolicyKind[] = [
   {
     // The Gateway API's standard policy for TLS to a backend:
     // https://gateway-api.sigs.k8s.io/api-types/backendtlspolicy/
-    type: resource('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
+    type: defineResourceKind('gateway.networking.k8s.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
     consequence: "the gateway would not use stable's TLS settings for the canary, so requests to it could fail",
   },
   {
-    type: resource('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
+    type: defineResourceKind('gateway.networking.k8s.io/v1alpha2', 'BackendLBPolicy', 'backendlbpolicies'),
     consequence: SETTINGS_CONSEQUENCE,
   },
   {
-    type: resource('gateway.networking.x-k8s.io/v1alpha1', 'XBackendTrafficPolicy', 'xbackendtrafficpolicies'),
+    type: defineResourceKind(
+      'gateway.networking.x-k8s.io/v1alpha1',
+      'XBackendTrafficPolicy',
+      'xbackendtrafficpolicies',
+    ),
     consequence: SETTINGS_CONSEQUENCE,
   },
   { type: BACKEND_TRAFFIC_POLICY, consequence: SETTINGS_CONSEQUENCE },
   {
-    type: resource('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
+    type: defineResourceKind('gateway.kgateway.dev/v1alpha1', 'BackendConfigPolicy', 'backendconfigpolicies'),
     consequence: SETTINGS_CONSEQUENCE,
   },
   {
-    type: resource('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
+    type: defineResourceKind('gateway.nginx.org/v1alpha1', 'UpstreamSettingsPolicy', 'upstreamsettingspolicies'),
     consequence: SETTINGS_CONSEQUENCE,
   },
   {
-    type: resource('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'),
+    type: defineResourceKind('networking.gke.io/v1', 'GCPBackendPolicy', 'gcpbackendpolicies'),
     consequence: SETTINGS_CONSEQUENCE,
   },
   {
-    type: resource('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
+    type: defineResourceKind('networking.gke.io/v1', 'HealthCheckPolicy', 'healthcheckpolicies'),
     consequence: HEALTH_CHECK_CONSEQUENCE,
   },
   // Azure Application Gateway for Containers has its own policy kinds:
   // https://learn.microsoft.com/azure/application-gateway/for-containers/custom-health-probe
-  { type: COPIED.AzureHealthCheckPolicy, consequence: HEALTH_CHECK_CONSEQUENCE },
-  { type: COPIED.AzureBackendTLSPolicy, consequence: SETTINGS_CONSEQUENCE },
+  { type: COPIED_RESOURCE_KINDS.AzureHealthCheckPolicy, consequence: HEALTH_CHECK_CONSEQUENCE },
+  { type: COPIED_RESOURCE_KINDS.AzureBackendTLSPolicy, consequence: SETTINGS_CONSEQUENCE },
   {
-    type: resource('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
+    type: defineResourceKind('application-networking.k8s.aws/v1alpha1', 'TargetGroupPolicy', 'targetgrouppolicies'),
     consequence: HEALTH_CHECK_CONSEQUENCE,
   },
   {
-    type: resource('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
+    type: defineResourceKind('gateway.k8s.aws/v1beta1', 'TargetGroupConfiguration', 'targetgroupconfigurations'),
     consequence: HEALTH_CHECK_CONSEQUENCE,
   },
 ];
@@ -409,52 +432,64 @@ const SERVICE_POLICY_KINDS: readonly Policy[] = [
  * Reports policies that are attached to stable's Service, unless the canary's Service has one of the same kind or gets
  * a copy.
  */
-export const onStableAlone = (
+export const checkStableOnlyServicePolicies = (
   target: Target,
   policies: readonly KubeObject[],
   type: ResourceKind,
   consequence: string,
 ): readonly Finding[] => {
-  const copiedKind = copiedKindOf(type);
+  const copiedKind = findCopiedKind(type);
   const { service, canaryService, namespace } = target;
   if (service === null || canaryService === null || target.selectors !== undefined) return [];
-  const isAttachedTo = (name: string) => (policy: KubeObject) => targetServices(policy, namespace).includes(name);
+  const isAttachedTo = (name: string) => (policy: KubeObject) =>
+    listPolicyTargetServices(policy, namespace).includes(name);
   if (policies.some(isAttachedTo(canaryService))) return [];
   const attachAdvice = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;
-  const stableOnlyPolicies = policies.filter((policy) => isAttachedTo(service)(policy) && !hasCopy(target, policy));
+  const stableOnlyPolicies = policies.filter(
+    (policy) => isAttachedTo(service)(policy) && !hasCanaryCopy(target, policy),
+  );
   return stableOnlyPolicies.map(({ metadata }) =>
-    mismatch('service-policy-mismatch', target, {
+    buildPolicyMismatchFinding('service-policy-mismatch', target, {
       kind: type.kind,
       name: metadata.name,
       fact: `is attached to Service ${service}, and the canary's Service has no equivalent`,
       consequence,
-      advice: copiedKind === null ? attachAdvice : `${attachAdvice} ${copyAdvice(copiedKind)}`,
+      advice: copiedKind === null ? attachAdvice : `${attachAdvice} ${formatCopyPermissionAdvice(copiedKind)}`,
     }),
   );
 };
 
 const createServicePolicyChecker =
   (cache: ObjectCache, target: Target) =>
-  ({ type: kind, consequence }: Policy): readonly Finding[] =>
-    onStableAlone(target, listIn(cache, listRef(kind, target.namespace)), kind, consequence);
+  ({ type: kind, consequence }: PolicyKind): readonly Finding[] =>
+    checkStableOnlyServicePolicies(
+      target,
+      getCachedList(cache, createListRef(kind, target.namespace)),
+      kind,
+      consequence,
+    );
 
-export const gatewayPolicies: ClusterRule = {
+export const gatewayPoliciesCheck: ClusterCheck = {
   name: 'gateway-policies',
   reads: ({ target }, cache) =>
     target.canaryService === null
       ? []
       : [
-          ...SERVICE_POLICY_KINDS.map((policyKind) => listRef(policyKind.type, target.namespace)),
+          ...SERVICE_POLICY_KINDS.map((policyKind) => createListRef(policyKind.type, target.namespace)),
           ...listGlooUpstreamReads(cache, target),
         ],
   permissions: SERVICE_POLICY_KINDS.map((policyKind) =>
-    listing(policyKind.type, 'detect gateway policies that do not cover the canary'),
+    buildOptionalListPermission(policyKind.type, 'detect gateway policies that do not cover the canary'),
   ),
   find: ({ target }, cache) => [
     ...SERVICE_POLICY_KINDS.flatMap(createServicePolicyChecker(cache, target)),
-    ...checkEnvoyGatewayConsistentHash(cache, target, listIn(cache, listRef(BACKEND_TRAFFIC_POLICY, target.namespace))),
+    ...checkEnvoyGatewayConsistentHash(
+      cache,
+      target,
+      getCachedList(cache, createListRef(BACKEND_TRAFFIC_POLICY, target.namespace)),
+    ),
     ...checkGlooUpstreamSettings(cache, target),
     // This check uses the Traefik objects that the bypass-route check lists.
-    ...findSharedBalancers(cache, target),
+    ...checkTraefikSharedBalancers(cache, target),
   ],
 };

@@ -1,38 +1,38 @@
 // Detects cases in which a mesh does not apply a route or a DestinationRule to the canary as it does to stable's
 // Service.
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { COPIED } from '../../kube/objects/copied-kinds.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
-  objectIn,
-  refKey,
-  refText,
   SERVICE,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
-import { serviceOfHost } from '../../kube/objects/service-host.ts';
+import { parseServiceHost } from '../../kube/objects/service-host.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { someOf } from '../../util/nearest.ts';
-import { type Fields, fieldsOf, listOf, textOf } from '../../util/shape.ts';
-import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
-import { hasService, subsetsLeft } from '../../workloads/deployment/canary/destination-rules.ts';
-import { selects, serviceSelector } from '../../workloads/deployment/read/selectors.ts';
-import { items, plain } from '../../workloads/deployment/read/shape.ts';
-import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
-import { findOneSided } from './copied.ts';
-import { mismatch, resource } from './mismatch.ts';
+import { formatNameList } from '../../util/nearest.ts';
+import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
+import { canRuleHostMatchService, listSubsetsLosingPods } from '../../workloads/deployment/canary/destination-rules.ts';
+import { getServiceSelector, serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
+import { asRecordArray, toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
+import { checkPoliciesCoverBothVersions } from './copied.ts';
+import { buildPolicyMismatchFinding, defineResourceKind } from './mismatch.ts';
 
 /** Lists the VirtualService destinations that receive traffic. A route's only destination needs no weight. */
-const listActiveDestinations = (spec: unknown): readonly Fields[] =>
+const listActiveDestinations = (spec: unknown): readonly UnknownRecord[] =>
   ['http', 'tls', 'tcp']
-    .flatMap((section) => listOf(fieldsOf(spec)[section]))
-    .map((rule) => listOf(fieldsOf(rule)['route']).map(fieldsOf))
+    .flatMap((section) => asArray(asRecord(spec)[section]))
+    .map((rule) => asArray(asRecord(rule)['route']).map(asRecord))
     .flatMap((entries) => entries.filter(({ weight }) => entries.length === 1 || Number(weight) > 0))
-    .map(({ destination }) => fieldsOf(destination));
+    .map(({ destination }) => asRecord(destination));
 
 /**
  * Requests to an undefined subset get a 503 (https://github.com/istio/istio/issues/6335). The canary uses no subset, so
@@ -43,25 +43,25 @@ const checkUndefinedSubsets = (
   cache: ObjectCache,
   { namespace, service, routes, router }: Target,
 ): readonly Finding[] => {
-  const rules = cache.lists.get(refKey(listRef(COPIED.DestinationRule, namespace)));
+  const rules = cache.lists.get(toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace)));
   if (router !== 'istio' || service === null || rules === undefined) return [];
   const isStableHost = (host: unknown): boolean => {
-    const serviceHost = serviceOfHost(textOf(host) ?? '', namespace);
+    const serviceHost = parseServiceHost(asString(host) ?? '', namespace);
     return serviceHost?.name === service && serviceHost.namespace === namespace;
   };
   const definedSubsets = rules
-    .filter((rule) => hasService(rule, service, namespace))
-    .flatMap(({ spec }) => listOf(fieldsOf(spec)['subsets']).map((subset) => fieldsOf(subset)['name']));
+    .filter((rule) => canRuleHostMatchService(rule, service, namespace))
+    .flatMap(({ spec }) => asArray(asRecord(spec)['subsets']).map((subset) => asRecord(subset)['name']));
   return routes.flatMap((ref): readonly Finding[] => {
-    const missingSubsets = listActiveDestinations(objectIn(cache, ref)?.['spec']).flatMap(({ host, subset }) =>
-      subset && isStableHost(host) && !definedSubsets.includes(subset) ? [plain(String(subset))] : [],
+    const missingSubsets = listActiveDestinations(getCachedObject(cache, ref)?.['spec']).flatMap(({ host, subset }) =>
+      subset && isStableHost(host) && !definedSubsets.includes(subset) ? [toSanitizedLine(String(subset))] : [],
     );
     if (missingSubsets.length === 0) return [];
-    const where = refText(ref);
-    const message = `${where} routes to subset ${someOf([...new Set(missingSubsets)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`;
+    const where = formatObjectRef(ref);
+    const message = `${where} routes to subset ${formatNameList([...new Set(missingSubsets)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`;
     const advice =
       'Unless a DestinationRule in another namespace defines it, these requests get a 503. Define the subset, or remove `subset`.';
-    return [finding('istio-undefined-subset', where, message, advice)];
+    return [createFinding('istio-undefined-subset', where, message, advice)];
   });
 };
 
@@ -70,15 +70,15 @@ const checkUndefinedSubsets = (
  * subset fail.
  */
 const checkSubsetsLosingPods = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const stable = deploymentIn(cache, target, 'stable');
+  const stable = findVersionDeployment(cache, target, 'stable');
   const { service, namespace } = target;
   if (stable === null || service === null || target.template === null) return [];
-  const pods = { service, namespace, now: stable.labels, next: withNewTemplate(stable, target).labels };
-  return listIn(cache, listRef(COPIED.DestinationRule, namespace)).flatMap((rule) => {
-    const names = subsetsLeft(rule, pods).slice(0, 5).map(plain);
+  const pods = { service, namespace, now: stable.labels, next: withReleasedTemplate(stable, target).labels };
+  return getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace)).flatMap((rule) => {
+    const names = listSubsetsLosingPods(rule, pods).slice(0, 5).map(toSanitizedLine);
     if (names.length === 0) return [];
     return [
-      mismatch('istio-subset-labels', target, {
+      buildPolicyMismatchFinding('istio-subset-labels', target, {
         kind: 'DestinationRule',
         name: rule.metadata.name,
         fact: `has ${names.length === 1 ? 'subset' : 'subsets'} ${names.join(', ')} matching stable's pod labels, but the new version has different labels`,
@@ -90,14 +90,14 @@ const checkSubsetsLosingPods = (cache: ObjectCache, target: Target): readonly Fi
 };
 
 const hasConsistentHashPolicy = (holder: unknown): boolean => {
-  const policy = fieldsOf(fieldsOf(holder)['trafficPolicy']);
-  return [policy, ...listOf(policy['portLevelSettings'])].some(
-    (settings) => fieldsOf(fieldsOf(settings)['loadBalancer'])['consistentHash'] !== undefined,
+  const policy = asRecord(asRecord(holder)['trafficPolicy']);
+  return [policy, ...asArray(policy['portLevelSettings'])].some(
+    (settings) => asRecord(asRecord(settings)['loadBalancer'])['consistentHash'] !== undefined,
   );
 };
 
 const pinsClientsByHash = ({ spec }: KubeObject): boolean =>
-  [spec, ...listOf(fieldsOf(spec)['subsets'])].some(hasConsistentHashPolicy);
+  [spec, ...asArray(asRecord(spec)['subsets'])].some(hasConsistentHashPolicy);
 
 /**
  * Istio's consistent hash picks a pod after the weights have picked the host (istio.io/api,
@@ -106,10 +106,10 @@ const pinsClientsByHash = ({ spec }: KubeObject): boolean =>
 const checkIstioConsistentHash = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const { service, canaryService, namespace, router } = target;
   if (router !== 'istio' || service === null || canaryService === null) return [];
-  return listIn(cache, listRef(COPIED.DestinationRule, namespace))
-    .filter((rule) => hasService(rule, service, namespace) && pinsClientsByHash(rule))
+  return getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
+    .filter((rule) => canRuleHostMatchService(rule, service, namespace) && pinsClientsByHash(rule))
     .map(({ metadata: { name } }) =>
-      finding(
+      createFinding(
         'mesh-consistent-hash',
         `DestinationRule ${namespace}/${name}`,
         `DestinationRule ${namespace}/${name} uses consistentHash, which pins each client to a pod but not to a version. During the rollout, one client's requests go to both versions.`,
@@ -122,24 +122,24 @@ const checkIstioConsistentHash = (cache: ObjectCache, target: Target): readonly 
  * Checks for Istio DestinationRules that miss the canary's host or use consistent hashing, and for subsets that are
  * undefined or would lose their pods.
  */
-export const findDestinationRules = (cache: ObjectCache, target: Target): readonly Finding[] => [
-  ...findOneSided('istio-destination-rule-mismatch', 'DestinationRule', target, cache),
+export const checkDestinationRules = (cache: ObjectCache, target: Target): readonly Finding[] => [
+  ...checkPoliciesCoverBothVersions('istio-destination-rule-mismatch', 'DestinationRule', target, cache),
   ...checkSubsetsLosingPods(cache, target),
   ...checkIstioConsistentHash(cache, target),
   ...checkUndefinedSubsets(cache, target),
 ];
 
 /** Linkerd's ServiceProfile kind: https://linkerd.io/2/reference/service-profiles/ */
-export const SERVICE_PROFILE = resource('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
+export const SERVICE_PROFILE = defineResourceKind('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
 
-const listServiceParentRefs = (route: KubeObject): readonly Fields[] =>
-  listOf(fieldsOf(route['spec'])['parentRefs'])
-    .map(fieldsOf)
+const listServiceParentRefs = (route: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(route['spec'])['parentRefs'])
+    .map(asRecord)
     .filter(({ kind }) => kind === 'Service');
 
 const isLinkerdRoute = (route: KubeObject): boolean =>
-  listOf(fieldsOf(route['status'])['parents']).some((parent) =>
-    (textOf(fieldsOf(parent)['controllerName']) ?? '').startsWith('linkerd.io/'),
+  asArray(asRecord(route['status'])['parents']).some((parent) =>
+    (asString(asRecord(parent)['controllerName']) ?? '').startsWith('linkerd.io/'),
   );
 
 /**
@@ -148,27 +148,27 @@ const isLinkerdRoute = (route: KubeObject): boolean =>
  */
 const listServiceProfilePrefixes = (cache: ObjectCache, { routes }: Target): readonly string[] =>
   routes.flatMap((ref) => {
-    const route = objectIn(cache, ref);
+    const route = getCachedObject(cache, ref);
     if (route === null || !isLinkerdRoute(route)) return [];
     return listServiceParentRefs(route).flatMap(({ name, namespace }) =>
-      typeof name === 'string' ? [`${name}.${textOf(namespace) ?? ref.namespace}.svc.`] : [],
+      typeof name === 'string' ? [`${name}.${asString(namespace) ?? ref.namespace}.svc.`] : [],
     );
   });
 
 /** ServiceProfiles are listed only for a Linkerd route, so that other users do not need the RBAC permission. */
-export const serviceProfileReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
-  listServiceProfilePrefixes(cache, target).length === 0 ? [] : [listRef(SERVICE_PROFILE, target.namespace)];
+export const listServiceProfileReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
+  listServiceProfilePrefixes(cache, target).length === 0 ? [] : [createListRef(SERVICE_PROFILE, target.namespace)];
 
 /**
  * While a ServiceProfile exists, Linkerd's proxies use it instead of the route:
  * https://linkerd.io/2/reference/httproute/
  */
-export const findServiceProfiles = (cache: ObjectCache, target: Target): readonly Finding[] => {
+export const checkLinkerdServiceProfiles = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const prefixes = listServiceProfilePrefixes(cache, target);
-  return listIn(cache, listRef(SERVICE_PROFILE, target.namespace))
+  return getCachedList(cache, createListRef(SERVICE_PROFILE, target.namespace))
     .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))
     .map(({ metadata }) =>
-      mismatch('linkerd-service-profile', target, {
+      buildPolicyMismatchFinding('linkerd-service-profile', target, {
         kind: SERVICE_PROFILE.kind,
         name: metadata.name,
         fact: "applies to the route's parent Service",
@@ -178,7 +178,7 @@ export const findServiceProfiles = (cache: ObjectCache, target: Target): readonl
     );
 };
 
-export const MIDDLEWARE = resource('traefik.io/v1alpha1', 'Middleware', 'middlewares');
+export const TRAEFIK_MIDDLEWARE = defineResourceKind('traefik.io/v1alpha1', 'Middleware', 'middlewares');
 
 /**
  * In ingress mode, Linkerd routes by this header instead of the requested address:
@@ -189,32 +189,32 @@ const DST_OVERRIDE_HEADER = 'l5d-dst-override';
 const listIngressRoutes = ({ routes }: Target) => routes.filter(({ kind }) => kind === 'IngressRoute');
 
 const listMiddlewareNames = (route: KubeObject): readonly unknown[] =>
-  listOf(fieldsOf(route['spec'])['routes'])
-    .flatMap((rule) => listOf(fieldsOf(rule)['middlewares']).map(fieldsOf))
+  asArray(asRecord(route['spec'])['routes'])
+    .flatMap((rule) => asArray(asRecord(rule)['middlewares']).map(asRecord))
     .filter(({ namespace }) => !namespace || namespace === route.metadata.namespace)
     .map(({ name }) => name);
 
 const overridesDestinationToStable = (middleware: KubeObject, { service, namespace }: Target): boolean =>
-  Object.entries(fieldsOf(fieldsOf(fieldsOf(middleware['spec'])['headers'])['customRequestHeaders'])).some(
+  Object.entries(asRecord(asRecord(asRecord(middleware['spec'])['headers'])['customRequestHeaders'])).some(
     ([name, value]) =>
-      name.toLowerCase() === DST_OVERRIDE_HEADER && (textOf(value) ?? '').startsWith(`${service}.${namespace}.`),
+      name.toLowerCase() === DST_OVERRIDE_HEADER && (asString(value) ?? '').startsWith(`${service}.${namespace}.`),
   );
 
-export const middlewareReads = (target: Target): readonly ListRef[] =>
-  listIngressRoutes(target).length === 0 ? [] : [listRef(MIDDLEWARE, target.namespace)];
+export const listMiddlewareReads = (target: Target): readonly ListRef[] =>
+  listIngressRoutes(target).length === 0 ? [] : [createListRef(TRAEFIK_MIDDLEWARE, target.namespace)];
 
-export const findMiddlewares = (cache: ObjectCache, target: Target): readonly Finding[] => {
+export const checkLinkerdOverrideMiddlewares = (cache: ObjectCache, target: Target): readonly Finding[] => {
   const middlewareNames = listIngressRoutes(target)
-    .flatMap((ref) => objectIn(cache, ref) ?? [])
+    .flatMap((ref) => getCachedObject(cache, ref) ?? [])
     .flatMap(listMiddlewareNames);
   if (middlewareNames.length === 0) return [];
-  return listIn(cache, listRef(MIDDLEWARE, target.namespace))
+  return getCachedList(cache, createListRef(TRAEFIK_MIDDLEWARE, target.namespace))
     .filter(
       (middleware) =>
         middlewareNames.includes(middleware.metadata.name) && overridesDestinationToStable(middleware, target),
     )
     .map(({ metadata: { name } }) =>
-      finding(
+      createFinding(
         'linkerd-override-middleware',
         `Middleware ${target.namespace}/${name}`,
         `Middleware ${name} sets the \`${DST_OVERRIDE_HEADER}\` header to Service ${target.service} on every request. If the Linkerd proxy honours that header, the canary gets no traffic.`,
@@ -226,7 +226,8 @@ export const findMiddlewares = (cache: ObjectCache, target: Target): readonly Fi
 const OPAQUE_PORTS_ANNOTATION = 'config.linkerd.io/opaque-ports';
 const USE_WAYPOINT_LABEL = 'istio.io/ingress-use-waypoint';
 
-const listParentRefs = (route: KubeObject): readonly Fields[] => items(fieldsOf(route['spec'])['parentRefs']);
+const listParentRefs = (route: KubeObject): readonly UnknownRecord[] =>
+  asRecordArray(asRecord(route['spec'])['parentRefs']);
 
 /** True if the port is in a list of ports and ranges, such as `80,4000-4100`. */
 const isPortInRanges = (portRanges: string, port: unknown): boolean =>
@@ -245,8 +246,8 @@ const checkLinkerdOpaquePorts = (
   routes: readonly KubeObject[],
 ): readonly Finding[] => {
   const portRanges = service.metadata.annotations?.[OPAQUE_PORTS_ANNOTATION];
-  const servicePorts = (asKind('Service', service).spec?.ports ?? []).map(({ port }) => port);
-  const isOpaqueParent = ({ kind, name, port }: Fields): boolean =>
+  const servicePorts = (asBuiltInKind('Service', service).spec?.ports ?? []).map(({ port }) => port);
+  const isOpaqueParent = ({ kind, name, port }: UnknownRecord): boolean =>
     kind === 'Service' &&
     name === service.metadata.name &&
     (port == null ? servicePorts : [port]).every((portNumber) => isPortInRanges(portRanges ?? '', portNumber));
@@ -258,7 +259,7 @@ const checkLinkerdOpaquePorts = (
   );
   if (portRanges === undefined || route === undefined) return [];
   return [
-    mismatch('linkerd-opaque-port', target, {
+    buildPolicyMismatchFinding('linkerd-opaque-port', target, {
       kind: SERVICE.kind,
       name: service.metadata.name,
       fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE_PORTS_ANNOTATION}`,
@@ -282,7 +283,7 @@ const checkWaypointDoubleSplit = (
     return [];
   const where = `Service ${target.namespace}/${metadata.name}`;
   return [
-    finding(
+    createFinding(
       'istio-split-twice',
       where,
       `${where} has ${USE_WAYPOINT_LABEL}. The waypoint splits the gateway's stable traffic a second time, so the canary gets up to twice its weight.`,
@@ -301,16 +302,16 @@ const checkVirtualServiceHosts = (
   services: readonly KubeObject[],
   routes: readonly KubeObject[],
 ): readonly Finding[] => {
-  const specs = routes.filter(({ kind }) => kind === 'VirtualService').map(({ spec }) => fieldsOf(spec));
-  const labels = deploymentIn(cache, target, 'stable')?.labels ?? {};
+  const specs = routes.filter(({ kind }) => kind === 'VirtualService').map(({ spec }) => asRecord(spec));
+  const labels = findVersionDeployment(cache, target, 'stable')?.labels ?? {};
   const isOtherWorkloadHost = (host: unknown): boolean => {
-    const serviceHost = serviceOfHost(String(host), target.namespace);
+    const serviceHost = parseServiceHost(String(host), target.namespace);
     const service = services.find(
       ({ metadata }) => metadata.name === serviceHost?.name && serviceHost.namespace === target.namespace,
     );
-    return service !== undefined && serviceSelector(service) !== null && !selects(service, labels);
+    return service !== undefined && getServiceSelector(service) !== null && !serviceSelectsLabels(service, labels);
   };
-  const [host, ...otherHosts] = specs.flatMap(({ hosts }) => listOf(hosts));
+  const [host, ...otherHosts] = specs.flatMap(({ hosts }) => asArray(hosts));
   // A VirtualService that also routes to another workload's Service is a deliberate facade for several Services.
   const isFacade = specs
     .flatMap(listActiveDestinations)
@@ -318,19 +319,19 @@ const checkVirtualServiceHosts = (
   if (isFacade || ![host, ...otherHosts].every(isOtherWorkloadHost) || specs.some(({ gateways }) => gateways != null))
     return [];
   return [
-    finding(
+    createFinding(
       'istio-host-of-caller',
       'route',
-      `The VirtualService handles calls to ${plain(String(host))}, which is another workload's Service. Calls to ${target.service} are not split.`,
+      `The VirtualService handles calls to ${toSanitizedLine(String(host))}, which is another workload's Service. Calls to ${target.service} are not split.`,
       `Put ${target.service} in \`hosts\`. To match on the caller, use \`sourceLabels\` in \`match\`.`,
     ),
   ];
 };
 
-export const findUnappliedRoutes = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const services = listIn(cache, listRef(SERVICE, target.namespace));
+export const checkMeshAppliesRoutes = (cache: ObjectCache, target: Target): readonly Finding[] => {
+  const services = getCachedList(cache, createListRef(SERVICE, target.namespace));
   const service = services.find(({ metadata }) => metadata.name === target.service);
-  const routes = target.routes.flatMap((ref) => objectIn(cache, ref) ?? []);
+  const routes = target.routes.flatMap((ref) => getCachedObject(cache, ref) ?? []);
   if (service === undefined) return [];
   return [
     ...checkLinkerdOpaquePorts(target, service, routes),

@@ -1,38 +1,38 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
-import { classOf, isCanary } from '../../kube/objects/nginx-ingress.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import { isNginxCanaryIngress, readIngressClass } from '../../kube/objects/nginx-ingress.ts';
 import {
-  groupOf,
+  createListRef,
+  formatObjectRef,
+  getApiGroup,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
-  objectIn,
   type ResourceKind,
-  refText,
   SERVICE,
 } from '../../kube/objects/objects.ts';
-import { AUTONEG } from '../../kube/objects/tracking.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
+import { AUTONEG_KEY_PREFIXES } from '../../kube/objects/tracking.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
-import { podLabels } from '../../workloads/deployment/canary/coverage.ts';
-import { getsTraffic, isForMetrics } from '../../workloads/deployment/read/ports.ts';
-import { selects } from '../../workloads/deployment/read/selectors.ts';
-import { plain } from '../../workloads/deployment/read/shape.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
+import { getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
+import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../workloads/deployment/read/ports.ts';
+import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
+import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 
 /**
  * With ingress-nginx, Ingresses are listed in all namespaces. Most credentials lack that permission, so the read is
  * optional.
  */
 const listClusterWideIngressReads = ({ router, routes }: Target): readonly ListRef[] =>
-  router === 'nginx' ? routes.slice(0, 1).map((ref) => listRef(ref, '')) : [];
+  router === 'nginx' ? routes.slice(0, 1).map((ref) => createListRef(ref, '')) : [];
 
 const listIngressHostPaths = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
-  (asKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
+  (asBuiltInKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
     (http?.paths ?? []).map(({ path, backend }) => ({
       place: `${host || '*'}${path || '/'}`,
       service: backend.service?.name,
@@ -43,34 +43,36 @@ const listIngressHostPaths = (object: KubeObject): readonly { readonly place: st
  * ingress-nginx matches a canary Ingress to a rule by host and path, across namespaces
  * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself checks the rollout's own namespace.
  */
-export const canariesElsewhere = (target: Target, cache: ObjectCache): readonly Finding[] => {
+export const checkCanaryIngressesInOtherNamespaces = (target: Target, cache: ObjectCache): readonly Finding[] => {
   const canaries = listClusterWideIngressReads(target)
-    .flatMap((ref) => listIn(cache, ref))
-    .filter((ingress) => isCanary(ingress) && ingress.metadata.namespace !== target.namespace);
+    .flatMap((ref) => getCachedList(cache, ref))
+    .filter((ingress) => isNginxCanaryIngress(ingress) && ingress.metadata.namespace !== target.namespace);
   return target.routes.flatMap((ref) => {
-    const route = objectIn(cache, ref);
+    const route = getCachedObject(cache, ref);
     if (route === null) return [];
     const stableHostPaths = listIngressHostPaths(route).flatMap(({ place, service }) =>
       service === target.service ? [place] : [],
     );
     return canaries.flatMap((canaryIngress): readonly Finding[] => {
       const conflict =
-        classOf(canaryIngress) === classOf(route)
+        readIngressClass(canaryIngress) === readIngressClass(route)
           ? listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place))
           : undefined;
       if (conflict === undefined) return [];
       const name = `Ingress ${canaryIngress.metadata.namespace}/${canaryIngress.metadata.name}`;
-      const message = `${refText(ref)}: ${name} is already a canary for ${plain(conflict.place)}, and a rule can have only one.`;
+      const message = `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.place)}, and a rule can have only one.`;
       const advice = `Delete ${name}. The rollout creates its own canary Ingress.`;
-      return [finding('nginx-canary-elsewhere', refText(ref), message, advice, { allow: 'canary-elsewhere' })];
+      return [
+        createFinding('nginx-canary-elsewhere', formatObjectRef(ref), message, advice, { allow: 'canary-elsewhere' }),
+      ];
     });
   });
 };
 
 const describeExternalAddress = (service: KubeObject): string | null => {
-  if (asKind('Service', service).spec?.type === 'LoadBalancer') return 'is of type LoadBalancer';
+  if (asBuiltInKind('Service', service).spec?.type === 'LoadBalancer') return 'is of type LoadBalancer';
   const usesAutoneg = Object.keys(service.metadata.annotations ?? {}).some((key) =>
-    AUTONEG.some((prefix) => key.startsWith(prefix)),
+    AUTONEG_KEY_PREFIXES.some((prefix) => key.startsWith(prefix)),
   );
   return usesAutoneg ? 'is attached to a Google Cloud load balancer by autoneg' : null;
 };
@@ -84,7 +86,7 @@ const checkLoadBalancerBypass = (target: Target, services: readonly KubeObject[]
     )
     .filter((service) => describeExternalAddress(service) !== null)
     .map((service) =>
-      finding(
+      createFinding(
         'bypass-load-balancer',
         `Service ${target.namespace}/${service.metadata.name}`,
         `Service ${service.metadata.name} ${describeExternalAddress(service)}. Clients that use its address bypass the route and stay on stable until promotion.`,
@@ -102,30 +104,30 @@ const UNSPLIT_TRAFFIC_NOTE = 'That traffic is not split, and gets the old versio
 // --- Services and routes that reach stable's pods ---
 
 /** Lists the Services that send traffic to stable's pods, except those that a rollout created. */
-const listServicesSelectingStable = ({ target }: Situation, cache: ObjectCache): readonly KubeObject[] => {
-  const stable = deploymentIn(cache, target, 'stable');
+const listServicesSelectingStable = ({ target }: RuleContext, cache: ObjectCache): readonly KubeObject[] => {
+  const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return [];
-  return listIn(cache, listRef(SERVICE, target.namespace)).filter(
+  return getCachedList(cache, createListRef(SERVICE, target.namespace)).filter(
     (service) =>
-      service.metadata.labels?.[MANAGED_BY] !== MANAGER &&
-      selects(service, stable.labels) &&
-      getsTraffic(service, stable.template['spec']),
+      service.metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE &&
+      serviceSelectsLabels(service, stable.labels) &&
+      canPodReceiveServiceTraffic(service, stable.template['spec']),
   );
 };
 
-const isReleasedService = ({ target }: Situation, { metadata }: KubeObject): boolean =>
+const isReleasedService = ({ target }: RuleContext, { metadata }: KubeObject): boolean =>
   metadata.name === target.service;
 
 /** Lists the Services in an Ingress's standard backend fields, which mean the same to every controller. */
 const listIngressBackendServices = (ingress: KubeObject): readonly (string | undefined)[] => {
-  const { rules = [], defaultBackend } = asKind('Ingress', ingress).spec ?? {};
+  const { rules = [], defaultBackend } = asBuiltInKind('Ingress', ingress).spec ?? {};
   const backends = rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend);
   return [defaultBackend, ...backends].map((backend) => backend?.service?.name);
 };
 
 type ObjectKind = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
-const isSameKind = (a: ObjectKind, b: ObjectKind): boolean => a.kind === b.kind && groupOf(a) === groupOf(b);
+const isSameKind = (a: ObjectKind, b: ObjectKind): boolean => a.kind === b.kind && getApiGroup(a) === getApiGroup(b);
 
 const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 
@@ -134,7 +136,7 @@ const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
  * weights. A route that cannot be split still counts. If no router recognises an Ingress, its standard backend fields
  * decide.
  */
-const routesToService = ({ paths, target }: Situation, object: KubeObject, name: string): boolean => {
+const routesToService = ({ paths, target }: RuleContext, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;
   const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
   const verdicts = paths
@@ -155,27 +157,27 @@ const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
     routes.some((ref) => isSameKind(ref, kind) && ref.name === name);
   const owners = object.metadata.ownerReferences ?? [];
   return (
-    object.metadata.labels?.[MANAGED_BY] === MANAGER ||
+    object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE ||
     isRoute(object, object.metadata.name) ||
     owners.some((owner) => isRoute(owner, owner.name))
   );
 };
 
 /** True if splitting one of the rollout's routes also splits this object's traffic. */
-const isSplitWithRoute = ({ paths, target }: Situation, object: KubeObject, cache: ObjectCache): boolean => {
+const isSplitWithRoute = ({ paths, target }: RuleContext, object: KubeObject, cache: ObjectCache): boolean => {
   const { service: name, namespace, router } = target;
   const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.joined;
   return (
     name !== null &&
     joined !== undefined &&
     target.routes.some((ref) => {
-      const route = objectIn(cache, ref);
+      const route = getCachedObject(cache, ref);
       return route !== null && joined(route, object, { namespace, name });
     })
   );
 };
 
-const listRouteKinds = ({ paths }: Situation): readonly ResourceKind[] => [
+const listRouteKinds = ({ paths }: RuleContext): readonly ResourceKind[] => [
   ...new Map(
     [INGRESS, ...paths.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
   ).values(),
@@ -183,12 +185,12 @@ const listRouteKinds = ({ paths }: Situation): readonly ResourceKind[] => [
 
 /** Finds Ingresses and routes that point to one of these Services but do not belong to the rollout. */
 const findOtherRoutesToServices = (
-  context: Situation,
+  context: RuleContext,
   services: readonly KubeObject[],
   cache: ObjectCache,
 ): readonly KubeObject[] =>
   listRouteKinds(context)
-    .flatMap((type) => listIn(cache, listRef(type, context.target.namespace)))
+    .flatMap((type) => getCachedList(cache, createListRef(type, context.target.namespace)))
     .filter(
       (object) =>
         !belongsToRollout(context.target, object) &&
@@ -205,18 +207,20 @@ const formatObjectNames = (objects: readonly KubeObject[]): string => {
 
 const buildBypassFinding = (
   rule: RuleId,
-  { target }: Situation,
+  { target }: RuleContext,
   objects: readonly KubeObject[],
   message: string,
   advice: string,
 ): Finding =>
-  finding(rule, formatObjectNames(objects.slice(0, 1)), message, advice, {
+  createFinding(rule, formatObjectNames(objects.slice(0, 1)), message, advice, {
     beside: objects.map(({ kind, metadata }) => `${kind} ${target.namespace}/${metadata.name}`),
   });
 
-const checkServiceBypass = (context: Situation, services: readonly KubeObject[]): readonly Finding[] => {
+const checkServiceBypass = (context: RuleContext, services: readonly KubeObject[]): readonly Finding[] => {
   const { target } = context;
-  const otherServices = services.filter((service) => !isReleasedService(context, service) && !isForMetrics(service));
+  const otherServices = services.filter(
+    (service) => !isReleasedService(context, service) && !isMetricsOnlyService(service),
+  );
   if (otherServices.length === 0 || target.service === null) return [];
   const verb = otherServices.length === 1 ? 'selects' : 'select';
   return [
@@ -234,10 +238,10 @@ const checkServiceBypass = (context: Situation, services: readonly KubeObject[])
  * Returns the object's prefix in the `route` input, such as `httproute`, or null if the rollout's router cannot split
  * its kind.
  */
-const findRoutePrefix = ({ paths, target }: Situation, object: ObjectKind): string | null =>
+const findRoutePrefix = ({ paths, target }: RuleContext, object: ObjectKind): string | null =>
   paths.find(({ router, type }) => router === target.router && isSameKind(type, object))?.word ?? null;
 
-const canSplitWithRoutes = (context: Situation, object: KubeObject): boolean => {
+const canSplitWithRoutes = (context: RuleContext, object: KubeObject): boolean => {
   const { namespace, service: name, router } = context.target;
   return (
     name !== null &&
@@ -251,7 +255,7 @@ const canSplitWithRoutes = (context: Situation, object: KubeObject): boolean => 
  * Suggests a `route` input that includes the bypassing routes. Returns null if none of them can be split together with
  * the current routes.
  */
-const formatRouteListAdvice = (context: Situation, bypassRoutes: readonly KubeObject[]): string | null => {
+const formatRouteListAdvice = (context: RuleContext, bypassRoutes: readonly KubeObject[]): string | null => {
   const { routes } = context.target;
   const splittableRoutes = bypassRoutes.filter((object) => canSplitWithRoutes(context, object));
   if (routes.length === 0 || splittableRoutes.length === 0) return null;
@@ -268,7 +272,7 @@ const formatRouteListAdvice = (context: Situation, bypassRoutes: readonly KubeOb
   return `${heading}:\nroute: |\n${lines.join('\n')}`;
 };
 
-const reportBypassingIngresses = (context: Situation, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
+const reportBypassingIngresses = (context: RuleContext, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
   if (bypassRoutes.length === 0) return [];
   return [
     buildBypassFinding(
@@ -282,7 +286,7 @@ const reportBypassingIngresses = (context: Situation, bypassRoutes: readonly Kub
   ];
 };
 
-const reportBypassingRoutes = (context: Situation, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
+const reportBypassingRoutes = (context: RuleContext, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
   if (bypassRoutes.length === 0) return [];
   return [
     buildBypassFinding(
@@ -304,7 +308,7 @@ const reportImplicitlySplitRoutes = (splitRoutes: readonly KubeObject[]): readon
   splitRoutes.length === 0
     ? []
     : [
-        finding(
+        createFinding(
           'route-also-split',
           formatObjectNames(splitRoutes.slice(0, 1)),
           `Traffic through ${formatObjectNames(splitRoutes)} also reaches the canary, because the router splits all traffic to a Service port.`,
@@ -312,21 +316,21 @@ const reportImplicitlySplitRoutes = (splitRoutes: readonly KubeObject[]): readon
         ),
       ];
 
-const listBypassCheckReads = (context: Situation): readonly ListRef[] =>
-  [SERVICE, ...listRouteKinds(context)].map((type) => listRef(type, context.target.namespace));
+const listBypassCheckReads = (context: RuleContext): readonly ListRef[] =>
+  [SERVICE, ...listRouteKinds(context)].map((type) => createListRef(type, context.target.namespace));
 
 /**
  * Detects Services and routes that reach stable's pods without being split. Direct calls to the Service appear in no
  * object, and can only be measured.
  */
-export const bypassPaths: ClusterRule = {
+export const bypassPathsCheck: ClusterCheck = {
   name: 'other-paths',
   reads: listBypassCheckReads,
   optional: ({ target }) => listClusterWideIngressReads(target),
   // `preflight/path-kinds.ts` adds the `list` permission for the other route kinds that the cluster serves.
   permissions: [
     {
-      group: groupOf(INGRESS),
+      group: getApiGroup(INGRESS),
       resource: INGRESS.plural,
       verbs: [],
       optional: ['list'],
@@ -336,10 +340,12 @@ export const bypassPaths: ClusterRule = {
   find: (context, cache) => {
     const services = listServicesSelectingStable(context, cache);
     // With `route: replicas` or `route: selector`, all traffic to the released Service reaches the canary too.
-    const canaryLabels = podLabels(cache, context.target)?.canary ?? {};
+    const canaryLabels = getPodLabelsByVersion(cache, context.target)?.canary ?? {};
     const unsplitServices =
       context.spec.route?.kind === 'replicas' || context.target.selectors !== undefined
-        ? services.filter((service) => !isReleasedService(context, service) && !selects(service, canaryLabels))
+        ? services.filter(
+            (service) => !isReleasedService(context, service) && !serviceSelectsLabels(service, canaryLabels),
+          )
         : services;
     const otherRoutes = findOtherRoutesToServices(context, unsplitServices, cache);
     const bypassRoutes = otherRoutes.filter((object) => !isSplitWithRoute(context, object, cache));
@@ -347,14 +353,14 @@ export const bypassPaths: ClusterRule = {
       ...checkServiceBypass(context, unsplitServices),
       ...checkLoadBalancerBypass(context.target, services),
       ...reportImplicitlySplitRoutes(
-        otherRoutes.filter((object) => !bypassRoutes.includes(object) && !isCanary(object)),
+        otherRoutes.filter((object) => !bypassRoutes.includes(object) && !isNginxCanaryIngress(object)),
       ),
       ...reportBypassingRoutes(
         context,
         bypassRoutes.filter((object) => !isIngress(object)),
       ),
       ...reportBypassingIngresses(context, bypassRoutes.filter(isIngress)),
-      ...canariesElsewhere(context.target, cache),
+      ...checkCanaryIngressesInOtherNamespaces(context.target, cache),
     ];
   },
 };

@@ -1,14 +1,14 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { type KubeObject, type ObjectCache, refText } from '../../kube/objects/objects.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { formatObjectRef, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { kindOf } from '../../rollout/model/workload-kind.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
-import { deploymentIn, deploymentRef, podsIn } from '../../workloads/deployment/canary/arms.ts';
-import { texts } from '../../workloads/deployment/read/shape.ts';
-import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
+import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
+import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { findVersionDeployment, getDeploymentRef, listVersionPods } from '../../workloads/deployment/canary/arms.ts';
+import { asStringMap } from '../../workloads/deployment/read/shape.ts';
+import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
 
 // Checks how Consul would register the canary's pods. Cited files are under control-plane/ in
 // github.com/hashicorp/consul-k8s at a507b1d.
@@ -20,18 +20,18 @@ const KUBERNETES_SERVICE_ANNOTATION = 'consul.hashicorp.com/kubernetes-service';
 /** The canary's pod template and Service, and the Deployment that the user must change if they are wrong. */
 interface CanaryRegistration {
   readonly where: string;
-  readonly template: Fields;
+  readonly template: UnknownRecord;
   readonly service: string;
   readonly isPair: boolean;
 }
 
 const getCanaryRegistration = (cache: ObjectCache, target: Target, service: string): CanaryRegistration | null => {
-  const usesExistingCanary = kindOf(target).canary === 'borrowed';
+  const usesExistingCanary = getWorkloadKind(target).canary === 'borrowed';
   const version = usesExistingCanary ? 'canary' : 'stable';
-  const deployment = deploymentIn(cache, target, version);
+  const deployment = findVersionDeployment(cache, target, version);
   if (deployment === null) return null;
-  const { template } = usesExistingCanary ? deployment : withNewTemplate(deployment, target);
-  return { where: refText(deploymentRef(target, version)), template, service, isPair: usesExistingCanary };
+  const { template } = usesExistingCanary ? deployment : withReleasedTemplate(deployment, target);
+  return { where: formatObjectRef(getDeploymentRef(target, version)), template, service, isPair: usesExistingCanary };
 };
 
 const reportRegistrationError = (
@@ -39,14 +39,14 @@ const reportRegistrationError = (
   { where }: CanaryRegistration,
   text: string,
   advice: string,
-): readonly Finding[] => [finding(rule, where, `${where} ${text}.`, advice)];
+): readonly Finding[] => [createFinding(rule, where, `${where} ${text}.`, advice)];
 
 /**
  * Consul registers a pod under the name of each Service that selects it, unless an annotation overrides that. See
  * consul-k8s, connect-inject/controllers/endpoints/endpoints_controller.go.
  */
 const checkConsulServiceAnnotations = (registration: CanaryRegistration): readonly Finding[] => {
-  const annotations = texts(fieldsOf(registration.template['metadata'])['annotations']);
+  const annotations = asStringMap(asRecord(registration.template['metadata'])['annotations']);
   const [connectService, kubernetesService] = [
     annotations[CONNECT_SERVICE_ANNOTATION] || null,
     annotations[KUBERNETES_SERVICE_ANNOTATION] || null,
@@ -78,7 +78,7 @@ const checkConsulServiceAnnotations = (registration: CanaryRegistration): readon
  * connect-inject/webhook/container_init.go.
  */
 const usesConsulAcls = (pod: KubeObject): boolean =>
-  (asKind('Pod', pod).spec?.initContainers ?? []).some(({ env = [] }) =>
+  (asBuiltInKind('Pod', pod).spec?.initContainers ?? []).some(({ env = [] }) =>
     env.some(({ name }) => name === 'CONSUL_LOGIN_AUTH_METHOD'),
   );
 
@@ -91,8 +91,9 @@ const checkConsulServiceAccount = (
   target: Target,
   registration: CanaryRegistration,
 ): readonly Finding[] => {
-  const serviceAccount = textOf(fieldsOf(registration.template['spec'])['serviceAccountName']) || 'default';
-  if (serviceAccount === registration.service || !podsIn(cache, target, 'stable').some(usesConsulAcls)) return [];
+  const serviceAccount = asString(asRecord(registration.template['spec'])['serviceAccountName']) || 'default';
+  if (serviceAccount === registration.service || !listVersionPods(cache, target, 'stable').some(usesConsulAcls))
+    return [];
   return reportRegistrationError(
     'consul-service-account',
     registration,
@@ -104,7 +105,7 @@ const checkConsulServiceAccount = (
 };
 
 /** Detects canary pods that Consul would register under the wrong service, or not at all. */
-export const consul: ClusterRule = {
+export const consulRegistrationCheck: ClusterCheck = {
   name: 'consul',
   reads: () => [],
   permissions: [],

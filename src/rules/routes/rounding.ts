@@ -1,19 +1,19 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { sentence } from '../../findings/sentence.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import { fittingWeights, tooCoarse } from '../../rollout/model/pod-share.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { toSentence } from '../../findings/sentence.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../../rollout/model/pod-share.ts';
 
-const checkFirstWeightFitsReplicas = ({ spec, plan }: Situation): readonly Finding[] => {
+const checkFirstWeightFitsReplicas = ({ spec, plan }: RuleContext): readonly Finding[] => {
   const firstStep = spec.steps[0];
   if (plan === null || plan.abilities.unit !== 'pods' || firstStep === undefined) return [];
-  const message = tooCoarse(firstStep.weight, plan.stableReplicas);
+  const message = findCoarseFirstWeightProblem(firstStep.weight, plan.stableReplicas);
   if (message === null) return [];
-  const advice = `Set ${fittingWeights(plan.stableReplicas)}, run more stable pods, or use a route that splits requests.`;
-  return [finding('replicas-rounding', 'weights', sentence(message), advice, { allow: 'rounding' })];
+  const advice = `Set ${suggestReplicaWeights(plan.stableReplicas)}, run more stable pods, or use a route that splits requests.`;
+  return [createFinding('replicas-rounding', 'weights', toSentence(message), advice, { allow: 'rounding' })];
 };
 
 /** With `route: replicas`, a weight is a number of pods, so a small Deployment cannot express a small weight. */
-export const rounding: ClusterRule = {
+export const roundingCheck: ClusterCheck = {
   name: 'rounding',
   reads: () => [],
   permissions: [],

@@ -1,54 +1,56 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { predictingRollback } from '../../findings/rollback-risk.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import type { PodSpec } from '../../kube/objects/built-in.ts';
-import { listIn, type ObjectCache, refKey, refText } from '../../kube/objects/objects.ts';
-import { entriesOf, runningContainers } from '../../kube/objects/pods.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
+import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '../../kube/objects/objects.ts';
+import { listContainersAndSidecars, listObjectItems } from '../../kube/objects/pods.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { deploymentIn, deploymentRef } from '../../workloads/deployment/canary/arms.ts';
-import { canaryLabels } from '../../workloads/deployment/canary/copy.ts';
-import { demandOf, newPodSpec } from '../../workloads/deployment/capacity.ts';
-import { matches } from '../../workloads/deployment/read/selectors.ts';
-import { fenceposts, selectorOf } from '../../workloads/deployment/read/shape.ts';
-import { NODES, usableNodes } from './nodes.ts';
+import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { buildCanaryPodLabels } from '../../workloads/deployment/canary/copy.ts';
+import { computePeakDemand, getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
+import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
+import { parseKubeLabelSelector, resolveMaxUnavailableAndSurge } from '../../workloads/deployment/read/shape.ts';
+import { ALL_NODES, selectEligibleNodes } from './nodes.ts';
 
 /**
  * Lists the ports that a pod binds on its node: each `hostPort`, and with `hostNetwork` every declared container port.
  */
 const listPodHostPorts = (pod: Partial<PodSpec>): readonly number[] =>
-  runningContainers(pod)
-    .flatMap((container) => entriesOf(container.ports))
+  listContainersAndSidecars(pod)
+    .flatMap((container) => listObjectItems(container.ports))
     .map((port) => port.hostPort ?? (pod.hostNetwork === true ? port.containerPort : 0))
     .filter((port): port is number => typeof port === 'number' && port > 0);
 
 /** Lists the host ports that the new version's pods bind. */
 const listCanaryHostPorts = (cache: ObjectCache, target: Target): readonly number[] => {
-  const stable = deploymentIn(cache, target, 'stable');
-  return stable === null ? [] : [...new Set(listPodHostPorts(newPodSpec(cache, target, stable)))].sort((a, b) => a - b);
+  const stable = findVersionDeployment(cache, target, 'stable');
+  return stable === null
+    ? []
+    : [...new Set(listPodHostPorts(getCanaryPodSpec(cache, target, stable)))].sort((a, b) => a - b);
 };
 
-const checkHostPortConflicts = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
-  const stable = deploymentIn(cache, target, 'stable');
+const checkHostPortConflicts = ({ target, plan }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+  const stable = findVersionDeployment(cache, target, 'stable');
   const ports = listCanaryHostPorts(cache, target);
-  const demand = plan === null ? null : demandOf(cache, plan);
+  const demand = plan === null ? null : computePeakDemand(cache, plan);
   if (stable === null || demand === null || ports.length === 0) return [];
-  const pod = newPodSpec(cache, target, stable);
+  const pod = getCanaryPodSpec(cache, target, stable);
   // If `maxUnavailable` lets pods be missing, stable's update needs no extra nodes for surge pods.
-  const { unavailable, surge } = fenceposts(stable);
+  const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);
   const requiredNodes = demand.pods - (unavailable > 0 ? surge : 0);
-  const where = refText(deploymentRef(target, 'stable'));
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const problemText = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${requiredNodes} nodes`;
-  if (!cache.lists.has(refKey(NODES))) {
+  if (!cache.lists.has(toCacheKey(ALL_NODES))) {
     const advice = `Check that the cluster has ${requiredNodes} eligible nodes.`;
     return [
-      finding('host-port', where, `${problemText}, and nodes cannot be listed.`, advice, { severity: 'warning' }),
+      createFinding('host-port', where, `${problemText}, and nodes cannot be listed.`, advice, { severity: 'warning' }),
     ];
   }
-  const eligibleNodes = usableNodes(listIn(cache, NODES), pod).length;
+  const eligibleNodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), pod).length;
   const advice = 'Remove the host port and reach the pods through a Service, or add nodes.';
   if (eligibleNodes >= requiredNodes) return [];
   return [
-    finding('host-port', where, `${problemText}, and the cluster has ${eligibleNodes} eligible.`, advice, {
+    createFinding('host-port', where, `${problemText}, and the cluster has ${eligibleNodes} eligible.`, advice, {
       allow: 'hostPort',
     }),
   ];
@@ -60,12 +62,12 @@ const checkHostPortConflicts = ({ target, plan }: Situation, cache: ObjectCache)
  * (https://www.kubernetes.dev/resources/keps/3633/).
  */
 const hasNodeAntiAffinityTo = (pod: Partial<PodSpec>, labels: Readonly<Record<string, string>>): boolean =>
-  entriesOf(pod.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution).some(
+  listObjectItems(pod.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution).some(
     ({ topologyKey, labelSelector, matchLabelKeys }) =>
       topologyKey === 'kubernetes.io/hostname' &&
       labelSelector !== undefined &&
       matchLabelKeys === undefined &&
-      matches(selectorOf(labelSelector), labels),
+      matchesLabelSelector(parseKubeLabelSelector(labelSelector), labels),
   );
 
 /**
@@ -73,48 +75,51 @@ const hasNodeAntiAffinityTo = (pod: Partial<PodSpec>, labels: Readonly<Record<st
  * pods. Returns null if it does not match stable's.
  */
 const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'from stable' | null => {
-  const stable = deploymentIn(cache, target, 'stable');
+  const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
-  const pod = newPodSpec(cache, target, stable);
+  const pod = getCanaryPodSpec(cache, target, stable);
   if (!hasNodeAntiAffinityTo(pod, stable.labels)) return null;
-  return hasNodeAntiAffinityTo(pod, canaryLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
+  return hasNodeAntiAffinityTo(pod, buildCanaryPodLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
 };
 
 /**
  * Too few nodes for a pod anti-affinity is only a warning, because such clusters often autoscale. Nothing is reported
  * if nodes cannot be listed.
  */
-const checkAntiAffinityNodeCount = ({ target, plan }: Situation, cache: ObjectCache): readonly Finding[] => {
-  const stable = deploymentIn(cache, target, 'stable');
-  const demand = plan === null ? null : demandOf(cache, plan);
+const checkAntiAffinityNodeCount = ({ target, plan }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+  const stable = findVersionDeployment(cache, target, 'stable');
+  const demand = plan === null ? null : computePeakDemand(cache, plan);
   const antiAffinityScope = detectAntiAffinityScope(cache, target);
   if (
     stable === null ||
     plan === null ||
     demand === null ||
     antiAffinityScope === null ||
-    !cache.lists.has(refKey(NODES))
+    !cache.lists.has(toCacheKey(ALL_NODES))
   )
     return [];
-  const { unavailable, surge } = fenceposts(stable);
+  const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);
   const surgePods = unavailable > 0 ? 0 : surge;
   const requiredNodes =
     antiAffinityScope === 'all' ? demand.pods - surge + surgePods : plan.stableReplicas + surgePods + 1;
-  const eligibleNodes = usableNodes(listIn(cache, NODES), newPodSpec(cache, target, stable)).length;
+  const eligibleNodes = selectEligibleNodes(
+    getCachedList(cache, ALL_NODES),
+    getCanaryPodSpec(cache, target, stable),
+  ).length;
   if (eligibleNodes >= requiredNodes) return [];
-  const where = refText(deploymentRef(target, 'stable'));
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const message = `${where} has a required podAntiAffinity, so its pods cannot share a node. The rollout needs ${requiredNodes} nodes, and the cluster has ${eligibleNodes} eligible.`;
   const advice =
     'Unless the cluster autoscales, new pods stay Pending and the release fails. Use preferredDuringSchedulingIgnoredDuringExecution instead.';
-  return [predictingRollback(finding('pod-anti-affinity', where, message, advice), 'no-nodes')];
+  return [withRollbackRisk(createFinding('pod-anti-affinity', where, message, advice), 'no-nodes')];
 };
 
 /** Checks that there are enough nodes for pods that cannot share one, because of host ports or pod anti-affinity. */
-export const hostPorts: ClusterRule = {
+export const hostPortsCheck: ClusterCheck = {
   name: 'host-ports',
   reads: () => [],
   optional: ({ target }, cache) =>
-    listCanaryHostPorts(cache, target).length > 0 || detectAntiAffinityScope(cache, target) !== null ? [NODES] : [],
+    listCanaryHostPorts(cache, target).length > 0 || detectAntiAffinityScope(cache, target) !== null ? [ALL_NODES] : [],
   permissions: [],
   find: (context, cache) => [...checkHostPortConflicts(context, cache), ...checkAntiAffinityNodeCount(context, cache)],
 };

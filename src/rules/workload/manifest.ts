@@ -1,10 +1,10 @@
-import type { ClusterRule } from '../../ports/rule.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 
 /**
  * A placeholder that only gives the e2e suite a check name. Manifests are validated earlier, in
  * src/preflight/validate-references.ts, because a first release needs that too and has no target.
  */
-export const manifest: ClusterRule = {
+export const manifestCheck: ClusterCheck = {
   name: 'manifest',
   reads: () => [],
   permissions: [],

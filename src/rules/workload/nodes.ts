@@ -1,18 +1,23 @@
-import { asKind, type PodSpec } from '../../kube/objects/built-in.ts';
-import { isReady } from '../../kube/objects/conditions.ts';
-import { type KubeObject, type ListRef, listRef, NODE, POD } from '../../kube/objects/objects.ts';
-import { entriesOf, hasFinished, podSpecOf } from '../../kube/objects/pods.ts';
-import { quantityOf } from '../../kube/objects/quantity.ts';
-import { type Amounts, podResources, sumOf, times } from '../../workloads/deployment/read/pod-resources.ts';
-import { texts } from '../../workloads/deployment/read/shape.ts';
+import { asBuiltInKind, type PodSpec } from '../../kube/objects/built-in.ts';
+import { isReadyConditionTrue } from '../../kube/objects/conditions.ts';
+import { createListRef, type KubeObject, type ListRef, NODE, POD } from '../../kube/objects/objects.ts';
+import { getPodSpec, hasPodFinished, listObjectItems } from '../../kube/objects/pods.ts';
+import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
+import {
+  addResourceAmounts,
+  computePodResources,
+  multiplyResourceAmounts,
+  type ResourceAmounts,
+} from '../../workloads/deployment/read/pod-resources.ts';
+import { asStringMap } from '../../workloads/deployment/read/shape.ts';
 
-export const NODES: ListRef = listRef(NODE, '');
-export const PODS_OF_ALL: ListRef = listRef(POD, '');
+export const ALL_NODES: ListRef = createListRef(NODE, '');
+export const ALL_PODS: ListRef = createListRef(POD, '');
 
 type Toleration = NonNullable<PodSpec['tolerations']>[number];
 
 const toleratesTaint = (pod: Partial<PodSpec>, taint: Pick<Toleration, 'key' | 'value' | 'effect'>): boolean =>
-  entriesOf(pod.tolerations).some(
+  listObjectItems(pod.tolerations).some(
     ({ key, operator, value, effect }) =>
       (effect === undefined || effect === '' || effect === taint.effect) &&
       (key === undefined || key === '' ? operator === 'Exists' : key === taint.key) &&
@@ -23,44 +28,46 @@ const toleratesTaint = (pod: Partial<PodSpec>, taint: Pick<Toleration, 'key' | '
  * Selects the nodes on which the pod can be scheduled: ready, not cordoned, with only tolerated taints, and matching
  * its `nodeSelector`. Node affinity is ignored.
  */
-export const usableNodes = (nodes: readonly KubeObject[], pod: Partial<PodSpec>): readonly KubeObject[] =>
+export const selectEligibleNodes = (nodes: readonly KubeObject[], pod: Partial<PodSpec>): readonly KubeObject[] =>
   nodes.filter((node) => {
-    const { spec } = asKind('Node', node);
-    const taints = entriesOf(spec?.taints).filter(({ effect }) => effect === 'NoSchedule' || effect === 'NoExecute');
+    const { spec } = asBuiltInKind('Node', node);
+    const taints = listObjectItems(spec?.taints).filter(
+      ({ effect }) => effect === 'NoSchedule' || effect === 'NoExecute',
+    );
     const labels = node.metadata.labels ?? {};
     return (
       spec?.unschedulable !== true &&
-      isReady(node) &&
+      isReadyConditionTrue(node) &&
       taints.every((taint) => toleratesTaint(pod, taint)) &&
-      Object.entries(texts(pod.nodeSelector)).every(([key, value]) => labels[key] === value)
+      Object.entries(asStringMap(pod.nodeSelector)).every(([key, value]) => labels[key] === value)
     );
   });
 
 /** Computes a node's allocatable resources minus the requests of its pods. */
-const computeFreeNodeResources = (node: KubeObject, pods: readonly KubeObject[]): Amounts => {
+const computeFreeNodeResources = (node: KubeObject, pods: readonly KubeObject[]): ResourceAmounts => {
   const allocatable = new Map(
-    Object.entries(asKind('Node', node).status?.allocatable ?? {}).map(
-      ([name, amount]) => [name, quantityOf(amount) ?? 0] as const,
+    Object.entries(asBuiltInKind('Node', node).status?.allocatable ?? {}).map(
+      ([name, amount]) => [name, parseResourceQuantity(amount) ?? 0] as const,
     ),
   );
-  const used = pods.reduce<Amounts>(
-    (sum, pod) => sumOf(sum, podResources(podSpecOf(pod)).requests),
+  const used = pods.reduce<ResourceAmounts>(
+    (sum, pod) => addResourceAmounts(sum, computePodResources(getPodSpec(pod)).requests),
     new Map([['pods', pods.length]]),
   );
-  const remaining = sumOf(allocatable, times(used, -1));
+  const remaining = addResourceAmounts(allocatable, multiplyResourceAmounts(used, -1));
   return new Map([...remaining].filter(([name]) => allocatable.has(name)));
 };
 
 /** Counts how many more pods with these requests fit on the nodes, up to `maxCount`. */
-export const roomFor = (
-  requests: Amounts,
+export const countSchedulablePods = (
+  requests: ResourceAmounts,
   maxCount: number,
   nodes: readonly KubeObject[],
   pods: readonly KubeObject[],
 ): number => {
   const byNode = Map.groupBy(
-    pods.filter((pod) => !hasFinished(pod)),
-    (pod) => podSpecOf(pod).nodeName,
+    pods.filter((pod) => !hasPodFinished(pod)),
+    (pod) => getPodSpec(pod).nodeName,
   );
   const capacity = nodes.reduce((sum, node) => {
     const freeResources = computeFreeNodeResources(node, byNode.get(node.metadata.name) ?? []);

@@ -1,30 +1,32 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind, type Container } from '../../kube/objects/built-in.ts';
-import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
-import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind, type Container } from '../../kube/objects/built-in.ts';
+import { formatObjectRef, getCachedObject, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
+import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { isFields } from '../../util/shape.ts';
-import { deploymentIn, deploymentRef, serviceRef } from '../../workloads/deployment/canary/arms.ts';
+import { isRecord } from '../../util/shape.ts';
+import { findVersionDeployment, getDeploymentRef, getServiceRef } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
-import { plain } from '../../workloads/deployment/read/shape.ts';
+import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 
 /**
  * A startup probe counts too, because a container is not ready until it has passed (kubernetes v1.34.3,
  * pkg/kubelet/prober/prober_manager.go).
  */
 const hasReadinessOrStartupProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
-  isFields(readinessProbe) || isFields(startupProbe);
+  isRecord(readinessProbe) || isRecord(startupProbe);
 
 const declaresPort = (container: Container, targetPort: unknown): boolean =>
-  entriesOf(container.ports).some(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
+  listObjectItems(container.ports).some(
+    ({ name, containerPort }) => name === targetPort || containerPort === targetPort,
+  );
 
 /**
  * Selects the containers that declare the Service's target ports. Declaring ports is optional, so all containers are
  * returned if none matches.
  */
 const selectServingContainers = (containers: readonly Container[], service: KubeObject): readonly Container[] => {
-  const targetPorts = entriesOf(asKind('Service', service).spec?.ports).map(
+  const targetPorts = listObjectItems(asBuiltInKind('Service', service).spec?.ports).map(
     ({ targetPort, port }) => targetPort ?? port,
   );
   const servingContainers = containers.filter((container) => targetPorts.some((port) => declaresPort(container, port)));
@@ -35,20 +37,20 @@ const selectServingContainers = (containers: readonly Container[], service: Kube
  * Checks the pod before admission, because the probe of an injected mesh proxy does not show whether the app is ready.
  */
 const checkReadinessProbe = (target: Target, cache: ObjectCache): readonly Finding[] => {
-  const stable = deploymentIn(cache, target, 'stable');
-  const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
+  const stable = findVersionDeployment(cache, target, 'stable');
+  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
   if (stable === null || service === null) return [];
-  const { containers } = podSpecOf(createSamplePod(stable, target).body);
-  const servingContainers = selectServingContainers(entriesOf(containers), service);
+  const { containers } = getPodSpec(createSamplePod(stable, target).body);
+  const servingContainers = selectServingContainers(listObjectItems(containers), service);
   const [firstContainer] = servingContainers;
   if (firstContainer === undefined || servingContainers.some(hasReadinessOrStartupProbe)) return [];
-  const where = refText(deploymentRef(target, 'stable'));
-  const message = `${where} has no readinessProbe on container ${plain(String(firstContainer.name))}. New pods get traffic before the app is listening, and those requests fail.`;
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
+  const message = `${where} has no readinessProbe on container ${toSanitizedLine(String(firstContainer.name))}. New pods get traffic before the app is listening, and those requests fail.`;
   const advice = 'Add a readinessProbe to the container.';
-  return [finding('readiness-probe-missing', where, message, advice)];
+  return [createFinding('readiness-probe-missing', where, message, advice)];
 };
 
-export const readinessProbe: ClusterRule = {
+export const readinessProbeCheck: ClusterCheck = {
   name: 'readiness-probe',
   reads: () => [],
   permissions: [],

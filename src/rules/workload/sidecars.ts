@@ -1,12 +1,22 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { changedPaths } from '../../kube/objects/changed-paths.ts';
-import { type KubeObject, type ObjectCache, objectIn, refText } from '../../kube/objects/objects.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import { type Fields, fieldsOf } from '../../util/shape.ts';
-import { currentReplicaSet, deploymentIn, podsIn, replicaSetsIn } from '../../workloads/deployment/canary/arms.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { listChangedPaths } from '../../kube/objects/changed-paths.ts';
+import { formatObjectRef, getCachedObject, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import { asRecord, type UnknownRecord } from '../../util/shape.ts';
+import {
+  findCurrentReplicaSet,
+  findVersionDeployment,
+  listVersionPods,
+  listVersionReplicaSets,
+} from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
-import { controllerUid } from '../../workloads/deployment/read/discovery.ts';
-import { containersOf, type Deployment, items, plain } from '../../workloads/deployment/read/shape.ts';
+import { getControllerUid } from '../../workloads/deployment/read/discovery.ts';
+import {
+  asRecordArray,
+  type Deployment,
+  listPodSpecContainers,
+  toSanitizedLine,
+} from '../../workloads/deployment/read/shape.ts';
 
 /** The parts of a pod that also exist in a pod template, and can therefore be compared with it. */
 interface PodParts {
@@ -23,9 +33,9 @@ const normalizeTokenVolumeName = (value: unknown): unknown =>
  * Defaults the lists that admission may create to empty, so that each added entry is reported by name instead of as a
  * new list.
  */
-const withDefaultEmptyLists = (spec: Fields): Fields => {
+const withDefaultEmptyLists = (spec: UnknownRecord): UnknownRecord => {
   const withContainerLists = (containers: unknown) =>
-    items(containers).map((container) => ({ volumeMounts: [], env: [], ...container }));
+    asRecordArray(containers).map((container) => ({ volumeMounts: [], env: [], ...container }));
   return {
     volumes: [],
     ...spec,
@@ -34,12 +44,12 @@ const withDefaultEmptyLists = (spec: Fields): Fields => {
   };
 };
 
-const getComparablePodParts = (pod: Fields): PodParts => {
-  const { annotations, labels } = fieldsOf(pod['metadata']);
+const getComparablePodParts = (pod: UnknownRecord): PodParts => {
+  const { annotations, labels } = asRecord(pod['metadata']);
   return {
     annotations: normalizeTokenVolumeName(annotations ?? {}),
     labels: normalizeTokenVolumeName(labels ?? {}),
-    spec: normalizeTokenVolumeName(withDefaultEmptyLists(fieldsOf(pod['spec']))),
+    spec: normalizeTokenVolumeName(withDefaultEmptyLists(asRecord(pod['spec']))),
   };
 };
 
@@ -61,16 +71,18 @@ const DEFAULTED_PATH_PATTERNS = [
 const isDefaultedByApiServer = (path: string): boolean => DEFAULTED_PATH_PATTERNS.some((pattern) => pattern.test(path));
 
 /** Lists the field paths that admission changed in a pod. */
-const listAdmissionChanges = (sent: Fields, admitted: Fields): readonly string[] => {
+const listAdmissionChanges = (sent: UnknownRecord, admitted: UnknownRecord): readonly string[] => {
   const [before, after] = [getComparablePodParts(sent), getComparablePodParts(admitted)];
-  return (['annotations', 'labels', 'spec'] as const).flatMap((part) => changedPaths(before[part], after[part], part));
+  return (['annotations', 'labels', 'spec'] as const).flatMap((part) =>
+    listChangedPaths(before[part], after[part], part),
+  );
 };
 
 /** Matches the fields that differ between pods anyway: the node, the hostname and the revision hash labels. */
 const PER_POD_PATH = /^(spec\.(nodeName|hostname)|labels\.pod-template-hash|labels\.controller-revision-hash)$/;
 
 const getContainerNames = (spec: unknown): ReadonlySet<string> =>
-  new Set(containersOf(fieldsOf(spec)).map(({ name }) => name));
+  new Set(listPodSpecContainers(asRecord(spec)).map(({ name }) => name));
 
 const subtractNames = (names: ReadonlySet<string>, others: ReadonlySet<string>): readonly string[] =>
   [...names].filter((name) => !others.has(name)).sort();
@@ -78,39 +90,42 @@ const subtractNames = (names: ReadonlySet<string>, others: ReadonlySet<string>):
 interface PodComparison {
   readonly where: string;
   /** The pod as sent in the dry run. `admitted` is the pod that the API server returned. */
-  readonly sent: Fields;
+  readonly sent: UnknownRecord;
   readonly admitted: KubeObject;
   readonly stable: Deployment;
   /** A pod of stable's current ReplicaSet, or null if none was read. */
   readonly pod: KubeObject | null;
 }
 
-const buildPodComparison = ({ target }: Situation, cache: ObjectCache): PodComparison | null => {
-  const stable = deploymentIn(cache, target, 'stable');
+const buildPodComparison = ({ target }: RuleContext, cache: ObjectCache): PodComparison | null => {
+  const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
   const sample = createSamplePod(stable, target);
-  const admitted = objectIn(cache, sample.ref);
+  const admitted = getCachedObject(cache, sample.ref);
   if (admitted === null) return null;
-  const replicaSetUid = currentReplicaSet(replicaSetsIn(cache, target, 'stable'))?.metadata.uid ?? null;
+  const replicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'stable'))?.metadata.uid ?? null;
   const pod =
-    podsIn(cache, target, 'stable').find(
-      (candidate) => replicaSetUid !== null && controllerUid(candidate) === replicaSetUid,
+    listVersionPods(cache, target, 'stable').find(
+      (candidate) => replicaSetUid !== null && getControllerUid(candidate) === replicaSetUid,
     ) ?? null;
-  return { where: refText(sample.ref), sent: fieldsOf(sample.body), admitted, stable, pod };
+  return { where: formatObjectRef(sample.ref), sent: asRecord(sample.body), admitted, stable, pod };
 };
 
 const formatTruncatedList = (names: readonly string[]): string =>
   names.length <= 10
-    ? names.map(plain).join(', ')
-    : `${names.slice(0, 10).map(plain).join(', ')} and ${names.length - 10} more`;
+    ? names.map(toSanitizedLine).join(', ')
+    : `${names.slice(0, 10).map(toSanitizedLine).join(', ')} and ${names.length - 10} more`;
 
 /** Injected sidecars are reported only by `command: plan`, because a sidecar that stable has too is harmless. */
-const reportInjectedSidecars = ({ spec }: Situation, { where, sent, admitted }: PodComparison): readonly Finding[] => {
+const reportInjectedSidecars = (
+  { spec }: RuleContext,
+  { where, sent, admitted }: PodComparison,
+): readonly Finding[] => {
   const names = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
   if (names.length === 0 || spec.command !== 'plan') return [];
   const verb = names.length === 1 ? 'is' : 'are';
   const message = `${formatTruncatedList(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
-  return [finding('sidecar-injected', where, message)];
+  return [createFinding('sidecar-injected', where, message)];
 };
 
 /**
@@ -127,8 +142,8 @@ const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodCompari
   const stableOnlyMessage = `Stable's pods have ${formatTruncatedList(stableOnlyNames)} injected, but the canary's would not.`;
   const canaryOnlyMessage = `The canary's pods would have ${formatTruncatedList(canaryOnlyNames)} injected, but stable's do not.`;
   return [
-    ...(stableOnlyNames.length === 0 ? [] : [finding('sidecar-stable-only', where, stableOnlyMessage, advice)]),
-    ...(canaryOnlyNames.length === 0 ? [] : [finding('sidecar-canary-only', where, canaryOnlyMessage, advice)]),
+    ...(stableOnlyNames.length === 0 ? [] : [createFinding('sidecar-stable-only', where, stableOnlyMessage, advice)]),
+    ...(canaryOnlyNames.length === 0 ? [] : [createFinding('sidecar-canary-only', where, canaryOnlyMessage, advice)]),
   ];
 };
 
@@ -147,11 +162,11 @@ const checkCanaryOnlyMutations = ({ where, sent, admitted, stable, pod }: PodCom
   if (paths.length === 0) return [];
   const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${formatTruncatedList(paths)}.`;
   const advice = 'A mutating webhook causes this. The canary is analysed with these changes.';
-  return [finding('admission-changes-canary', where, message, advice)];
+  return [createFinding('admission-changes-canary', where, message, advice)];
 };
 
 /** Checks how admission webhooks change the canary's pods, using the dry run of a sample pod. */
-export const sidecars: ClusterRule = {
+export const sidecarsCheck: ClusterCheck = {
   name: 'sidecars',
   reads: () => [],
   permissions: [],

@@ -1,19 +1,24 @@
 // Finds update strategies that leave stable without a ready pod, and decides whether `allow` may accept them.
-import { isAllowed } from '../../findings/allow.ts';
+import { isListedInAllowInput } from '../../findings/allow.ts';
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { Situation } from '../../ports/rule.ts';
+import type { RuleContext } from '../../ports/rule.ts';
 import type { Plan } from '../../rollout/model/plan.ts';
 import {
   describeStableRequirement,
-  findStableRequirement,
+  findReadyStableRequirement,
   findStableTrafficCause,
   type StableTrafficCause,
 } from '../../rollout/model/serving.ts';
-import { fieldsOf } from '../../util/shape.ts';
+import { asRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
-import { type Deployment, deploymentOf, fenceposts, isRecreate } from '../../workloads/deployment/read/shape.ts';
+import {
+  type Deployment,
+  parseDeployment,
+  resolveMaxUnavailableAndSurge,
+  usesRecreateStrategy,
+} from '../../workloads/deployment/read/shape.ts';
 
 /** The `allow` entry that accepts failed requests during promotion. */
 const DOWNTIME_ALLOWANCE = 'downtime';
@@ -34,14 +39,14 @@ const describeMaxUnavailable = ({ replicas }: UpdateSettings): string =>
 
 /** Describes how an update could leave the Deployment without a ready pod. Returns null if one remains throughout. */
 const findAvailabilityGap = (update: UpdateSettings): AvailabilityGap | null => {
-  if (isRecreate(update))
+  if (usesRecreateStrategy(update))
     return {
       rule: 'strategy-recreate',
       allow: 'Recreate',
       problem: 'uses the Recreate strategy, so promotion would stop every stable pod before a new one starts',
       fix: 'Use RollingUpdate',
     };
-  if (update.replicas === 0 || fenceposts(update).unavailable < update.replicas) return null;
+  if (update.replicas === 0 || resolveMaxUnavailableAndSurge(update).unavailable < update.replicas) return null;
   return {
     rule: 'strategy-max-unavailable',
     allow: 'maxUnavailable',
@@ -51,17 +56,17 @@ const findAvailabilityGap = (update: UpdateSettings): AvailabilityGap | null => 
 };
 
 /** Helm writes the strategy together with the pod template. Every other release writes the pod template alone. */
-const getEffectiveUpdateSettings = ({ spec }: Situation, stable: Deployment): UpdateSettings =>
-  spec.chart?.deployment === undefined ? stable : deploymentOf(spec.chart.deployment);
+const getEffectiveUpdateSettings = ({ spec }: RuleContext, stable: Deployment): UpdateSettings =>
+  spec.chart?.deployment === undefined ? stable : parseDeployment(spec.chart.deployment);
 
-const hasSafeStrategyInManifest = ({ spec }: Situation, stable: Deployment): boolean => {
+const hasSafeStrategyInManifest = ({ spec }: RuleContext, stable: Deployment): boolean => {
   const manifestDeployment = spec.manifest?.deployment;
-  if (manifestDeployment === undefined || fieldsOf(manifestDeployment['spec'])['strategy'] === undefined) return false;
-  const { strategy } = deploymentOf({ ...manifestDeployment, metadata: stable.object.metadata } as KubeObject);
+  if (manifestDeployment === undefined || asRecord(manifestDeployment['spec'])['strategy'] === undefined) return false;
+  const { strategy } = parseDeployment({ ...manifestDeployment, metadata: stable.object.metadata } as KubeObject);
   return findAvailabilityGap({ strategy, replicas: stable.replicas }) === null;
 };
 
-const formatStrategyFixAdvice = (context: Situation, stable: Deployment, { fix }: AvailabilityGap): string => {
+const formatStrategyFixAdvice = (context: RuleContext, stable: Deployment, { fix }: AvailabilityGap): string => {
   const { spec, target } = context;
   if (spec.chart !== undefined) return `${fix} in the chart or its values. Helm applies that in the same release.`;
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
@@ -83,7 +88,7 @@ const TRAFFIC_CAUSES: Readonly<Record<StableTrafficCause, string>> = {
 const explainOutage = (plan: Plan): string | null => {
   const cause = findStableTrafficCause(plan);
   if (cause !== null) return TRAFFIC_CAUSES[cause];
-  const requirement = findStableRequirement(plan);
+  const requirement = findReadyStableRequirement(plan);
   return requirement === null ? null : describeStableRequirement(requirement);
 };
 
@@ -100,8 +105,8 @@ type GapConsequence = Pick<Finding, 'allow'> & { readonly text: string; readonly
  * if the workflow already has it.
  */
 const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly string[]): GapConsequence => {
-  const allowedEntry = [gap.allow, gap.rule].find((entry) => isAllowed(entry, allow));
-  const acceptsDowntime = isAllowed(DOWNTIME_ALLOWANCE, allow) && canAcceptDowntime(plan);
+  const allowedEntry = [gap.allow, gap.rule].find((entry) => isListedInAllowInput(entry, allow));
+  const acceptsDowntime = isListedInAllowInput(DOWNTIME_ALLOWANCE, allow) && canAcceptDowntime(plan);
   const outage = explainOutage(plan);
   if (outage !== null) {
     const text = `${outage}. Users would lose requests until a new pod is ready.`;
@@ -130,9 +135,15 @@ const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly 
  * versions must not run together.
  */
 const isCoveredByCanary = ({ abilities, steps }: Plan, update: UpdateSettings): boolean =>
-  abilities.unit === 'pods' && (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2 && fenceposts(update).surge > 0;
+  abilities.unit === 'pods' &&
+  (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2 &&
+  resolveMaxUnavailableAndSurge(update).surge > 0;
 
-export const findUpdateGap = (context: Situation, stable: Deployment, where: string): readonly Finding[] => {
+export const checkUpdateAvailability = (
+  context: RuleContext,
+  stable: Deployment,
+  where: string,
+): readonly Finding[] => {
   const { plan, spec } = context;
   const { allow } = spec.surroundings;
   const update = getEffectiveUpdateSettings(context, stable);
@@ -142,14 +153,15 @@ export const findUpdateGap = (context: Situation, stable: Deployment, where: str
   if (plan === null) {
     // Without a plan, only Recreate is certain to be an error, and only if `allow` does not name it.
     const isCertain =
-      isRecreate(update) && ![gap.allow, gap.rule, DOWNTIME_ALLOWANCE].some((entry) => isAllowed(entry, allow));
-    return isCertain ? [finding(gap.rule, where, `${where} ${gap.problem}.`, fix)] : [];
+      usesRecreateStrategy(update) &&
+      ![gap.allow, gap.rule, DOWNTIME_ALLOWANCE].some((entry) => isListedInAllowInput(entry, allow));
+    return isCertain ? [createFinding(gap.rule, where, `${where} ${gap.problem}.`, fix)] : [];
   }
   if (isCoveredByCanary(plan, update)) {
     const message = `${where} ${describeMaxUnavailable(update)}, so the canary's pods may be the only ones serving during promotion.`;
-    return [finding('strategy-canary-serves-alone', where, message, fix)];
+    return [createFinding('strategy-canary-serves-alone', where, message, fix)];
   }
   const { text, advice, ...allowance } = assessGapConsequence(plan, gap, allow);
   const fullAdvice = advice === undefined ? fix : `${fix} ${advice}`;
-  return [finding(gap.rule, where, `${where} ${gap.problem}. ${text}`, fullAdvice, allowance)];
+  return [createFinding(gap.rule, where, `${where} ${gap.problem}. ${text}`, fullAdvice, allowance)];
 };

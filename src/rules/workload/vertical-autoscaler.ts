@@ -1,8 +1,8 @@
-import { finding } from '../../findings/finding.ts';
-import { type ListRef, listIn, listRef, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { ClusterRule, Situation } from '../../ports/rule.ts';
-import { fieldsOf, textOf } from '../../util/shape.ts';
-import { plain } from '../../workloads/deployment/read/shape.ts';
+import { createFinding } from '../../findings/finding.ts';
+import { createListRef, getCachedList, type ListRef, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import { asRecord, asString } from '../../util/shape.ts';
+import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 
 const VERTICAL_POD_AUTOSCALER: ResourceKind = {
   apiVersion: 'autoscaling.k8s.io/v1',
@@ -10,7 +10,7 @@ const VERTICAL_POD_AUTOSCALER: ResourceKind = {
   plural: 'verticalpodautoscalers',
 };
 
-const getVpaListRef = ({ target }: Situation): ListRef => listRef(VERTICAL_POD_AUTOSCALER, target.namespace);
+const getVpaListRef = ({ target }: RuleContext): ListRef => createListRef(VERTICAL_POD_AUTOSCALER, target.namespace);
 
 /**
  * Describes how a VerticalPodAutoscaler in this `updateMode` affects the rollout. Returns null for `Off`, which only
@@ -25,7 +25,7 @@ const describeVpaEffect = (mode: string): string | null => {
     : `it may restart stable's pods at any time, and ${resourceMismatchText}`;
 };
 
-export const verticalAutoscaler: ClusterRule = {
+export const verticalAutoscalerCheck: ClusterCheck = {
   name: 'vertical-autoscaler',
   reads: (context) => [getVpaListRef(context)],
   permissions: [
@@ -38,16 +38,16 @@ export const verticalAutoscaler: ClusterRule = {
     },
   ],
   find: (context, cache) =>
-    listIn(cache, getVpaListRef(context)).flatMap((object) => {
-      const { targetRef, updatePolicy } = fieldsOf(object['spec']);
-      const { kind, name } = fieldsOf(targetRef);
+    getCachedList(cache, getVpaListRef(context)).flatMap((object) => {
+      const { targetRef, updatePolicy } = asRecord(object['spec']);
+      const { kind, name } = asRecord(targetRef);
       if (kind !== 'Deployment' || name !== context.target.deployment) return [];
-      const mode = textOf(fieldsOf(updatePolicy)['updateMode']) ?? 'Auto';
+      const mode = asString(asRecord(updatePolicy)['updateMode']) ?? 'Auto';
       const effect = describeVpaEffect(mode);
       if (effect === null) return [];
-      const where = `VerticalPodAutoscaler ${context.target.namespace}/${plain(object.metadata.name)}`;
-      const message = `${where} targets stable (updateMode ${plain(mode)}): ${effect}.`;
+      const where = `VerticalPodAutoscaler ${context.target.namespace}/${toSanitizedLine(object.metadata.name)}`;
+      const message = `${where} targets stable (updateMode ${toSanitizedLine(mode)}): ${effect}.`;
       const advice = 'Set updateMode: Off during the release.';
-      return [finding('vpa-on-stable', where, message, advice)];
+      return [createFinding('vpa-on-stable', where, message, advice)];
     }),
 };

@@ -1,21 +1,21 @@
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
+  createListRef,
+  getCachedList,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ResourceKind,
-  refKey,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
-import { entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
-import type { ClusterRule } from '../../ports/rule.ts';
+import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
+import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { textOf } from '../../util/shape.ts';
-import { deploymentIn } from '../../workloads/deployment/canary/arms.ts';
-import { plain } from '../../workloads/deployment/read/shape.ts';
-import { withNewTemplate } from '../../workloads/deployment/read/template.ts';
+import { asString } from '../../util/shape.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
+import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
 
 const PERSISTENT_VOLUME_CLAIM: ResourceKind = {
   apiVersion: 'v1',
@@ -23,18 +23,18 @@ const PERSISTENT_VOLUME_CLAIM: ResourceKind = {
   plural: 'persistentvolumeclaims',
 };
 
-const getPvcListRef = ({ namespace }: Target): ListRef => listRef(PERSISTENT_VOLUME_CLAIM, namespace);
+const getPvcListRef = ({ namespace }: Target): ListRef => createListRef(PERSISTENT_VOLUME_CLAIM, namespace);
 
 /**
  * Lists the PersistentVolumeClaims that the new version's pods mount by name. Generic ephemeral volumes are skipped,
  * because each pod gets its own claim.
  */
 const listMountedClaimNames = (cache: ObjectCache, target: Target): readonly string[] => {
-  const stable = deploymentIn(cache, target, 'stable');
+  const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return [];
-  const { template } = withNewTemplate(stable, target);
-  const volumes = entriesOf(podSpecOf(template).volumes);
-  return [...new Set(volumes.flatMap((volume) => textOf(volume.persistentVolumeClaim?.claimName) ?? []))];
+  const { template } = withReleasedTemplate(stable, target);
+  const volumes = listObjectItems(getPodSpec(template).volumes);
+  return [...new Set(volumes.flatMap((volume) => asString(volume.persistentVolumeClaim?.claimName) ?? []))];
 };
 
 type VolumeSharing = 'shared' | 'one-node' | 'one-pod';
@@ -44,7 +44,7 @@ type VolumeSharing = 'shared' | 'one-node' | 'one-pod';
  * request.
  */
 const classifyClaimAccessMode = (claim: KubeObject): VolumeSharing => {
-  const { spec, status } = asKind('PersistentVolumeClaim', claim);
+  const { spec, status } = asBuiltInKind('PersistentVolumeClaim', claim);
   const modes = status?.accessModes?.length ? status.accessModes : (spec?.accessModes ?? []);
   if (modes.includes('ReadWriteMany') || modes.includes('ReadOnlyMany')) return 'shared';
   return modes.includes('ReadWriteOnce') ? 'one-node' : modes.includes('ReadWriteOncePod') ? 'one-pod' : 'shared';
@@ -53,28 +53,30 @@ const classifyClaimAccessMode = (claim: KubeObject): VolumeSharing => {
 const SHARED_VOLUME_ADVICE = 'Use a ReadWriteMany volume, or keep that state outside the pods.';
 
 const checkVolumeClaims = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const claims = listIn(cache, getPvcListRef(target));
-  if (!cache.lists.has(refKey(getPvcListRef(target)))) return [];
+  const claims = getCachedList(cache, getPvcListRef(target));
+  if (!cache.lists.has(toCacheKey(getPvcListRef(target)))) return [];
   return listMountedClaimNames(cache, target).flatMap((name) => {
     const claim = claims.find(({ metadata }) => metadata.name === name);
-    const where = `PersistentVolumeClaim ${target.namespace}/${plain(name)}`;
-    const allow = `PersistentVolumeClaim/${plain(name)}`;
+    const where = `PersistentVolumeClaim ${target.namespace}/${toSanitizedLine(name)}`;
+    const allow = `PersistentVolumeClaim/${toSanitizedLine(name)}`;
     if (claim === undefined) {
       const message = `${where} does not exist, so the new version's pods would stay Pending.`;
-      return [finding('pvc-missing', where, message, 'Create it first.', { allow })];
+      return [createFinding('pvc-missing', where, message, 'Create it first.', { allow })];
     }
     const mode = classifyClaimAccessMode(claim);
     if (mode === 'one-pod') {
       const message = `${where} is ReadWriteOncePod, so a canary pod cannot start while stable uses it.`;
-      return [finding('pvc-read-write-once-pod', where, message, SHARED_VOLUME_ADVICE)];
+      return [createFinding('pvc-read-write-once-pod', where, message, SHARED_VOLUME_ADVICE)];
     }
     const message = `${where} is ReadWriteOnce. A canary pod on another node would not start, and on the same node both versions would write to the volume.`;
-    return mode === 'shared' ? [] : [finding('pvc-read-write-once', where, message, SHARED_VOLUME_ADVICE, { allow })];
+    return mode === 'shared'
+      ? []
+      : [createFinding('pvc-read-write-once', where, message, SHARED_VOLUME_ADVICE, { allow })];
   });
 };
 
 /** Detects volumes that stable and the canary cannot mount at the same time. */
-export const volumes: ClusterRule = {
+export const volumesCheck: ClusterCheck = {
   name: 'volumes',
   withoutRoute: true,
   reads: ({ target }, cache) => (listMountedClaimNames(cache, target).length > 0 ? [getPvcListRef(target)] : []),

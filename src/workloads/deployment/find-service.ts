@@ -1,20 +1,31 @@
 // Finds stable's Service, and detects other workloads behind it.
 
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { repositoryOf } from '../../kube/objects/image-name.ts';
-import { controllerOf, type KubeObject, listIn, listRef, type ObjectCache } from '../../kube/objects/objects.ts';
-import { entriesOf, hasFinished, podSpecOf } from '../../kube/objects/pods.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
+import { getImageRepository } from '../../kube/objects/image-name.ts';
+import {
+  createListRef,
+  findControllerOwnerRef,
+  getCachedList,
+  type KubeObject,
+  type ObjectCache,
+} from '../../kube/objects/objects.ts';
+import { getPodSpec, hasPodFinished, listObjectItems } from '../../kube/objects/pods.ts';
 import type { Workload } from '../../ports/workload.ts';
-import type { Subsets } from '../../rollout/model/plan.ts';
-import { suggestion } from '../../util/nearest.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
-import { carries, hasService } from './canary/destination-rules.ts';
-import { type Discovery, discoveryOf, isOfRollout, podsOf } from './read/discovery.ts';
-import { getsTraffic } from './read/ports.ts';
-import { selects, serviceSelector } from './read/selectors.ts';
-import { type Deployment, items, plain, texts } from './read/shape.ts';
+import type { ServiceSubsets } from '../../rollout/model/plan.ts';
+import { formatNameSuggestion } from '../../util/nearest.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import { canRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
+import {
+  type Discovery,
+  isCreatedByThisRollout,
+  listDeploymentPods,
+  readDiscoveryFromCache,
+} from './read/discovery.ts';
+import { canPodReceiveServiceTraffic } from './read/ports.ts';
+import { getServiceSelector, serviceSelectsLabels } from './read/selectors.ts';
+import { asRecordArray, asStringMap, type Deployment, toSanitizedLine } from './read/shape.ts';
 
 export interface ServiceChoice {
   /** Stable's Service. Null if no Service is needed, or if none was found, which a finding then reports. */
@@ -22,9 +33,9 @@ export interface ServiceChoice {
   readonly findings: readonly Finding[];
 }
 
-const rejectServiceChoice = (...args: Parameters<typeof finding>): ServiceChoice => ({
+const rejectServiceChoice = (...args: Parameters<typeof createFinding>): ServiceChoice => ({
   service: null,
-  findings: [finding(...args)],
+  findings: [createFinding(...args)],
 });
 
 const formatServiceNames = (services: readonly KubeObject[]): string =>
@@ -34,14 +45,14 @@ const formatServiceNames = (services: readonly KubeObject[]): string =>
     .join(', ');
 
 /** Lists the labels that a Service's selector requires and the Deployment's pods lack. */
-export const lacking = (
+export const listMissingSelectorLabels = (
   service: KubeObject,
   { labels }: Deployment,
 ): readonly (readonly [key: string, value: string])[] =>
-  Object.entries(serviceSelector(service)?.matchLabels ?? {}).filter(([key, value]) => labels[key] !== value);
+  Object.entries(getServiceSelector(service)?.matchLabels ?? {}).filter(([key, value]) => labels[key] !== value);
 
-export const labelText = (labels: ReturnType<typeof lacking>): string =>
-  plain(labels.map(([key, value]) => `${key}=${value}`).join(', '));
+export const formatLabelPairs = (labels: ReturnType<typeof listMissingSelectorLabels>): string =>
+  toSanitizedLine(labels.map(([key, value]) => `${key}=${value}`).join(', '));
 
 /**
  * Describes a Service that would select stable's pods, except that it also requires label keys that the pods lack.
@@ -50,8 +61,8 @@ export const labelText = (labels: ReturnType<typeof lacking>): string =>
  */
 const describeNearlyMatchingService = (discovery: Discovery, stable: Deployment): string | null => {
   const nearMatch = discovery.services.find((service) => {
-    const missingLabels = lacking(service, stable);
-    const selectorSize = Object.keys(serviceSelector(service)?.matchLabels ?? {}).length;
+    const missingLabels = listMissingSelectorLabels(service, stable);
+    const selectorSize = Object.keys(getServiceSelector(service)?.matchLabels ?? {}).length;
     return (
       missingLabels.length > 0 &&
       missingLabels.length < selectorSize &&
@@ -60,20 +71,21 @@ const describeNearlyMatchingService = (discovery: Discovery, stable: Deployment)
   });
   return nearMatch === undefined
     ? describeSameNameService(discovery, stable)
-    : `Service ${nearMatch.metadata.name} almost matches, but also requires ${labelText(lacking(nearMatch, stable))}, which the pods lack. Remove that from its selector.`;
+    : `Service ${nearMatch.metadata.name} almost matches, but also requires ${formatLabelPairs(listMissingSelectorLabels(nearMatch, stable))}, which the pods lack. Remove that from its selector.`;
 };
 
 const describeSameNameService = (discovery: Discovery, stable: Deployment): string | null => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
   if (service === undefined) return null;
-  const missingLabels = lacking(service, stable);
+  const missingLabels = listMissingSelectorLabels(service, stable);
   if (missingLabels.length === 0)
-    return `Service ${stable.name} has no selector. Set it to the pods' labels (${labelText(Object.entries(stable.labels))}).`;
+    return `Service ${stable.name} has no selector. Set it to the pods' labels (${formatLabelPairs(Object.entries(stable.labels))}).`;
   const conflictingLabels = Object.entries(stable.labels).filter(([key]) =>
     missingLabels.some(([other]) => other === key),
   );
-  const mismatchText = conflictingLabels.length === 0 ? 'lack that label' : `have ${labelText(conflictingLabels)}`;
-  return `Service ${stable.name} selects ${labelText(missingLabels)}, but the pods ${mismatchText}. Fix its selector, or set \`deployment\` to the Deployment that it selects.`;
+  const mismatchText =
+    conflictingLabels.length === 0 ? 'lack that label' : `have ${formatLabelPairs(conflictingLabels)}`;
+  return `Service ${stable.name} selects ${formatLabelPairs(missingLabels)}, but the pods ${mismatchText}. Fix its selector, or set \`deployment\` to the Deployment that it selects.`;
 };
 
 const findServiceByName = (
@@ -86,31 +98,33 @@ const findServiceByName = (
   const service = discovery.services.find(({ metadata }) => metadata.name === name);
   if (service === undefined) {
     const serviceNames = discovery.services.map(({ metadata }) => metadata.name);
-    const advice = suggestion(name, serviceNames, 'The namespace', 'The namespace has no Service.');
+    const advice = formatNameSuggestion(name, serviceNames, 'The namespace', 'The namespace has no Service.');
     return rejectServiceChoice('service-missing', where, `${where} does not exist.`, advice);
   }
-  if (selects(service, stable.labels)) return { service, findings: [] };
-  const missingLabels = lacking(service, stable);
+  if (serviceSelectsLabels(service, stable.labels)) return { service, findings: [] };
+  const missingLabels = listMissingSelectorLabels(service, stable);
   const noMatchAdvice =
     missingLabels.length === 0
       ? 'No Service in the namespace selects them.'
-      : `It selects ${labelText(missingLabels)}, which the pods lack.`;
+      : `It selects ${formatLabelPairs(missingLabels)}, which the pods lack.`;
   const advice =
     matchingServices.length === 0
       ? noMatchAdvice
       : `These Services select them: ${formatServiceNames(matchingServices)}.`;
   const message =
-    serviceSelector(service) === null
+    getServiceSelector(service) === null
       ? `${where} has no selector, so its endpoints cannot be copied for the canary.`
       : `${where} does not select the pods of Deployment ${stable.name}.`;
   return rejectServiceChoice('service-selector-mismatch', where, message, advice);
 };
 
 const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): readonly KubeObject[] =>
-  discovery.services.filter((service) => !isOfRollout(service, discovery.request) && selects(service, stable.labels));
+  discovery.services.filter(
+    (service) => !isCreatedByThisRollout(service, discovery.request) && serviceSelectsLabels(service, stable.labels),
+  );
 
-export const services: Workload['services'] = (cache, request) => {
-  const discovery = discoveryOf(cache, request);
+export const listStableServiceNames: Workload['services'] = (cache, request) => {
+  const discovery = readDiscoveryFromCache(cache, request);
   return discovery.stable === null
     ? []
     : listServicesSelectingStable(discovery, discovery.stable).map(({ metadata }) => metadata.name);
@@ -119,7 +133,8 @@ export const services: Workload['services'] = (cache, request) => {
 /**
  * A headless Service usually exists for peer discovery or scraping, so it is chosen only if there is no other Service.
  */
-const isHeadlessService = (service: KubeObject): boolean => asKind('Service', service).spec?.clusterIP === 'None';
+const isHeadlessService = (service: KubeObject): boolean =>
+  asBuiltInKind('Service', service).spec?.clusterIP === 'None';
 
 /**
  * Narrows down the candidate Services when no route identified one (`preflight/choose-route.ts`). With `route:
@@ -132,7 +147,7 @@ const selectPlausibleServices = (
 ): readonly KubeObject[] => {
   const nonHeadless = matchingServices.filter((service) => !isHeadlessService(service));
   const candidates = nonHeadless.length === 0 ? matchingServices : nonHeadless;
-  const selectors = new Set(candidates.map((service) => canonical(serviceSelector(service))));
+  const selectors = new Set(candidates.map((service) => toCanonicalJson(getServiceSelector(service))));
   if (discovery.request.unit === 'requests' || selectors.size > 1) return candidates;
   const [first] = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const [preferredService = first] = candidates.filter(({ metadata }) => metadata.name === stable.name);
@@ -140,7 +155,9 @@ const selectPlausibleServices = (
 };
 
 const serviceSelectsAnyPods = ({ deployments, pods }: Discovery, service: KubeObject): boolean =>
-  [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) => selects(service, labels));
+  [...deployments, ...pods.map(({ metadata }) => metadata)].some(({ labels = {} }) =>
+    serviceSelectsLabels(service, labels),
+  );
 
 const QUEUE_WORKER_ADVICE = 'Routing requires a Service. For queue workers, use `route: replicas`.';
 const MAX_LISTED_EMPTY_SERVICES = 3;
@@ -148,15 +165,17 @@ const MAX_LISTED_EMPTY_SERVICES = 3;
 /** A Service that selects no pods may have been intended for stable, whatever its name. */
 const describeServicesWithoutPods = (discovery: Discovery, stable: Deployment): string => {
   const descriptions = discovery.services
-    .filter((service) => lacking(service, stable).length > 0 && !serviceSelectsAnyPods(discovery, service))
+    .filter(
+      (service) => listMissingSelectorLabels(service, stable).length > 0 && !serviceSelectsAnyPods(discovery, service),
+    )
     .slice(0, MAX_LISTED_EMPTY_SERVICES)
     .map(
       (service) =>
-        `Service ${service.metadata.name} requires ${labelText(lacking(service, stable))} and selects no pods`,
+        `Service ${service.metadata.name} requires ${formatLabelPairs(listMissingSelectorLabels(service, stable))} and selects no pods`,
     );
   return descriptions.length === 0
     ? QUEUE_WORKER_ADVICE
-    : `${descriptions.join('; ')}. If it should select this Deployment, fix its selector. The pods have ${labelText(Object.entries(stable.labels))}. ${QUEUE_WORKER_ADVICE}`;
+    : `${descriptions.join('; ')}. If it should select this Deployment, fix its selector. The pods have ${formatLabelPairs(Object.entries(stable.labels))}. ${QUEUE_WORKER_ADVICE}`;
 };
 
 /**
@@ -165,11 +184,11 @@ const describeServicesWithoutPods = (discovery: Discovery, stable: Deployment): 
  */
 const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
-  if (service === undefined || lacking(service, stable).length === 0) return [];
+  if (service === undefined || listMissingSelectorLabels(service, stable).length === 0) return [];
   if (serviceSelectsAnyPods(discovery, service)) return [];
   const where = `Service ${discovery.request.namespace}/${stable.name}`;
   const message = `${where} selects no pods, so neither version gets requests through it.`;
-  return [finding('service-selects-no-pods', where, message, describeSameNameService(discovery, stable))];
+  return [createFinding('service-selects-no-pods', where, message, describeSameNameService(discovery, stable))];
 };
 
 const findServiceByPodLabels = (
@@ -202,7 +221,7 @@ const findServiceByPodLabels = (
 };
 
 /** Finds the Service that sends traffic to stable, by name if `service` is set, and otherwise by its selector. */
-export const findService = (discovery: Discovery, stable: Deployment): ServiceChoice => {
+export const findStableService = (discovery: Discovery, stable: Deployment): ServiceChoice => {
   const matchingServices = listServicesSelectingStable(discovery, stable);
   const { service: name } = discovery.request;
   return name === null
@@ -210,16 +229,16 @@ export const findService = (discovery: Discovery, stable: Deployment): ServiceCh
     : findServiceByName(discovery, stable, name, matchingServices);
 };
 
-const isJobPod = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'Job';
+const isJobPod = (pod: KubeObject): boolean => findControllerOwnerRef(pod)?.kind === 'Job';
 
 /** A second Deployment with the same image repository is probably the user's own replica-based canary. */
 const sharesImageRepository = (stable: Deployment, other: Deployment): boolean =>
   other.containers.some(({ image }) =>
-    stable.containers.some((container) => repositoryOf(container.image) === repositoryOf(image)),
+    stable.containers.some((container) => getImageRepository(container.image) === getImageRepository(image)),
   );
 
-export const hasPorts = ({ template }: Deployment): boolean =>
-  entriesOf(podSpecOf(template).containers).some(({ ports }) => entriesOf(ports).length > 0);
+export const hasContainerPorts = ({ template }: Deployment): boolean =>
+  listObjectItems(getPodSpec(template).containers).some(({ ports }) => listObjectItems(ports).length > 0);
 
 const buildSharedServiceAdvice = (
   { request }: Discovery,
@@ -232,7 +251,7 @@ const buildSharedServiceAdvice = (
   const imageHint = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
   if (rest.length === 0 && request.unit === 'pods' && sharesImageRepository(stable, first))
     return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${imageHint}.`;
-  if (request.unit === 'requests' && sharesImageRepository(stable, first) && hasPorts(first))
+  if (request.unit === 'requests' && sharesImageRepository(stable, first) && hasContainerPorts(first))
     return `If ${first.name} is another version with its own users, give each version its own route backend (a Service, or an Istio subset). If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it should not get requests, point ${dedicatedServiceAdvice}`;
   return `If ${first.name} is a background worker, use a named port in the Service (\`targetPort: http\`) and in the serving pods. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Otherwise, point ${dedicatedServiceAdvice}`;
 };
@@ -250,28 +269,29 @@ const findOtherWorkloadsBehindService = (
   service: KubeObject,
 ): { readonly others: readonly Deployment[]; readonly strays: readonly KubeObject[] } => {
   const canaryDeployments = discovery.deployments.filter(
-    ({ name, object }) => isOfRollout(object, discovery.request) || name === discovery.request.canaryDeployment,
+    ({ name, object }) =>
+      isCreatedByThisRollout(object, discovery.request) || name === discovery.request.canaryDeployment,
   );
   const others = discovery.deployments.filter(
     (deployment) =>
       deployment.name !== stable.name &&
       !canaryDeployments.includes(deployment) &&
       deployment.replicas > 0 &&
-      selects(service, deployment.labels) &&
-      getsTraffic(service, deployment.template['spec']),
+      serviceSelectsLabels(service, deployment.labels) &&
+      canPodReceiveServiceTraffic(service, deployment.template['spec']),
   );
   const knownPods = new Set(
     [stable, ...canaryDeployments, ...others].flatMap((deployment) =>
-      podsOf(deployment, discovery.replicaSets, discovery.pods),
+      listDeploymentPods(deployment, discovery.replicaSets, discovery.pods),
     ),
   );
   const strays = discovery.pods.filter(
     (pod) =>
       !knownPods.has(pod) &&
       pod.metadata.deletionTimestamp === undefined &&
-      !hasFinished(pod) &&
-      selects(service, pod.metadata.labels ?? {}) &&
-      getsTraffic(service, pod['spec']),
+      !hasPodFinished(pod) &&
+      serviceSelectsLabels(service, pod.metadata.labels ?? {}) &&
+      canPodReceiveServiceTraffic(service, pod['spec']),
   );
   return { others, strays };
 };
@@ -293,12 +313,12 @@ const checkServiceNotShared = (discovery: Discovery, stable: Deployment, service
     others.length === 0 && strays.every(isJobPod)
       ? JOB_PODS_ADVICE
       : buildSharedServiceAdvice(discovery, stable, others);
-  return [finding('service-shared', where, message, advice)];
+  return [createFinding('service-shared', where, message, advice)];
 };
 
-export interface Sharing {
+export interface SharedServiceResult {
   /** Unset if the Service selects only stable's pods, or if a finding rejects the shared Service. */
-  readonly subsets?: Subsets;
+  readonly subsets?: ServiceSubsets;
   readonly findings: readonly Finding[];
 }
 
@@ -309,24 +329,24 @@ const METRICS_BY_PODS_ADVICE =
  * If Istio subsets separate the versions, the other pods are neither workers nor idle. The advice is then to route by
  * subset.
  */
-const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: Subsets): Finding =>
+const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding =>
   request.unit === 'pods'
     ? refusal
     : {
         ...refusal,
-        advice: `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${plain(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`,
+        advice: `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`,
       };
 
 /**
  * A Service that also selects other workloads' pods is supported only if the router uses subsets, and one subset
  * contains only stable's pods.
  */
-export const sharingOf = (
+export const resolveSharedService = (
   cache: ObjectCache,
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
-): Sharing => {
+): SharedServiceResult => {
   if (service === null) return { findings: [] };
   const refusals = checkServiceNotShared(discovery, stable, service);
   const { bySubsets, canaryDeployment, namespace } = discovery.request;
@@ -336,9 +356,9 @@ export const sharingOf = (
   if (bySubsets !== true)
     return { findings: refusals.map((refusal) => withSubsetRoutingAdvice(refusal, discovery, subsets)) };
   const where = `Service ${namespace}/${service.metadata.name}`;
-  const message = `${where} also selects other workloads' pods. Only traffic to subset ${plain(subsets.own.join(', '))} is split.`;
+  const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.own.join(', '))} is split.`;
   const advice = discovery.request.metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
-  return { subsets, findings: [finding('service-split-by-subset', where, message, advice)] };
+  return { subsets, findings: [createFinding('service-split-by-subset', where, message, advice)] };
 };
 
 /**
@@ -351,30 +371,31 @@ const classifyIstioSubsets = (
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject,
-): Subsets | null => {
+): ServiceSubsets | null => {
   const { namespace } = discovery.request;
   const { others, strays } = findOtherWorkloadsBehindService(discovery, stable, service);
   const foreignPodLabels = [
     ...others.map(({ labels }) => labels),
     ...strays.map(({ metadata }) => metadata.labels ?? {}),
   ];
-  const allSubsets = listIn(cache, listRef(COPIED.DestinationRule, namespace))
-    .filter((rule) => hasService(rule, service.metadata.name, namespace))
-    .flatMap((rule) => items(fieldsOf(rule['spec'])['subsets']))
-    .map(({ name, labels }) => ({ name: textOf(name) ?? '', labels: texts(labels) }));
+  const allSubsets = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
+    .filter((rule) => canRuleHostMatchService(rule, service.metadata.name, namespace))
+    .flatMap((rule) => asRecordArray(asRecord(rule['spec'])['subsets']))
+    .map(({ name, labels }) => ({ name: asString(name) ?? '', labels: asStringMap(labels) }));
   // Several DestinationRules may define the same subset name for different callers, so every definition must qualify.
-  const listSubsetNamesWhere = (predicate: (labels: Subsets['labels']) => boolean): readonly string[] =>
+  const listSubsetNamesWhere = (predicate: (labels: ServiceSubsets['labels']) => boolean): readonly string[] =>
     [...new Set(allSubsets.map(({ name }) => name))].filter((name) =>
       allSubsets.every((subset) => subset.name !== name || predicate(subset.labels)),
     );
   const stableSubsets = listSubsetNamesWhere(
-    (labels) => carries(stable.labels, labels) && !foreignPodLabels.some((pod) => carries(pod, labels)),
+    (labels) =>
+      includesAllLabels(stable.labels, labels) && !foreignPodLabels.some((pod) => includesAllLabels(pod, labels)),
   );
   const firstStableSubset = allSubsets.find(({ name }) => stableSubsets.includes(name));
   if (firstStableSubset === undefined) return null;
   return {
     own: stableSubsets,
-    foreign: listSubsetNamesWhere((labels) => !carries(stable.labels, labels)),
+    foreign: listSubsetNamesWhere((labels) => !includesAllLabels(stable.labels, labels)),
     labels: firstStableSubset.labels,
   };
 };

@@ -1,21 +1,27 @@
-import { DEPLOYMENT, objectRef, type Permission } from '../../kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, type Permission } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
-import { deploymentIn, deploymentRef, podsIn, reads, replicaSetsIn } from './canary/arms.ts';
+import {
+  findVersionDeployment,
+  getDeploymentRef,
+  listVersionPods,
+  listVersionReplicaSets,
+  listWorkloadReads,
+} from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
-import { scrapedCopies } from './canary/scraped.ts';
-import { peakOf } from './capacity.ts';
-import { services } from './find-service.ts';
-import { observe } from './observe.ts';
-import { cannotUpdate, plan } from './plan.ts';
-import { podsExpression, podsOf } from './pods.ts';
-import { progress } from './progress.ts';
-import { discoveryReads } from './read/discovery.ts';
-import { deploymentOf } from './read/shape.ts';
-import { isNewVersion, templateOf, withTemplate } from './read/template.ts';
-import { isUnchanged, resolve, runsVersion } from './resolve.ts';
-import { releaseNotes } from './scaling.ts';
-import { sameNameWorkloads } from './validate-stable.ts';
-import { offer } from './version/manifest.ts';
+import { buildMetricsServiceCopies } from './canary/scraped.ts';
+import { summarizePeakDemand } from './capacity.ts';
+import { listStableServiceNames } from './find-service.ts';
+import { observeStableAndCanary } from './observe.ts';
+import { findStableUpdateBlocker, planDeploymentStage } from './plan.ts';
+import { buildPodsRegexByVersion, buildVersionPodListRef } from './pods.ts';
+import { getDeploymentStageProgress } from './progress.ts';
+import { listDiscoveryReads } from './read/discovery.ts';
+import { parseDeployment } from './read/shape.ts';
+import { hasReleasedVersion, readReplicaSetTemplate, withPodTemplate } from './read/template.ts';
+import { hasStableRequestedVersion, isVersionAlreadyRolledOut, resolveDeploymentTarget } from './resolve.ts';
+import { describeExternalAutoscalerChanges } from './scaling.ts';
+import { listSameNameWorkloadRefs } from './validate-stable.ts';
+import { planManifestWrite } from './version/manifest.ts';
 
 /** The RBAC permissions that a Deployment rollout needs in its namespace. Only verbs that are used are listed. */
 const DEPLOYMENT_PERMISSIONS: readonly Permission[] = [
@@ -75,7 +81,7 @@ const DEPLOYMENT_PERMISSIONS: readonly Permission[] = [
  * result.
  */
 const createEmptyDeployment = (namespace: string, name: string) =>
-  deploymentOf({ ...objectRef(DEPLOYMENT, namespace, name), metadata: { name, namespace } });
+  parseDeployment({ ...createObjectRef(DEPLOYMENT, namespace, name), metadata: { name, namespace } });
 
 /**
  * The workload adapter for Deployments, whose canary is a copy with different labels and images. All its methods are
@@ -84,39 +90,42 @@ const createEmptyDeployment = (namespace: string, name: string) =>
 export const deploymentWorkload: Workload = {
   name: 'deployment',
   permissions: DEPLOYMENT_PERMISSIONS,
-  discoveryReads,
-  sameNameWorkloads,
-  offer,
-  services,
-  resolve,
-  scrapedCopies,
-  isUnchanged,
-  runsVersion,
-  reads,
-  plan,
+  discoveryReads: listDiscoveryReads,
+  sameNameWorkloads: listSameNameWorkloadRefs,
+  offer: planManifestWrite,
+  services: listStableServiceNames,
+  resolve: resolveDeploymentTarget,
+  scrapedCopies: buildMetricsServiceCopies,
+  isUnchanged: isVersionAlreadyRolledOut,
+  runsVersion: hasStableRequestedVersion,
+  reads: listWorkloadReads,
+  plan: planDeploymentStage,
   samplePod: (cache, target) =>
     createSamplePod(
-      deploymentIn(cache, target, target.pair === null ? 'stable' : 'canary') ??
+      findVersionDeployment(cache, target, target.pair === null ? 'stable' : 'canary') ??
         createEmptyDeployment(target.namespace, target.deployment),
       target,
     ),
-  notes: (cache, target, stage) => (stage.kind === 'release-autoscaler' ? releaseNotes(cache, target) : []),
-  peak: peakOf,
-  progress,
-  observe,
-  podsExpression,
-  podsOf,
-  cannotUpdate,
+  notes: (cache, target, stage) =>
+    stage.kind === 'release-autoscaler' ? describeExternalAutoscalerChanges(cache, target) : [],
+  peak: summarizePeakDemand,
+  progress: getDeploymentStageProgress,
+  observe: observeStableAndCanary,
+  podsExpression: buildPodsRegexByVersion,
+  podsOf: buildVersionPodListRef,
+  cannotUpdate: findStableUpdateBlocker,
   revisionsOfRelease: (cache, target) =>
-    replicaSetsIn(cache, target, 'stable')
-      .filter((replicaSet) => isNewVersion(withTemplate(deploymentOf(replicaSet), templateOf(replicaSet)), target))
+    listVersionReplicaSets(cache, target, 'stable')
+      .filter((replicaSet) =>
+        hasReleasedVersion(withPodTemplate(parseDeployment(replicaSet), readReplicaSetTemplate(replicaSet)), target),
+      )
       .map(({ metadata }) => metadata.name),
-  stable: (namespace, name) => objectRef(DEPLOYMENT, namespace, name),
-  canary: (target) => deploymentRef(target, 'canary'),
+  stable: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
+  canary: (target) => getDeploymentRef(target, 'canary'),
   marked: (target) => [
-    deploymentRef(target, 'stable'),
+    getDeploymentRef(target, 'stable'),
     ...(target.autoscaler === null ? [] : [target.autoscaler.ref]),
-    ...(target.pair === null ? [] : [deploymentRef(target, 'canary')]),
+    ...(target.pair === null ? [] : [getDeploymentRef(target, 'canary')]),
   ],
-  pods: podsIn,
+  pods: listVersionPods,
 };

@@ -1,38 +1,44 @@
 // Reads the status of stable and of the canary, including the image digests that their pods are running.
-import { asKind, type ContainerStatus } from '../../kube/objects/built-in.ts';
-import { conditionOf } from '../../kube/objects/conditions.ts';
-import { isSameId, pinnedId } from '../../kube/objects/image-id.ts';
+import { asBuiltInKind, type ContainerStatus } from '../../kube/objects/built-in.ts';
+import { findStatusCondition } from '../../kube/objects/conditions.ts';
+import { getPinnedImageId, isSameImageId } from '../../kube/objects/image-id.ts';
 import {
+  createListRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
-  listIn,
-  listRef,
   NODE,
   type ObjectCache,
-  objectIn,
-  refKey,
+  toCacheKey,
 } from '../../kube/objects/objects.ts';
-import { containerStatusesOf, entriesOf, podSpecOf } from '../../kube/objects/pods.ts';
+import { getPodSpec, listContainerStatuses, listObjectItems } from '../../kube/objects/pods.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import type { ArmStatus } from '../../rollout/model/rollout.ts';
-import { canonical, textOf } from '../../util/shape.ts';
-import type { Arm } from '../../util/units.ts';
+import type { VersionStatus } from '../../rollout/model/rollout.ts';
+import { asString, toCanonicalJson } from '../../util/shape.ts';
+import type { VersionRole } from '../../util/units.ts';
 import {
-  currentReplicaSet,
-  deploymentIn,
-  podsIn,
-  podsWereRead,
-  replicaSetsIn,
-  serviceOf,
-  serviceRef,
-  slicesIn,
+  findCurrentReplicaSet,
+  findVersionDeployment,
+  getServiceRef,
+  getVersionServiceName,
+  hasCachedPodList,
+  listCachedEndpointSlices,
+  listVersionPods,
+  listVersionReplicaSets,
 } from './canary/arms.ts';
-import { hasBase, podNameBases } from './pods.ts';
-import { controllerUid } from './read/discovery.ts';
-import { worstPod } from './read/pod-problem.ts';
-import { livesOf } from './read/restarts.ts';
-import { serviceSelector } from './read/selectors.ts';
-import { conditionMessage, type Deployment, isRolledOut, items, plain } from './read/shape.ts';
-import { isNewVersion, restartlessHash, templateHash } from './read/template.ts';
+import { isPodNameGeneratedFrom, listPodNamePrefixes } from './pods.ts';
+import { getControllerUid } from './read/discovery.ts';
+import { describeWorstPodProblem } from './read/pod-problem.ts';
+import { buildRestartFingerprintsByPod } from './read/restarts.ts';
+import { getServiceSelector } from './read/selectors.ts';
+import {
+  asRecordArray,
+  type Deployment,
+  findDeploymentConditionMessage,
+  isDeploymentRolledOut,
+  toSanitizedLine,
+} from './read/shape.ts';
+import { hashPodTemplate, hashTemplateIgnoringRestarts, hasReleasedVersion } from './read/template.ts';
 
 interface RunningImage {
   readonly id: string;
@@ -42,11 +48,11 @@ interface RunningImage {
 
 const ARCH_LABEL = 'kubernetes.io/arch';
 
-const listCachedNodes = (cache: ObjectCache): readonly KubeObject[] => listIn(cache, listRef(NODE, ''));
+const listCachedNodes = (cache: ObjectCache): readonly KubeObject[] => getCachedList(cache, createListRef(NODE, ''));
 
 /** Takes the architecture from the pod's `nodeSelector`, or else from its node's label if nodes were read. */
 const findPodArchitecture = (cache: ObjectCache, pod: KubeObject): string | null => {
-  const { nodeSelector, nodeName } = podSpecOf(pod);
+  const { nodeSelector, nodeName } = getPodSpec(pod);
   const node = listCachedNodes(cache).find(({ metadata }) => metadata.name === nodeName);
   return nodeSelector?.[ARCH_LABEL] ?? node?.metadata.labels?.[ARCH_LABEL] ?? null;
 };
@@ -56,10 +62,10 @@ const findPodArchitecture = (cache: ObjectCache, pod: KubeObject): string | null
  * under another digest.
  */
 const getRunningImageId = (pod: KubeObject, status: ContainerStatus): string => {
-  const reportedId = textOf(status.imageID) ?? '';
-  const { containers = [], initContainers = [] } = podSpecOf(pod);
+  const reportedId = asString(status.imageID) ?? '';
+  const { containers = [], initContainers = [] } = getPodSpec(pod);
   const container = [...containers, ...initContainers].find(({ name }) => name === status.name);
-  const pinnedDigest = reportedId === '' ? null : pinnedId(container?.image ?? '');
+  const pinnedDigest = reportedId === '' ? null : getPinnedImageId(container?.image ?? '');
   return pinnedDigest ?? reportedId.replace(/^[a-z-]+:\/\//, '');
 };
 
@@ -70,27 +76,27 @@ const getRunningImageId = (pod: KubeObject, status: ContainerStatus): string => 
  */
 const listNodeDigestGroups = (cache: ObjectCache, id: string): readonly (readonly string[])[] =>
   listCachedNodes(cache)
-    .flatMap((node) => asKind('Node', node).status?.images ?? [])
+    .flatMap((node) => asBuiltInKind('Node', node).status?.images ?? [])
     .map(({ names }) => (names ?? []).filter((name) => name.includes('@')))
-    .filter((names) => names.some((name) => isSameId(name, id)));
+    .filter((names) => names.some((name) => isSameImageId(name, id)));
 
 const listDigestAliases = (cache: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
   listNodeDigestGroups(cache, id)
-    .flatMap((names) => names.filter((name) => !isSameId(name, id)))
+    .flatMap((names) => names.filter((name) => !isSameImageId(name, id)))
     .map((name) => ({ id: name, platform }));
 
 /**
  * Lists the images of the released containers, in pods of the current template. Other containers, such as injected
  * sidecars, may differ between stable and the canary for unrelated reasons.
  */
-const listRunningImages = (cache: ObjectCache, target: Target, role: Arm): readonly RunningImage[] => {
-  const currentReplicaSetUid = currentReplicaSet(replicaSetsIn(cache, target, role))?.metadata.uid ?? null;
+const listRunningImages = (cache: ObjectCache, target: Target, role: VersionRole): readonly RunningImage[] => {
+  const currentReplicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, role))?.metadata.uid ?? null;
   const releasedContainers = new Set(target.images.map(({ container }) => container));
-  return podsIn(cache, target, role)
-    .filter((pod) => pod.metadata.deletionTimestamp === undefined && controllerUid(pod) === currentReplicaSetUid)
+  return listVersionPods(cache, target, role)
+    .filter((pod) => pod.metadata.deletionTimestamp === undefined && getControllerUid(pod) === currentReplicaSetUid)
     .flatMap((pod) => {
       const platform = findPodArchitecture(cache, pod);
-      return containerStatusesOf(pod)
+      return listContainerStatuses(pod)
         .filter((status) => releasedContainers.has(status.name))
         .map((status) => ({ id: getRunningImageId(pod, status), platform }));
     })
@@ -104,8 +110,8 @@ const listRunningImages = (cache: ObjectCache, target: Target, role: Arm): reado
 const summarizeRunningImages = (
   cache: ObjectCache,
   target: Target,
-  role: Arm,
-): Pick<ArmStatus, 'imageIds' | 'platforms' | 'aliases'> => {
+  role: VersionRole,
+): Pick<VersionStatus, 'imageIds' | 'platforms' | 'aliases'> => {
   const runningImages = listRunningImages(cache, target, role);
   const comparableImages =
     role === 'stable'
@@ -114,7 +120,7 @@ const summarizeRunningImages = (
   const imagesWithPlatform = comparableImages.flatMap(({ id, platform }) =>
     platform === null ? [] : [{ id, platform }],
   );
-  const platforms = [...new Map(imagesWithPlatform.map((image) => [canonical(image), image])).entries()].sort(
+  const platforms = [...new Map(imagesWithPlatform.map((image) => [toCanonicalJson(image), image])).entries()].sort(
     ([a], [b]) => (a < b ? -1 : 1),
   );
   const digestGroups = [...new Set(runningImages.map(({ id }) => id))].flatMap((id) => listNodeDigestGroups(cache, id));
@@ -133,11 +139,11 @@ interface Endpoint {
 }
 
 /** Pods that have none of the Service's ports are in an EndpointSlice without ports, and get no traffic. */
-const hasSlicePorts = ({ ports }: KubeObject): boolean => ports === undefined || items(ports).length > 0;
+const hasSlicePorts = ({ ports }: KubeObject): boolean => ports === undefined || asRecordArray(ports).length > 0;
 
 const listReadyEndpoints = (slices: readonly KubeObject[]): readonly Endpoint[] =>
   (slices.some(hasSlicePorts) ? slices.filter(hasSlicePorts) : slices)
-    .flatMap((slice) => entriesOf(asKind('EndpointSlice', slice).endpoints))
+    .flatMap((slice) => listObjectItems(asBuiltInKind('EndpointSlice', slice).endpoints))
     // The EndpointSlice API defines an endpoint without a `ready` condition as ready.
     .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
     .map(({ targetRef, addresses }) => {
@@ -146,10 +152,11 @@ const listReadyEndpoints = (slices: readonly KubeObject[]): readonly Endpoint[] 
     });
 
 const isServiceSwitchedToCanary = (cache: ObjectCache, target: Target): boolean => {
-  const service = target.service === null ? null : objectIn(cache, serviceRef(target, target.service));
-  const selector = service && serviceSelector(service);
+  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
+  const selector = service && getServiceSelector(service);
   return (
-    target.selectors !== undefined && canonical(selector?.matchLabels ?? {}) === canonical(target.selectors.canary)
+    target.selectors !== undefined &&
+    toCanonicalJson(selector?.matchLabels ?? {}) === toCanonicalJson(target.selectors.canary)
   );
 };
 
@@ -157,27 +164,27 @@ const isServiceSwitchedToCanary = (cache: ObjectCache, target: Target): boolean 
  * Counts a version's ready pods in its EndpointSlices. Returns null if there is no Service, or if the slices were not
  * read. A deleted Service counts as 0, because its slices linger until garbage collection but get no traffic.
  */
-const countReadyEndpoints = (cache: ObjectCache, target: Target, role: Arm): number | null => {
-  const service = serviceOf(target, role);
-  if (service !== null && cache.objects.get(refKey(serviceRef(target, service))) === null) return 0;
+const countReadyEndpoints = (cache: ObjectCache, target: Target, role: VersionRole): number | null => {
+  const service = getVersionServiceName(target, role);
+  if (service !== null && cache.objects.get(toCacheKey(getServiceRef(target, service))) === null) return 0;
   // While stable's Service selects the canary, stable's ready pods are counted. They become the endpoints after a
   // switch back.
   if (role === 'stable' && isServiceSwitchedToCanary(cache, target))
-    return deploymentIn(cache, target, role)?.status.ready ?? 0;
-  const slices = service === null ? null : slicesIn(cache, target, service);
+    return findVersionDeployment(cache, target, role)?.status.ready ?? 0;
+  const slices = service === null ? null : listCachedEndpointSlices(cache, target, service);
   if (slices === null) return null;
   const endpoints = listReadyEndpoints(slices);
   const isShared = target.canaryService === null || (role === 'stable' && target.subsets !== undefined);
   if (!isShared) return new Set(endpoints.map(({ id }) => id)).size;
-  const podUids = new Set(podsIn(cache, target, role).map(({ metadata }) => metadata.uid ?? '-'));
+  const podUids = new Set(listVersionPods(cache, target, role).map(({ metadata }) => metadata.uid ?? '-'));
   const otherVersionPodUids = new Set(
-    podsIn(cache, target, role === 'stable' ? 'canary' : 'stable').map(({ metadata }) => metadata.uid ?? '-'),
+    listVersionPods(cache, target, role === 'stable' ? 'canary' : 'stable').map(({ metadata }) => metadata.uid ?? '-'),
   );
-  const namePrefixes = podNameBases(cache, target, role);
+  const namePrefixes = listPodNamePrefixes(cache, target, role);
   const versionEndpoints = endpoints.filter(
     ({ pod }) =>
       podUids.has(pod.uid) ||
-      (!otherVersionPodUids.has(pod.uid) && namePrefixes.some((prefix) => hasBase(pod.name, prefix))),
+      (!otherVersionPodUids.has(pod.uid) && namePrefixes.some((prefix) => isPodNameGeneratedFrom(pod.name, prefix))),
   );
   return new Set(versionEndpoints.map(({ id }) => id)).size;
 };
@@ -188,12 +195,12 @@ const countReadyEndpoints = (cache: ObjectCache, target: Target, role: Arm): num
  */
 const describeEvictedPod = ({ status, replicas }: Deployment, pods: readonly KubeObject[]): string | null => {
   if (status.ready > 0 || replicas === 0) return null;
-  const disruptions = pods.map((pod) => ({ pod, condition: conditionOf(pod['status'], 'DisruptionTarget') }));
+  const disruptions = pods.map((pod) => ({ pod, condition: findStatusCondition(pod['status'], 'DisruptionTarget') }));
   const eviction = disruptions.find(({ condition }) => condition?.['status'] === 'True');
   return eviction === undefined
     ? null
-    : plain(
-        `pod ${eviction.pod.metadata.name} was evicted (${textOf(eviction.condition?.['reason']) ?? 'no reason given'})`,
+    : toSanitizedLine(
+        `pod ${eviction.pod.metadata.name} was evicted (${asString(eviction.condition?.['reason']) ?? 'no reason given'})`,
       );
 };
 
@@ -205,13 +212,15 @@ const describeDeploymentProblem = (deployment: Deployment, pods: readonly KubeOb
   const { status } = deployment;
   // A quota, an admission webhook or a missing ServiceAccount prevents pod creation, so only the Deployment's condition
   // shows the cause.
-  const failure = conditionMessage(status, 'ReplicaFailure', 'True');
-  if (failure !== null) return plain(`pods cannot be created: ${failure}`);
-  if (isRolledOut(deployment)) return null;
-  const deadlineMessage = conditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
-  const podProblems = [describeEvictedPod(deployment, pods), worstPod(pods)].filter((text) => text !== null).join('; ');
+  const failure = findDeploymentConditionMessage(status, 'ReplicaFailure', 'True');
+  if (failure !== null) return toSanitizedLine(`pods cannot be created: ${failure}`);
+  if (isDeploymentRolledOut(deployment)) return null;
+  const deadlineMessage = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
+  const podProblems = [describeEvictedPod(deployment, pods), describeWorstPodProblem(pods)]
+    .filter((text) => text !== null)
+    .join('; ');
   if (podProblems !== '') return podProblems;
-  if (deadlineMessage !== null) return plain(deadlineMessage);
+  if (deadlineMessage !== null) return toSanitizedLine(deadlineMessage);
   const { deletionTimestamp } = deployment.object.metadata;
   return deletionTimestamp === undefined ? null : `Deployment ${deployment.name} is being deleted`;
 };
@@ -223,17 +232,17 @@ const listContainerImages = (deployment: Deployment): readonly ContainerImage[] 
  * True if the user-owned canary Deployment runs a version other than the released one. Its pods then do not count as
  * canary pods.
  */
-const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: Arm): boolean =>
-  role === 'canary' && target.pair !== null && !isNewVersion(deployment, target);
+const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: VersionRole): boolean =>
+  role === 'canary' && target.pair !== null && !hasReleasedVersion(deployment, target);
 
 /**
  * Returns the current status of stable or the canary, or null if its Deployment does not exist. `imageIds`, `lives` and
  * pod problems are available only if pods were read.
  */
-export const observeArm = (cache: ObjectCache, target: Target, role: Arm): ArmStatus | null => {
-  const deployment = deploymentIn(cache, target, role);
+export const readVersionStatus = (cache: ObjectCache, target: Target, role: VersionRole): VersionStatus | null => {
+  const deployment = findVersionDeployment(cache, target, role);
   if (deployment === null) return null;
-  const [template, version] = [templateHash(deployment.template), restartlessHash(deployment.template)];
+  const [template, version] = [hashPodTemplate(deployment.template), hashTemplateIgnoringRestarts(deployment.template)];
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
@@ -241,18 +250,21 @@ export const observeArm = (cache: ObjectCache, target: Target, role: Arm): ArmSt
     // removes no ready pod.
     ready: isCanaryOnOtherVersion(deployment, target, role) ? 0 : deployment.status.ready,
     endpoints: countReadyEndpoints(cache, target, role),
-    rolledOut: isRolledOut(deployment),
+    rolledOut: isDeploymentRolledOut(deployment),
     template,
     ...(version !== template && { version }),
-    ...(role === 'stable' && isNewVersion(deployment, target) && { isReleased: true }),
+    ...(role === 'stable' && hasReleasedVersion(deployment, target) && { isReleased: true }),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),
-    problem: describeDeploymentProblem(deployment, podsIn(cache, target, role)),
-    lives: podsWereRead(cache, target) ? livesOf(podsIn(cache, target, role)) : null,
+    problem: describeDeploymentProblem(deployment, listVersionPods(cache, target, role)),
+    lives: hasCachedPodList(cache, target) ? buildRestartFingerprintsByPod(listVersionPods(cache, target, role)) : null,
   };
 };
 
-export const observe = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
-  stable: observeArm(cache, target, 'stable'),
-  canary: observeArm(cache, target, 'canary'),
+export const observeStableAndCanary = (
+  cache: ObjectCache,
+  target: Target,
+): Readonly<Record<VersionRole, VersionStatus | null>> => ({
+  stable: readVersionStatus(cache, target, 'stable'),
+  canary: readVersionStatus(cache, target, 'canary'),
 });

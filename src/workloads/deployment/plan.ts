@@ -1,27 +1,50 @@
 // Plans the API requests for each stage of a Deployment's rollout.
-import { hasEnvDigests, withEnvValues } from '../../kube/objects/env-digests.ts';
-import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
+import { hasHashedEnvValues, withEnvValuesRestored } from '../../kube/objects/env-digests.ts';
+import { type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
-import { addAt, testOf } from '../../kube/objects/json-patch.ts';
-import { copiedResourcesOf, isHeld } from '../../kube/objects/managed.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, objectIn, refText } from '../../kube/objects/objects.ts';
+import { buildAddOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import { isOwnedByThisRun, listCopiedResources } from '../../kube/objects/managed.ts';
+import {
+  formatObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+} from '../../kube/objects/objects.ts';
 import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
 import type { WorkloadStage } from '../../rollout/model/rollout.ts';
-import { canonical, fieldsOf } from '../../util/shape.ts';
-import { type Json, ok, problem, unreachable } from '../../util/units.ts';
-import { guarded, notOurs, planRemoval, type Requests, setImage, setReplicas } from '../requests.ts';
-import { deploymentIn, deploymentRef, replicaSetsIn, serviceRef } from './canary/arms.ts';
-import { planCopiedResources, removeCopiedResources } from './canary/copied-resources.ts';
-import { canaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
-import { observeArm } from './observe.ts';
-import { adoptPair, giveBack, pairServiceSelector } from './pair/pair-plan.ts';
-import { planPreview, removePreview } from './preview/pod.ts';
-import { serviceSelector } from './read/selectors.ts';
+import { asRecord, toCanonicalJson } from '../../util/shape.ts';
+import { assertNever, type Json, ok, problem } from '../../util/units.ts';
+import {
+  buildFencedPatch,
+  buildNotLockedError,
+  buildSetImageOperations,
+  buildSetReplicasOperations,
+  type PlannedRequests,
+  planObjectDeletion,
+} from '../requests.ts';
+import { findVersionDeployment, getDeploymentRef, getServiceRef, listVersionReplicaSets } from './canary/arms.ts';
+import { planCreationOfCopies, planRemovalOfCopies } from './canary/copied-resources.ts';
+import { buildCanaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
+import { readVersionStatus } from './observe.ts';
+import { buildExistingCanarySelector, planExistingCanaryRestore, planExistingCanaryUpdate } from './pair/pair-plan.ts';
+import { planPreviewCreation, planPreviewRemoval } from './preview/pod.ts';
+import { getServiceSelector } from './read/selectors.ts';
 import { type Deployment, toJson } from './read/shape.ts';
-import { isNewVersion, restartlessHash, templateHash, templateOf } from './read/template.ts';
-import { holdAutoscaler, raiseAutoscaler, raiseCanaryMinimum, releaseAutoscaler } from './scaling.ts';
+import {
+  hashPodTemplate,
+  hashTemplateIgnoringRestarts,
+  hasReleasedVersion,
+  readReplicaSetTemplate,
+} from './read/template.ts';
+import {
+  planAutoscalerMinimumRaise,
+  planAutoscalerPin,
+  planAutoscalerRestore,
+  planCanaryMinReplicasRaise,
+} from './scaling.ts';
 
-const buildObjectMissingError = (ref: ObjectRef): Requests => problem(`${refText(ref)} does not exist.`);
+const buildObjectMissingError = (ref: ObjectRef): PlannedRequests => problem(`${formatObjectRef(ref)} does not exist.`);
 
 /** Returns the selector for the canary Service, or null if the user-owned canary Deployment has been deleted. */
 const findCanaryServiceSelector = (
@@ -29,95 +52,123 @@ const findCanaryServiceSelector = (
   target: Target,
   stableService: KubeObject,
 ): Readonly<Record<string, string>> | null => {
-  if (target.pair === null) return canaryServiceSelector(stableService, target.relabel);
-  const existingCanary = deploymentIn(cache, target, 'canary');
-  return existingCanary === null ? null : pairServiceSelector(existingCanary, target.relabel);
+  if (target.pair === null) return buildCanaryServiceSelector(stableService, target.relabel);
+  const existingCanary = findVersionDeployment(cache, target, 'canary');
+  return existingCanary === null ? null : buildExistingCanarySelector(existingCanary, target.relabel);
 };
 
 /**
  * Points the canary Service back at the canary's pods if the watchdog switched it to stable's. Otherwise stable would
  * be analysed as the canary.
  */
-const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   if (target.service === null || target.canaryService === null) return ok([]);
-  const ref = serviceRef(target, target.canaryService);
-  const [canaryService, stableService] = [objectIn(cache, ref), objectIn(cache, serviceRef(target, target.service))];
+  const ref = getServiceRef(target, target.canaryService);
+  const [canaryService, stableService] = [
+    getCachedObject(cache, ref),
+    getCachedObject(cache, getServiceRef(target, target.service)),
+  ];
   if (
     canaryService === null ||
     stableService === null ||
-    canonical(serviceSelector(canaryService)) !== canonical(serviceSelector(stableService))
+    toCanonicalJson(getServiceSelector(canaryService)) !== toCanonicalJson(getServiceSelector(stableService))
   )
     return ok([]);
   const selector = findCanaryServiceSelector(cache, target, stableService);
-  return selector === null || (observeArm(cache, target, 'canary')?.ready ?? 0) === 0
-    ? problem(`${refText(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`)
-    : ok([guarded(canaryService, ref, guard, [addAt('/spec/selector', selector)])]);
+  return selector === null || (readVersionStatus(cache, target, 'canary')?.ready ?? 0) === 0
+    ? problem(
+        `${formatObjectRef(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`,
+      )
+    : ok([buildFencedPatch(canaryService, ref, guard, [buildAddOperation('/spec/selector', selector)])]);
 };
 
-const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   if (target.service === null || target.canaryService === null) return ok([]);
-  const ref = serviceRef(target, target.canaryService);
-  const existing = objectIn(cache, ref);
+  const ref = getServiceRef(target, target.canaryService);
+  const existing = getCachedObject(cache, ref);
   if (existing !== null) {
-    if (existing.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is still being deleted.`);
-    return isHeld(existing, guard) ? ok([]) : notOurs(ref);
+    if (existing.metadata.deletionTimestamp !== undefined)
+      return problem(`${formatObjectRef(ref)} is still being deleted.`);
+    return isOwnedByThisRun(existing, guard) ? ok([]) : buildNotLockedError(ref);
   }
-  const stableRef = serviceRef(target, target.service);
-  const stableService = objectIn(cache, stableRef);
+  const stableRef = getServiceRef(target, target.service);
+  const stableService = getCachedObject(cache, stableRef);
   if (stableService === null) return buildObjectMissingError(stableRef);
-  if (serviceSelector(stableService) === null) return problem(`${refText(stableRef)} no longer selects any pods.`);
+  if (getServiceSelector(stableService) === null)
+    return problem(`${formatObjectRef(stableRef)} no longer selects any pods.`);
   const selector = findCanaryServiceSelector(cache, target, stableService);
-  if (selector === null) return buildObjectMissingError(deploymentRef(target, 'canary'));
+  if (selector === null) return buildObjectMissingError(getDeploymentRef(target, 'canary'));
   return ok([createCanaryService(stableService, { name: target.canaryService, selector }, target, guard)]);
 };
 
-const planCanaryScaleUp = (canary: Deployment, ref: ObjectRef, replicas: number, guard: Guard): Requests => {
-  if (canary.object.metadata.deletionTimestamp !== undefined) return problem(`${refText(ref)} is being deleted.`);
-  if (!isHeld(canary.object, guard)) return notOurs(ref);
+const planCanaryScaleUp = (
+  canary: Deployment,
+  ref: ObjectRef,
+  replicas: number,
+  guard: FencingGuard,
+): PlannedRequests => {
+  if (canary.object.metadata.deletionTimestamp !== undefined)
+    return problem(`${formatObjectRef(ref)} is being deleted.`);
+  if (!isOwnedByThisRun(canary.object, guard)) return buildNotLockedError(ref);
   if (canary.replicas >= replicas) return ok([]);
-  return ok([guarded(canary.object, ref, guard, setReplicas(canary, replicas))]);
+  return ok([buildFencedPatch(canary.object, ref, guard, buildSetReplicasOperations(canary, replicas))]);
 };
 
 /**
  * The minimum of the canary's autoscaler is raised first. Otherwise the autoscaler would scale the canary back down.
  */
-const planCanaryStage = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
+const planCanaryStage = (
+  cache: ObjectCache,
+  target: Target,
+  replicas: number,
+  guard: FencingGuard,
+): PlannedRequests => {
   const deploymentRequests = planCanaryDeployment(cache, target, replicas, guard);
   if (!deploymentRequests.ok) return deploymentRequests;
   const selectorRequests = planCanarySelectorRestore(cache, target, guard);
   return selectorRequests.ok
     ? ok([
-        ...raiseCanaryMinimum(cache, target, replicas, guard),
+        ...planCanaryMinReplicasRaise(cache, target, replicas, guard),
         ...deploymentRequests.value,
         ...selectorRequests.value,
       ])
     : selectorRequests;
 };
 
-const planCanaryDeployment = (cache: ObjectCache, target: Target, replicas: number, guard: Guard): Requests => {
-  if (target.pair !== null) return adoptPair(cache, target, target.pair, replicas, guard);
-  const ref = deploymentRef(target, 'canary');
-  const canary = deploymentIn(cache, target, 'canary');
+const planCanaryDeployment = (
+  cache: ObjectCache,
+  target: Target,
+  replicas: number,
+  guard: FencingGuard,
+): PlannedRequests => {
+  if (target.pair !== null) return planExistingCanaryUpdate(cache, target, target.pair, replicas, guard);
+  const ref = getDeploymentRef(target, 'canary');
+  const canary = findVersionDeployment(cache, target, 'canary');
   if (canary !== null) return planCanaryScaleUp(canary, ref, replicas, guard);
-  const stable = deploymentIn(cache, target, 'stable');
-  if (stable === null) return buildObjectMissingError(deploymentRef(target, 'stable'));
+  const stable = findVersionDeployment(cache, target, 'stable');
+  if (stable === null) return buildObjectMissingError(getDeploymentRef(target, 'stable'));
   return ok([createCanaryDeployment(stable, target, replicas, guard)]);
 };
 
-const planStableUpdate = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
-  const ref = deploymentRef(target, 'stable');
-  const stable = deploymentIn(cache, target, 'stable');
+const planStableUpdate = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
+  const ref = getDeploymentRef(target, 'stable');
+  const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return buildObjectMissingError(ref);
   if (target.template === null) return planStableImageUpdate(stable, ref, target, guard);
-  if (isNewVersion(stable, target)) return ok([]);
-  const operations = [testOf('/spec/template', toJson(stable.template)), addAt('/spec/template', target.template)];
-  return ok([guarded(stable.object, ref, guard, operations)]);
+  if (hasReleasedVersion(stable, target)) return ok([]);
+  const operations = [
+    buildTestOperation('/spec/template', toJson(stable.template)),
+    buildAddOperation('/spec/template', target.template),
+  ];
+  return ok([buildFencedPatch(stable.object, ref, guard, operations)]);
 };
 
 type RevertStableStage = Extract<WorkloadStage, { kind: 'revert-stable' }>;
 
 const hasTemplateHash = (replicaSet: KubeObject, hash: string): boolean =>
-  [templateHash, restartlessHash].some((hashTemplate) => hashTemplate(templateOf(replicaSet)) === hash);
+  [hashPodTemplate, hashTemplateIgnoringRestarts].some(
+    (hashTemplate) => hashTemplate(readReplicaSetTemplate(replicaSet)) === hash,
+  );
 
 /**
  * Returns stable's old version in the form that was released: images, or a whole pod template. Returns null if the old
@@ -132,8 +183,10 @@ const findPreviousStableVersion = (
     const releasedContainers = new Set(target.images.map(({ container }) => container));
     return { images: images.filter(({ container }) => releasedContainers.has(container)), template: null };
   }
-  const replicaSet = replicaSetsIn(cache, target, 'stable').find((candidate) => hasTemplateHash(candidate, template));
-  return replicaSet === undefined ? null : { images, template: toJson(templateOf(replicaSet)) };
+  const replicaSet = listVersionReplicaSets(cache, target, 'stable').find((candidate) =>
+    hasTemplateHash(candidate, template),
+  );
+  return replicaSet === undefined ? null : { images, template: toJson(readReplicaSetTemplate(replicaSet)) };
 };
 
 /** Stable is reverted only if it runs the released version, so a hotfix is never overwritten. */
@@ -141,11 +194,11 @@ const planStableRevert = (
   cache: ObjectCache,
   target: Target,
   stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
-  guard: Guard,
-): Requests => {
-  const stable = deploymentIn(cache, target, 'stable');
-  if (stable === null) return buildObjectMissingError(deploymentRef(target, 'stable'));
-  if (!isNewVersion(stable, target)) return ok([]);
+  guard: FencingGuard,
+): PlannedRequests => {
+  const stable = findVersionDeployment(cache, target, 'stable');
+  if (stable === null) return buildObjectMissingError(getDeploymentRef(target, 'stable'));
+  if (!hasReleasedVersion(stable, target)) return ok([]);
   const previousVersion = findPreviousStableVersion(cache, target, stage);
   return previousVersion === null
     ? problem(
@@ -158,33 +211,47 @@ const planStableRevert = (
  * Returns the reason why stable cannot be updated: it was deleted or paused, or it lost its fencing token. Returns null
  * if it can be updated.
  */
-export const cannotUpdate = (cache: ObjectCache, target: Target, { holder }: Guard): string | null => {
-  const name = refText(deploymentRef(target, 'stable'));
-  const stable = deploymentIn(cache, target, 'stable');
+export const findStableUpdateBlocker = (
+  cache: ObjectCache,
+  target: Target,
+  { holder }: FencingGuard,
+): string | null => {
+  const name = formatObjectRef(getDeploymentRef(target, 'stable'));
+  const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null || stable.object.metadata.deletionTimestamp !== undefined) return `${name} was deleted`;
   if (stable.paused) return `${name} is paused`;
-  return markOn(stable.object, holder) === null
+  return readFencingToken(stable.object, holder) === null
     ? `${name} was replaced, or this rollout's labels were removed from it`
     : null;
 };
 
-const planStableImageUpdate = (stable: Deployment, ref: ObjectRef, target: Target, guard: Guard): Requests => {
+const planStableImageUpdate = (
+  stable: Deployment,
+  ref: ObjectRef,
+  target: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
   const changes = target.images.map((releasedImage) => ({
     wanted: releasedImage,
     found: stable.containers.find(({ name }) => name === releasedImage.container),
   }));
   const missingContainer = changes.find(({ found: container }) => container === undefined);
   if (missingContainer !== undefined)
-    return problem(`${refText(ref)} no longer has a container "${missingContainer.wanted.container}".`);
+    return problem(`${formatObjectRef(ref)} no longer has a container "${missingContainer.wanted.container}".`);
   const operations = changes.flatMap(({ wanted: releasedImage, found: container }) =>
     container === undefined || isSameImage(container.image, releasedImage.image)
       ? []
-      : setImage(container, releasedImage.image),
+      : buildSetImageOperations(container, releasedImage.image),
   );
-  return ok(operations.length === 0 ? [] : [guarded(stable.object, ref, guard, operations)]);
+  return ok(operations.length === 0 ? [] : [buildFencedPatch(stable.object, ref, guard, operations)]);
 };
 
-const planRequestsForStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
+const planRequestsForStage = (
+  cache: ObjectCache,
+  target: Target,
+  stage: WorkloadStage,
+  guard: FencingGuard,
+): PlannedRequests => {
   switch (stage.kind) {
     case 'canary-service':
       return planCanaryServiceCreation(cache, target, guard);
@@ -197,41 +264,41 @@ const planRequestsForStage = (cache: ObjectCache, target: Target, stage: Workloa
     case 'remove-canary':
       // The canary's pods get no more traffic, so the rollout need not wait for them to terminate. Foreground deletion
       // is used only if copies such as a NetworkPolicy must outlive the pods. A copied Service need not.
-      return planRemoval(
+      return planObjectDeletion(
         cache,
-        deploymentRef(target, 'canary'),
+        getDeploymentRef(target, 'canary'),
         guard,
-        copiedResourcesOf(target, false).length === 0 ? 'Background' : 'Foreground',
+        listCopiedResources(target, false).length === 0 ? 'Background' : 'Foreground',
       );
     case 'give-back':
-      return giveBack(cache, target, stage.images, guard);
+      return planExistingCanaryRestore(cache, target, stage.images, guard);
     case 'companions':
-      return planCopiedResources(
+      return planCreationOfCopies(
         cache,
-        stage.services === undefined ? target : { ...target, companions: copiedResourcesOf(target, stage.services) },
+        stage.services === undefined ? target : { ...target, companions: listCopiedResources(target, stage.services) },
         guard,
       );
     case 'remove-companions':
-      return removeCopiedResources(cache, target, guard);
+      return planRemovalOfCopies(cache, target, guard);
     case 'preview':
-      return planPreview(cache, target, guard);
+      return planPreviewCreation(cache, target, guard);
     case 'remove-preview':
-      return removePreview(cache, target, guard);
+      return planPreviewRemoval(cache, target, guard);
     case 'hold-autoscaler':
-      return holdAutoscaler(cache, target, guard);
+      return planAutoscalerPin(cache, target, guard);
     case 'raise-autoscaler':
-      return raiseAutoscaler(cache, target, guard);
+      return planAutoscalerMinimumRaise(cache, target, guard);
     case 'release-autoscaler':
-      return releaseAutoscaler(cache, target, guard);
+      return planAutoscalerRestore(cache, target, guard);
     case 'remove-service':
       return target.canaryService === null
         ? ok([])
-        : planRemoval(cache, serviceRef(target, target.canaryService), guard, 'Background');
+        : planObjectDeletion(cache, getServiceRef(target, target.canaryService), guard, 'Background');
     case 'pin':
     case 'withdraw':
       return ok([]);
     default:
-      return unreachable(stage);
+      return assertNever(stage);
   }
 };
 
@@ -239,16 +306,21 @@ const planRequestsForStage = (cache: ObjectCache, target: Target, stage: Workloa
  * Plans the requests that complete a stage, based on the cached objects. Returns an empty list if the stage is done or
  * in progress. Only objects that carry this run's fencing token are changed or removed.
  */
-export const plan = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
-  if (!hasEnvDigests(target.template)) return planRequestsForStage(cache, target, stage, guard);
+export const planDeploymentStage = (
+  cache: ObjectCache,
+  target: Target,
+  stage: WorkloadStage,
+  guard: FencingGuard,
+): PlannedRequests => {
+  if (!hasHashedEnvValues(target.template)) return planRequestsForStage(cache, target, stage, guard);
   // The saved state holds only digests of `env` values, so a resumed rollout takes the values from the running
   // Deployments.
   const runningTemplates = (['canary', 'stable'] as const).map(
-    (version) => deploymentIn(cache, target, version)?.template ?? {},
+    (version) => findVersionDeployment(cache, target, version)?.template ?? {},
   );
-  const template = toJson(withEnvValues(fieldsOf(target.template), runningTemplates));
+  const template = toJson(withEnvValuesRestored(asRecord(target.template), runningTemplates));
   const requests = planRequestsForStage(cache, { ...target, template }, stage, guard);
-  return requests.ok && hasEnvDigests(requests.value)
+  return requests.ok && hasHashedEnvValues(requests.value)
     ? problem('The new `env` values are not in the saved state, and there is no canary to copy them from.')
     : requests;
 };

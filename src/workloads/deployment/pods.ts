@@ -1,14 +1,25 @@
 // Builds regular expressions and label selectors for the pods of stable and of the canary.
-import { type KubeObject, type ListRef, listRef, type ObjectCache, POD } from '../../kube/objects/objects.ts';
+import { createListRef, type KubeObject, type ListRef, type ObjectCache, POD } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { Arm } from '../../util/units.ts';
-import { allPods, deploymentIn, isInUse, podsIn, replicaSetsIn } from './canary/arms.ts';
-import { canaryDeploymentSelector } from './canary/copy.ts';
-import { podLabels } from './canary/coverage.ts';
-import { controllerUid } from './read/discovery.ts';
-import { matches, NO_PODS, selectorKeys, selectorText } from './read/selectors.ts';
+import type { VersionRole } from '../../util/units.ts';
+import {
+  findVersionDeployment,
+  isReplicaSetActive,
+  listAllCachedPods,
+  listVersionPods,
+  listVersionReplicaSets,
+} from './canary/arms.ts';
+import { buildCanaryDeploymentSelector } from './canary/copy.ts';
+import { getPodLabelsByVersion } from './canary/coverage.ts';
+import { getControllerUid } from './read/discovery.ts';
+import {
+  listSelectorKeys,
+  MATCH_NO_PODS_SELECTOR,
+  matchesLabelSelector,
+  toLabelSelectorQuery,
+} from './read/selectors.ts';
 import type { Deployment, LabelSelector } from './read/shape.ts';
-import { isNewVersion, withNewTemplate } from './read/template.ts';
+import { hasReleasedVersion, withReleasedTemplate } from './read/template.ts';
 
 /**
  * The API server truncates a `generateName` prefix to 58 characters, and appends 5 random ones
@@ -18,11 +29,11 @@ const MAX_NAME_PREFIX_LENGTH = 58;
 const RANDOM_SUFFIX_PATTERN = '[a-z0-9]{5}';
 
 /** Returns the prefix that the names of all of a ReplicaSet's pods share. */
-export const podNameBase = (replicaSet: KubeObject): string =>
+export const getPodNamePrefix = (replicaSet: KubeObject): string =>
   `${replicaSet.metadata.name}-`.slice(0, MAX_NAME_PREFIX_LENGTH);
 
 /** True if the API server could have generated this pod name from the prefix. */
-export const hasBase = (podName: string, prefix: string): boolean =>
+export const isPodNameGeneratedFrom = (podName: string, prefix: string): boolean =>
   podName.length === prefix.length + 5 &&
   podName.startsWith(prefix) &&
   /^[a-z0-9]{5}$/.test(podName.slice(prefix.length));
@@ -38,19 +49,19 @@ const joinRegexAlternatives = (parts: readonly string[]): string =>
   parts.length === 1 ? (parts[0] ?? '') : `(${parts.join('|')})`;
 
 /** Lists a version's ReplicaSets that have pods, or had pods when the pod list was read. */
-const listActiveReplicaSets = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] => {
-  const ownerUids = new Set(podsIn(cache, target, version).map(controllerUid));
-  return replicaSetsIn(cache, target, version).filter(
-    (replicaSet) => isInUse(replicaSet) || ownerUids.has(replicaSet.metadata.uid ?? '-'),
+const listActiveReplicaSets = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] => {
+  const ownerUids = new Set(listVersionPods(cache, target, version).map(getControllerUid));
+  return listVersionReplicaSets(cache, target, version).filter(
+    (replicaSet) => isReplicaSetActive(replicaSet) || ownerUids.has(replicaSet.metadata.uid ?? '-'),
   );
 };
 
 const toSortedPodNamePrefixes = (replicaSets: readonly KubeObject[]): readonly string[] => [
-  ...new Set(replicaSets.map(podNameBase).sort()),
+  ...new Set(replicaSets.map(getPodNamePrefix).sort()),
 ];
 
 /** Lists the name prefixes of a version's pods, sorted. */
-export const podNameBases = (cache: ObjectCache, target: Target, version: Arm): readonly string[] =>
+export const listPodNamePrefixes = (cache: ObjectCache, target: Target, version: VersionRole): readonly string[] =>
   toSortedPodNamePrefixes(listActiveReplicaSets(cache, target, version));
 
 const buildExactPodNamesRegex = (pods: readonly KubeObject[]): string | null =>
@@ -62,7 +73,7 @@ const buildExactPodNamesRegex = (pods: readonly KubeObject[]): string | null =>
  * Builds a regex for these pods and for future pods of their ReplicaSets. A truncated name does not identify its
  * ReplicaSet, so the exact names are listed in that case.
  */
-export const namesOf = (pods: readonly KubeObject[]): string | null => {
+export const buildRegexFromPodNames = (pods: readonly KubeObject[]): string | null => {
   const prefixes = [...new Set(pods.map(({ metadata }) => metadata.name.slice(0, -5)))].sort();
   const arePrefixesComplete = prefixes.length > 0 && prefixes.every(({ length }) => length < MAX_NAME_PREFIX_LENGTH);
   return arePrefixesComplete
@@ -74,26 +85,26 @@ export const namesOf = (pods: readonly KubeObject[]): string | null => {
  * Lists the old ReplicaSets of an updated stable. They are excluded from queries, because their pods take a while to
  * terminate and their failures would fill the query's range.
  */
-const listReplacedReplicaSets = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] => {
-  const deployment = version === 'stable' ? deploymentIn(cache, target, version) : null;
-  if (deployment === null || !isNewVersion(deployment, target)) return [];
-  return replicaSetsIn(cache, target, version).filter((replicaSet) => !isInUse(replicaSet));
+const listReplacedReplicaSets = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] => {
+  const deployment = version === 'stable' ? findVersionDeployment(cache, target, version) : null;
+  if (deployment === null || !hasReleasedVersion(deployment, target)) return [];
+  return listVersionReplicaSets(cache, target, version).filter((replicaSet) => !isReplicaSetActive(replicaSet));
 };
 
-const buildVersionPodsRegex = (cache: ObjectCache, target: Target, version: Arm): string | null => {
+const buildVersionPodsRegex = (cache: ObjectCache, target: Target, version: VersionRole): string | null => {
   const replacedReplicaSets = listReplacedReplicaSets(cache, target, version);
   const prefixes = toSortedPodNamePrefixes(
     listActiveReplicaSets(cache, target, version).filter((replicaSet) => !replacedReplicaSets.includes(replicaSet)),
   );
   if (prefixes.length === 0) return null;
-  const otherVersionPrefixes = new Set(podNameBases(cache, target, version === 'stable' ? 'canary' : 'stable'));
-  const versionPods = podsIn(cache, target, version).filter(
-    (pod) => !replacedReplicaSets.some(({ metadata }) => metadata.uid === controllerUid(pod)),
+  const otherVersionPrefixes = new Set(listPodNamePrefixes(cache, target, version === 'stable' ? 'canary' : 'stable'));
+  const versionPods = listVersionPods(cache, target, version).filter(
+    (pod) => !replacedReplicaSets.some(({ metadata }) => metadata.uid === getControllerUid(pod)),
   );
-  const otherPods = allPods(cache, target).filter((pod) => !versionPods.includes(pod));
+  const otherPods = listAllCachedPods(cache, target).filter((pod) => !versionPods.includes(pod));
   const isAmbiguous =
     prefixes.some((prefix) => otherVersionPrefixes.has(prefix)) ||
-    otherPods.some(({ metadata }) => prefixes.some((prefix) => hasBase(metadata.name, prefix)));
+    otherPods.some(({ metadata }) => prefixes.some((prefix) => isPodNameGeneratedFrom(metadata.name, prefix)));
   return isAmbiguous
     ? buildExactPodNamesRegex(versionPods)
     : `${joinRegexAlternatives(prefixes.map(escapeNameForRegex))}${RANDOM_SUFFIX_PATTERN}`;
@@ -104,12 +115,15 @@ const buildVersionPodsRegex = (cache: ObjectCache, target: Target, version: Arm)
  * double-quoted PromQL string. Exact names are listed if a prefix could match the other version or another workload.
  * The pattern is null if the version has no identifiable pods.
  */
-export const podsExpression = (cache: ObjectCache, target: Target): Readonly<Record<Arm, string | null>> => ({
+export const buildPodsRegexByVersion = (
+  cache: ObjectCache,
+  target: Target,
+): Readonly<Record<VersionRole, string | null>> => ({
   stable: buildVersionPodsRegex(cache, target, 'stable'),
   canary: buildVersionPodsRegex(cache, target, 'canary'),
 });
 
-const isUserOwnedCanary = ({ pair }: Target, version: Arm): boolean => version === 'canary' && pair !== null;
+const isUserOwnedCanary = ({ pair }: Target, version: VersionRole): boolean => version === 'canary' && pair !== null;
 
 /**
  * The `pod-template-hash` label distinguishes the new version's pods from older ones. Returns null until the new
@@ -120,7 +134,7 @@ const buildNewVersionPodSelector = (
   target: Target,
   selector: LabelSelector,
 ): LabelSelector | null => {
-  const [newest] = replicaSetsIn(cache, target, 'canary');
+  const [newest] = listVersionReplicaSets(cache, target, 'canary');
   const hash = newest?.metadata.labels?.['pod-template-hash'];
   if (newest === undefined) return null;
   return hash === undefined
@@ -137,9 +151,13 @@ const excludeCanaryFromSelector = (
   target: Target,
   { selector, labels }: Deployment,
 ): LabelSelector => {
-  const canaryLabels = podLabels(cache, target)?.canary ?? {};
+  const canaryLabels = getPodLabelsByVersion(cache, target)?.canary ?? {};
   const [distinguishingLabel] = Object.entries(target.relabel).filter(([key, value]) => labels[key] !== value);
-  if (distinguishingLabel === undefined || selectorKeys(selector).length === 0 || !matches(selector, canaryLabels))
+  if (
+    distinguishingLabel === undefined ||
+    listSelectorKeys(selector).length === 0 ||
+    !matchesLabelSelector(selector, canaryLabels)
+  )
     return selector;
   const [key, value] = distinguishingLabel;
   return {
@@ -152,22 +170,26 @@ const excludeCanaryFromSelector = (
  * Returns the pod selector of the version's Deployment. If the canary does not exist yet, returns the selector that it
  * will have.
  */
-const findVersionPodSelector = (cache: ObjectCache, target: Target, version: Arm): LabelSelector | null => {
-  const deployment = deploymentIn(cache, target, version);
+const findVersionPodSelector = (cache: ObjectCache, target: Target, version: VersionRole): LabelSelector | null => {
+  const deployment = findVersionDeployment(cache, target, version);
   if (deployment !== null && version === 'stable') return excludeCanaryFromSelector(cache, target, deployment);
   if (deployment !== null)
     return isUserOwnedCanary(target, version)
       ? buildNewVersionPodSelector(cache, target, deployment.selector)
       : deployment.selector;
-  const stable = version === 'canary' ? deploymentIn(cache, target, 'stable') : null;
-  return stable === null ? null : canaryDeploymentSelector(withNewTemplate(stable, target), target.relabel);
+  const stable = version === 'canary' ? findVersionDeployment(cache, target, 'stable') : null;
+  return stable === null ? null : buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel);
 };
 
 /**
  * Builds the list request for a version's pods from its Deployment's selector. It matches nothing if the Deployment was
  * not read.
  */
-export const podsOf = (cache: ObjectCache, target: Target, version: Arm): ListRef => {
+export const buildVersionPodListRef = (cache: ObjectCache, target: Target, version: VersionRole): ListRef => {
   const selector = findVersionPodSelector(cache, target, version);
-  return listRef(POD, target.namespace, selector === null ? NO_PODS : selectorText(selector));
+  return createListRef(
+    POD,
+    target.namespace,
+    selector === null ? MATCH_NO_PODS_SELECTOR : toLabelSelectorQuery(selector),
+  );
 };

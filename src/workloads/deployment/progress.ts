@@ -1,35 +1,43 @@
-import { type ObjectCache, type ObjectRef, refKey, refText } from '../../kube/objects/objects.ts';
-import { cannotStart } from '../../kube/objects/pod-start.ts';
+import { formatObjectRef, type ObjectCache, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
+import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
-import { type Arm, unreachable } from '../../util/units.ts';
-import { DONE, pending } from '../requests.ts';
-import { deploymentIn, deploymentRef, podsIn, serviceOf, serviceRef } from './canary/arms.ts';
-import { copiedResourcesProgress } from './canary/copied-resources.ts';
-import { observeArm } from './observe.ts';
-import { giveBackProgress } from './pair/pair-plan.ts';
-import { previewProgress } from './preview/pod.ts';
-import { conditionMessage, type Deployment, plain } from './read/shape.ts';
-import { isNewVersion } from './read/template.ts';
-import { autoscalerProgress } from './scaling.ts';
+import type { StageProgress, VersionStatus, WorkloadStage } from '../../rollout/model/rollout.ts';
+import { assertNever, type VersionRole } from '../../util/units.ts';
+import { createPendingProgress, PROGRESS_DONE } from '../requests.ts';
+import {
+  findVersionDeployment,
+  getDeploymentRef,
+  getServiceRef,
+  getVersionServiceName,
+  listVersionPods,
+} from './canary/arms.ts';
+import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
+import { readVersionStatus } from './observe.ts';
+import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
+import { getPreviewProgress } from './preview/pod.ts';
+import { type Deployment, findDeploymentConditionMessage, toSanitizedLine } from './read/shape.ts';
+import { hasReleasedVersion } from './read/template.ts';
+import { getAutoscalerProgress } from './scaling.ts';
 
 /** Returns whether the object exists, or null if it was not read. */
 const isObjectPresent = (cache: ObjectCache, ref: ObjectRef): boolean | null => {
-  const object = cache.objects.get(refKey(ref));
+  const object = cache.objects.get(toCacheKey(ref));
   return object === undefined ? null : object !== null;
 };
 
-const getDeletionProgress = (cache: ObjectCache, ref: ObjectRef, detail: string): Progress =>
-  isObjectPresent(cache, ref) === false ? DONE : pending(`${refText(ref)} to be deleted${detail}`);
+const getDeletionProgress = (cache: ObjectCache, ref: ObjectRef, detail: string): StageProgress =>
+  isObjectPresent(cache, ref) === false
+    ? PROGRESS_DONE
+    : createPendingProgress(`${formatObjectRef(ref)} to be deleted${detail}`);
 
-const formatProblemSuffix = (versionStatus: ArmStatus): string =>
+const formatProblemSuffix = (versionStatus: VersionStatus): string =>
   versionStatus.problem === null ? '' : `: ${versionStatus.problem}`;
 
-const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: ArmStatus): string | null => {
+const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: VersionStatus): string | null => {
   const { status } = deployment;
   if (!status.observed) return null;
-  const message = conditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
-  return message === null ? null : plain(versionStatus.problem ?? message);
+  const message = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
+  return message === null ? null : toSanitizedLine(versionStatus.problem ?? message);
 };
 
 /**
@@ -38,8 +46,8 @@ const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: 
  */
 const describeMissingReadyPods = (
   target: Target,
-  version: Arm,
-  status: ArmStatus,
+  version: VersionRole,
+  status: VersionStatus,
   deployment: Deployment,
   desiredPods: number,
 ): string | null => {
@@ -48,7 +56,7 @@ const describeMissingReadyPods = (
   if (available < desiredPods) return `${available} of ${desiredPods} pods ready for minReadySeconds`;
   if (!observed) return `the Deployment controller to observe ${deployment.name}`;
   if (status.endpoints !== null && status.endpoints < desiredPods) {
-    return `${status.endpoints} of ${desiredPods} pods in the endpoints of Service ${serviceOf(target, version) ?? ''}`;
+    return `${status.endpoints} of ${desiredPods} pods in the endpoints of Service ${getVersionServiceName(target, version) ?? ''}`;
   }
   return null;
 };
@@ -59,7 +67,8 @@ const describeMissingReadyPods = (
  */
 const describePendingCanaryUpdate = (deployment: Deployment, target: Target, replicas: number): string | null => {
   const { status } = deployment;
-  if (!isNewVersion(deployment, target)) return `the new image in ${refText(deploymentRef(target, 'canary'))}`;
+  if (!hasReleasedVersion(deployment, target))
+    return `the new image in ${formatObjectRef(getDeploymentRef(target, 'canary'))}`;
   if (!status.observed) return `the Deployment controller to observe ${deployment.name}`;
   if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the previous version to terminate`;
   return status.updated < deployment.replicas
@@ -67,24 +76,30 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
     : describeRemainingOldPods(deployment);
 };
 
-const getCanaryStageProgress = (cache: ObjectCache, target: Target, replicas: number): Progress => {
-  const deployment = deploymentIn(cache, target, 'canary');
-  const versionStatus = observeArm(cache, target, 'canary');
+const getCanaryStageProgress = (cache: ObjectCache, target: Target, replicas: number): StageProgress => {
+  const deployment = findVersionDeployment(cache, target, 'canary');
+  const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
-    return pending(`${refText(deploymentRef(target, 'canary'))} to be created`);
+    return createPendingProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
   const waitingFor =
     (target.pair === null ? null : describePendingCanaryUpdate(deployment, target, replicas)) ??
     describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
-  if (waitingFor === null && deployment.replicas >= replicas) return DONE;
-  const startFailure = cannotStart(podsIn(cache, target, 'canary'));
+  if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
+  const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'));
   if (startFailure !== null)
-    return { kind: 'failed', code: 'canary-not-ready', reason: `The canary cannot start: ${plain(startFailure)}` };
+    return {
+      kind: 'failed',
+      code: 'canary-not-ready',
+      reason: `The canary cannot start: ${toSanitizedLine(startFailure)}`,
+    };
   const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
   if (deadlineFailure !== null) {
     const reason = `The canary has ${versionStatus.ready} of ${replicas} pods ready after progressDeadlineSeconds: ${deadlineFailure}`;
     return { kind: 'failed', code: 'canary-not-ready', reason };
   }
-  return pending(waitingFor ?? `${refText(deploymentRef(target, 'canary'))} to be scaled to ${replicas}`);
+  return createPendingProgress(
+    waitingFor ?? `${formatObjectRef(getDeploymentRef(target, 'canary'))} to be scaled to ${replicas}`,
+  );
 };
 
 const describeRemainingOldPods = ({ status }: Deployment): string | null =>
@@ -95,44 +110,46 @@ const getStableUpdateProgress = (
   cache: ObjectCache,
   target: Target,
   desiredVersion: 'released' | 'other',
-): Progress => {
-  const ref = deploymentRef(target, 'stable');
-  const deployment = deploymentIn(cache, target, 'stable');
-  const versionStatus = observeArm(cache, target, 'stable');
+): StageProgress => {
+  const ref = getDeploymentRef(target, 'stable');
+  const deployment = findVersionDeployment(cache, target, 'stable');
+  const versionStatus = readVersionStatus(cache, target, 'stable');
   if (deployment === null || versionStatus === null) {
-    return { kind: 'failed', code: 'promote-failed', reason: `${refText(ref)} no longer exists.` };
+    return { kind: 'failed', code: 'promote-failed', reason: `${formatObjectRef(ref)} no longer exists.` };
   }
-  if (isNewVersion(deployment, target) !== (desiredVersion === 'released')) {
-    return pending(
-      `the ${desiredVersion === 'released' ? 'new' : 'old'} ${target.template === null ? 'image' : 'pod template'} in ${refText(ref)}`,
+  if (hasReleasedVersion(deployment, target) !== (desiredVersion === 'released')) {
+    return createPendingProgress(
+      `the ${desiredVersion === 'released' ? 'new' : 'old'} ${target.template === null ? 'image' : 'pod template'} in ${formatObjectRef(ref)}`,
     );
   }
   const { status, replicas } = deployment;
-  if (!status.observed) return pending(`the Deployment controller to observe ${deployment.name}`);
+  if (!status.observed) return createPendingProgress(`the Deployment controller to observe ${deployment.name}`);
   const pendingUpdate =
     status.updated < replicas
       ? `${status.updated} of ${replicas} pods updated${formatProblemSuffix(versionStatus)}`
       : describeRemainingOldPods(deployment);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'stable', versionStatus, deployment, replicas);
-  if (waitingFor === null) return DONE;
+  if (waitingFor === null) return PROGRESS_DONE;
   const deadlineFailure = describeProgressDeadlineFailure(deployment, versionStatus);
   if (deadlineFailure !== null) {
     const reason = `Stable has ${status.updated} of ${replicas} pods updated and ${status.ready} ready after progressDeadlineSeconds: ${deadlineFailure}`;
     return { kind: 'failed', code: 'promote-failed', reason };
   }
-  return pending(deployment.paused ? `${refText(ref)} to be resumed: it is paused` : waitingFor);
+  return createPendingProgress(deployment.paused ? `${formatObjectRef(ref)} to be resumed: it is paused` : waitingFor);
 };
 
 /**
  * Returns the progress of a stage, based on the cached objects. A pending result names the unmet condition, with pod
  * counts and the worst pod's problem.
  */
-export const progress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
+export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
   switch (stage.kind) {
     case 'canary-service': {
-      if (target.canaryService === null) return DONE;
-      const ref = serviceRef(target, target.canaryService);
-      return isObjectPresent(cache, ref) === true ? DONE : pending(`${refText(ref)} to be created`);
+      if (target.canaryService === null) return PROGRESS_DONE;
+      const ref = getServiceRef(target, target.canaryService);
+      return isObjectPresent(cache, ref) === true
+        ? PROGRESS_DONE
+        : createPendingProgress(`${formatObjectRef(ref)} to be created`);
     }
     case 'canary':
       return getCanaryStageProgress(cache, target, stage.replicas);
@@ -141,33 +158,33 @@ export const progress = (cache: ObjectCache, target: Target, stage: WorkloadStag
     case 'revert-stable':
       return getStableUpdateProgress(cache, target, 'other');
     case 'remove-canary': {
-      const remainingPods = deploymentIn(cache, target, 'canary')?.status.replicas ?? 0;
+      const remainingPods = findVersionDeployment(cache, target, 'canary')?.status.replicas ?? 0;
       return getDeletionProgress(
         cache,
-        deploymentRef(target, 'canary'),
+        getDeploymentRef(target, 'canary'),
         remainingPods === 0 ? '' : ` (${remainingPods} pods left)`,
       );
     }
     case 'give-back':
-      return giveBackProgress(cache, target, stage.images);
+      return getCanaryRestoreProgress(cache, target, stage.images);
     case 'companions':
     case 'remove-companions':
-      return copiedResourcesProgress(cache, target, stage.kind);
+      return getCopiedResourcesProgress(cache, target, stage.kind);
     case 'preview':
-      return previewProgress(cache, target);
+      return getPreviewProgress(cache, target);
     case 'hold-autoscaler':
     case 'release-autoscaler':
-      return autoscalerProgress(cache, target, stage.kind);
+      return getAutoscalerProgress(cache, target, stage.kind);
     case 'remove-service':
       return target.canaryService === null
-        ? DONE
-        : getDeletionProgress(cache, serviceRef(target, target.canaryService), '');
+        ? PROGRESS_DONE
+        : getDeletionProgress(cache, getServiceRef(target, target.canaryService), '');
     case 'raise-autoscaler':
     case 'remove-preview':
     case 'pin':
     case 'withdraw':
-      return DONE;
+      return PROGRESS_DONE;
     default:
-      return unreachable(stage);
+      return assertNever(stage);
   }
 };

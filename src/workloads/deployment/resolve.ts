@@ -1,28 +1,40 @@
 // Resolves the rollout's target from the request and the objects in the namespace.
-import { type Finding, finding } from '../../findings/finding.ts';
-import { COPIED } from '../../kube/objects/copied-kinds.ts';
-import { MANAGED_BY, MANAGER } from '../../kube/objects/managed.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
-import { runsImages } from '../../kube/objects/pair.ts';
+import { containersRunImages } from '../../kube/objects/pair.ts';
 import type { Labels } from '../../kube/objects/selecting.ts';
-import { isOfOriginal, untracked } from '../../kube/objects/tracking.ts';
+import { isKeyExcludedFromCopies, withoutTrackingMetadata } from '../../kube/objects/tracking.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { UnroutedTarget } from '../../rollout/model/plan.ts';
-import { copiesFor, namesTaken } from './canary/copies.ts';
-import { canaryDeploymentSelector, canaryServiceSelector } from './canary/copy.ts';
-import { findService, sharingOf } from './find-service.ts';
-import { adoptPair } from './pair/pair.ts';
-import { previewFindings, previewPod } from './preview/pod.ts';
-import { type Discovery, discoveryOf, isLeaving, isOfRollout, podsOf } from './read/discovery.ts';
-import { CANARY_LABEL, canaryServiceName, findRelabel, type LabelRules, type Relabelling } from './read/labels.ts';
-import { matches, selectorKeys, selectorText, serviceSelector } from './read/selectors.ts';
-import { type Deployment, isRolledOut, type LabelSelector } from './read/shape.ts';
-import { isSameTemplate } from './read/template.ts';
-import { scalingOf } from './scaling.ts';
-import { healthFindings, missingDeployment, ownerFindings } from './validate-stable.ts';
-import { chooseImages } from './version/images.ts';
-import { lostFindings, templateOfManifest } from './version/manifest.ts';
-import { chooseVersion, movingLabels } from './version/version.ts';
+import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
+import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
+import { findStableService, resolveSharedService } from './find-service.ts';
+import { adoptExistingCanaryDeployment } from './pair/pair.ts';
+import { buildPreviewPodIdentity, checkPreviewPodConflicts } from './preview/pod.ts';
+import {
+  type Discovery,
+  isCreatedByThisRollout,
+  isPodBeingDeleted,
+  listDeploymentPods,
+  readDiscoveryFromCache,
+} from './read/discovery.ts';
+import {
+  buildCanaryServiceName,
+  CANARY_LABEL,
+  findMinimalLabelChanges,
+  type LabelConstraints,
+  type RelabelResult,
+} from './read/labels.ts';
+import { getServiceSelector, listSelectorKeys, matchesLabelSelector, toLabelSelectorQuery } from './read/selectors.ts';
+import { type Deployment, isDeploymentRolledOut, type LabelSelector } from './read/shape.ts';
+import { arePodTemplatesEqual } from './read/template.ts';
+import { planStableAutoscaling } from './scaling.ts';
+import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
+import { assignImagesToContainers } from './version/images.ts';
+import { checkRemovedPortsAndFields, resolveManifestTemplate } from './version/manifest.ts';
+import { checkDistinguishingLabelsUnchanged, resolveReleasedVersion } from './version/version.ts';
 
 /**
  * The Deployments, Services and pods that must stay separate from the canary. Objects with the canary's own names are
@@ -35,15 +47,15 @@ interface NonCanaryObjects {
 }
 
 const listNonCanaryObjects = (discovery: Discovery, service: KubeObject | null): NonCanaryObjects => {
-  const canaryService = service === null ? null : canaryServiceName(service.metadata.name);
+  const canaryService = service === null ? null : buildCanaryServiceName(service.metadata.name);
   const canaries = discovery.deployments.filter(({ name }) => name === discovery.canaryDeployment);
   const canaryPods = new Set(
-    canaries.flatMap((deployment) => podsOf(deployment, discovery.replicaSets, discovery.pods)),
+    canaries.flatMap((deployment) => listDeploymentPods(deployment, discovery.replicaSets, discovery.pods)),
   );
   return {
     deployments: discovery.deployments.filter((deployment) => !canaries.includes(deployment)),
     services: discovery.services.filter(({ metadata }) => metadata.name !== canaryService),
-    pods: discovery.pods.filter((pod) => !canaryPods.has(pod) && !isLeaving(pod, discovery)),
+    pods: discovery.pods.filter((pod) => !canaryPods.has(pod) && !isPodBeingDeleted(pod, discovery)),
   };
 };
 
@@ -54,10 +66,10 @@ const hasNoLabels = (labels: Labels): boolean => Object.keys(labels).length === 
  * the canary's pods must keep these.
  */
 const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObject | null): Labels => {
-  const selector = sharedService === null ? null : serviceSelector(sharedService);
+  const selector = sharedService === null ? null : getServiceSelector(sharedService);
   return Object.fromEntries(
     Object.entries(selector?.matchLabels ?? {}).filter(
-      ([key]) => isOfOriginal(key) && Object.hasOwn(stable.labels, key),
+      ([key]) => isKeyExcludedFromCopies(key) && Object.hasOwn(stable.labels, key),
     ),
   );
 };
@@ -73,36 +85,36 @@ const chooseCanaryLabelChanges = (
   discovery: Discovery,
   stable: Deployment,
   service: KubeObject | null,
-): Relabelling => {
+): RelabelResult => {
   const others = listNonCanaryObjects(discovery, service);
   const sharedService = discovery.request.unit === 'pods' ? service : null;
   const services = others.services.flatMap((candidate) => {
-    const selector = serviceSelector(candidate);
+    const selector = getServiceSelector(candidate);
     return selector === null ? [] : [{ one: candidate, what: `Service ${candidate.metadata.name}`, selector }];
   });
   const otherServices = services.filter(({ one: candidate }) => candidate !== sharedService);
   const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
     ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
   );
-  const constraints: LabelRules = {
-    labels: untracked(stable.labels),
-    prefer: selectorKeys(stable.selector),
+  const constraints: LabelConstraints = {
+    labels: withoutTrackingMetadata(stable.labels),
+    prefer: listSelectorKeys(stable.selector),
     keep: services.filter(({ one: candidate }) => candidate === sharedService).map(({ selector }) => selector),
     avoid: [...otherServices, ...deployments],
   };
-  const strictResult = findRelabel(constraints);
+  const strictResult = findMinimalLabelChanges(constraints);
   const result =
     strictResult.kind === 'found'
       ? strictResult
       : sharedService === null
-        ? findRelabel({ ...constraints, avoid: otherServices })
+        ? findMinimalLabelChanges({ ...constraints, avoid: otherServices })
         : NO_LABEL_CHANGES;
   if (result.kind === 'impossible') return result;
   const relabel = hasNoLabels(result.relabel) ? CANARY_LABEL : result.relabel;
   return { kind: 'found', relabel: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
 };
 
-const NO_LABEL_CHANGES: Relabelling = { kind: 'found', relabel: {} };
+const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', relabel: {} };
 
 /**
  * If the canary's pods have an extra label that stable's lack, a separate selector is needed to list the pods of both
@@ -110,8 +122,8 @@ const NO_LABEL_CHANGES: Relabelling = { kind: 'found', relabel: {} };
  */
 const buildSelectorFieldForBothVersions = (releasedStable: Deployment, relabel: Labels): { readonly arms?: string } => {
   if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
-  const selector = canaryDeploymentSelector(releasedStable, {});
-  return { arms: selectorKeys(selector).length === 0 ? '' : selectorText(selector) };
+  const selector = buildCanaryDeploymentSelector(releasedStable, {});
+  return { arms: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
 };
 
 /**
@@ -126,13 +138,16 @@ const makeHpaFindingsUnwaivable = (
   relabel: Labels | null,
   scalingFindings: readonly Finding[],
 ): readonly Finding[] =>
-  discovery.request.unit === 'pods' && relabel !== null && matches(stable.selector, { ...stable.labels, ...relabel })
+  discovery.request.unit === 'pods' &&
+  relabel !== null &&
+  matchesLabelSelector(stable.selector, { ...stable.labels, ...relabel })
     ? scalingFindings.map(({ allow: _allow, ...rest }) => rest)
     : scalingFindings;
 
 const buildSelectorConflictAdvice = ({ services, request }: Discovery, selectorOwner: string): string => {
   const leftoverService = services.find(
-    ({ metadata }) => selectorOwner === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY] === MANAGER,
+    ({ metadata }) =>
+      selectorOwner === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE,
   );
   return leftoverService === undefined
     ? `Change the selector of ${selectorOwner} to match a label value of its own pods.`
@@ -141,7 +156,7 @@ const buildSelectorConflictAdvice = ({ services, request }: Discovery, selectorO
 
 /** Reports that no label change separates the canary's pods from the selector of `selectorOwner`. */
 const buildLabelsInseparableFinding = (discovery: Discovery, stable: Deployment, selectorOwner: string): Finding =>
-  finding(
+  createFinding(
     'labels-inseparable',
     `Deployment ${discovery.request.namespace}/${stable.name}`,
     `The canary's pods cannot be labelled in a way that separates them from ${selectorOwner}.`,
@@ -157,19 +172,19 @@ const checkCanarySelectorOverlap = (
 ): readonly Finding[] => {
   const hasCanaryService = service !== null && discovery.request.unit === 'requests';
   const selectors: readonly LabelSelector[] = [
-    canaryDeploymentSelector(stable, relabel),
-    ...(hasCanaryService ? [{ matchLabels: canaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
+    buildCanaryDeploymentSelector(stable, relabel),
+    ...(hasCanaryService ? [{ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
   ];
   const { deployments, pods } = listNonCanaryObjects(discovery, service);
   const overlap = [
     ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
     ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
-  ].find(({ labels }) => selectors.some((selector) => matches(selector, labels)));
+  ].find(({ labels }) => selectors.some((selector) => matchesLabelSelector(selector, labels)));
   if (overlap === undefined) return [];
   const message = `The canary's selector would also match ${overlap.what}, which is not part of the canary.`;
   const advice = 'Delete it, or change its labels.';
   return [
-    finding(
+    createFinding(
       'canary-selector-overlap',
       `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
       message,
@@ -189,25 +204,25 @@ const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeO
   const deleteCommand = `kubectl -n ${namespace} delete ${kind.toLowerCase()} ${object.metadata.name}`;
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
-    return finding('canary-name-terminating', where, message, 'Re-run the job once it is deleted.', {
+    return createFinding('canary-name-terminating', where, message, 'Re-run the job once it is deleted.', {
       passes: 'perhaps',
     });
   }
-  if (object.metadata.labels?.[MANAGED_BY] === MANAGER && kind in COPIED) {
+  if (object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE && kind in COPIED_RESOURCE_KINDS) {
     // A policy may cover the pods of several Deployments, so its copy may belong to another rollout that is still
     // running.
     const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
     const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
-    return finding('canary-leftover', where, message, advice);
+    return createFinding('canary-leftover', where, message, advice);
   }
-  return object.metadata.labels?.[MANAGED_BY] === MANAGER
-    ? finding(
+  return object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE
+    ? createFinding(
         'canary-leftover',
         where,
         `${where} is left over from another rollout.`,
         `Delete it with \`${deleteCommand}\`.`,
       )
-    : finding(
+    : createFinding(
         'canary-name-taken',
         where,
         `${where} already exists and was not created by this action, but the canary needs that name.`,
@@ -216,7 +231,7 @@ const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeO
 };
 
 const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
-  const isForeign = (object: KubeObject): boolean => !isOfRollout(object, discovery.request);
+  const isForeign = (object: KubeObject): boolean => !isCreatedByThisRollout(object, discovery.request);
   return [
     ...discovery.deployments
       .filter(({ name, object }) => name === discovery.canaryDeployment && isForeign(object))
@@ -239,8 +254,8 @@ const addPolicyCopiesToTarget = (
   const { request } = discovery;
   const canary =
     target.pair === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
-  const { companions, findings } = copiesFor({ cache, request, target, stable, canary, service });
-  const nameConflicts = namesTaken({ cache, request }, companions).map((object) =>
+  const { companions, findings } = buildCanaryPolicyCopies({ cache, request, target, stable, canary, service });
+  const nameConflicts = findCopyNameConflicts({ cache, request }, companions).map((object) =>
     buildNameTakenFinding(discovery, object.kind, object),
   );
   return {
@@ -251,39 +266,41 @@ const addPolicyCopiesToTarget = (
 
 const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable: Deployment): ResolveResult => {
   const { request } = discovery;
-  const { version, findings: versionFindings } = chooseVersion(discovery, stable);
+  const { version, findings: versionFindings } = resolveReleasedVersion(discovery, stable);
   const releasedStable = version?.next ?? stable;
-  const { service, findings: serviceFindings } = findService(discovery, stable);
-  const { findings: sharingFindings, ...subsetFields } = sharingOf(cache, discovery, stable, service);
-  const adoption = adoptPair(discovery, stable, version, service);
+  const { service, findings: serviceFindings } = findStableService(discovery, stable);
+  const { findings: sharingFindings, ...subsetFields } = resolveSharedService(cache, discovery, stable, service);
+  const adoption = adoptExistingCanaryDeployment(discovery, stable, version, service);
   const adopted = adoption?.adopted ?? null;
   const defaultCanaryService =
-    service === null || request.unit === 'pods' ? null : canaryServiceName(service.metadata.name);
+    service === null || request.unit === 'pods' ? null : buildCanaryServiceName(service.metadata.name);
   const canaryService = adopted === null ? defaultCanaryService : adopted.canaryService;
-  const scaling = scalingOf(discovery, stable);
+  const scaling = planStableAutoscaling(discovery, stable);
   const labelResult = adoption === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
   const relabel = adopted?.relabel ?? (labelResult?.kind === 'found' ? labelResult.relabel : null);
   const findings = [
-    ...healthFindings(discovery, stable),
-    ...ownerFindings(discovery, stable),
+    ...checkStableHealth(discovery, stable),
+    ...checkStableOwnership(discovery, stable),
     ...makeHpaFindingsUnwaivable(discovery, stable, relabel, scaling.findings),
     ...versionFindings,
     ...serviceFindings,
     ...sharingFindings,
-    ...lostFindings(discovery, stable, releasedStable, service),
+    ...checkRemovedPortsAndFields(discovery, stable, releasedStable, service),
     ...(adoption?.findings ?? []),
     ...checkCanaryNamesAvailable(discovery, canaryService),
     ...(labelResult?.kind === 'impossible' ? [buildLabelsInseparableFinding(discovery, stable, labelResult.what)] : []),
     ...(labelResult?.kind === 'found'
       ? checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel)
       : []),
-    ...(labelResult?.kind === 'found' ? movingLabels(discovery, stable, releasedStable, labelResult.relabel) : []),
+    ...(labelResult?.kind === 'found'
+      ? checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel)
+      : []),
   ];
   if (relabel === null || version === null) return { target: null, findings };
   const previewIdentity =
     request.preview === undefined || service === null || canaryService === null || adopted !== null
       ? null
-      : previewPod(releasedStable, service, relabel);
+      : buildPreviewPodIdentity(releasedStable, service, relabel);
   const preview = request.preview === undefined ? null : { cohort: request.preview, own: previewIdentity };
   const target: UnroutedTarget = {
     rolloutId: request.rolloutId,
@@ -306,7 +323,8 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
     annotations: request.annotations,
   };
   const copies = addPolicyCopiesToTarget(cache, discovery, stable, service, target);
-  const previewConflicts = previewIdentity === null ? [] : previewFindings(discovery, releasedStable, previewIdentity);
+  const previewConflicts =
+    previewIdentity === null ? [] : checkPreviewPodConflicts(discovery, releasedStable, previewIdentity);
   return { target: copies.target, findings: [...findings, ...copies.findings, ...previewConflicts] };
 };
 
@@ -314,10 +332,10 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
  * Resolves the target and reports every reason not to start. A target is returned whenever possible, even with errors,
  * because later pre-flight checks need it.
  */
-export const resolve = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
-  const discovery = discoveryOf(cache, request);
+export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
+  const discovery = readDiscoveryFromCache(cache, request);
   return discovery.stable === null
-    ? { target: null, findings: [missingDeployment(cache, discovery)] }
+    ? { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] }
     : resolveTargetForStable(cache, discovery, discovery.stable);
 };
 
@@ -325,16 +343,17 @@ export const resolve = (cache: ObjectCache, request: WorkloadRequest): ResolveRe
  * True if all of stable's pods already run the requested version and are ready. Always false for a rollback to the
  * previous version.
  */
-export const isUnchanged = (cache: ObjectCache, request: WorkloadRequest): boolean => {
-  const { stable } = discoveryOf(cache, request);
-  if (stable === null || stable.paused || stable.replicas === 0 || !isRolledOut(stable)) return false;
-  return runsVersion(cache, request);
+export const isVersionAlreadyRolledOut = (cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = readDiscoveryFromCache(cache, request);
+  if (stable === null || stable.paused || stable.replicas === 0 || !isDeploymentRolledOut(stable)) return false;
+  return hasStableRequestedVersion(cache, request);
 };
 
-export const runsVersion = (cache: ObjectCache, request: WorkloadRequest): boolean => {
-  const { stable } = discoveryOf(cache, request);
+export const hasStableRequestedVersion = (cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const { stable } = readDiscoveryFromCache(cache, request);
   if (stable === null || request.version.kind === 'previous') return false;
-  if (request.version.kind === 'manifest') return isSameTemplate(stable.template, templateOfManifest(request.version));
-  const { images, findings } = chooseImages(stable, request.version.images);
-  return findings.length === 0 && images.length > 0 && runsImages(stable.containers, images);
+  if (request.version.kind === 'manifest')
+    return arePodTemplatesEqual(stable.template, resolveManifestTemplate(request.version));
+  const { images, findings } = assignImagesToContainers(stable, request.version.images);
+  return findings.length === 0 && images.length > 0 && containersRunImages(stable.containers, images);
 };

@@ -1,103 +1,111 @@
 // Finds stable's autoscaler, and plans the patches that pin, raise and restore it.
 
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { type Guard, markOn } from '../../kube/objects/fencing-tokens.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
 import {
-  addAt,
-  annotationPath,
-  jsonPatch,
-  type Operation,
-  pointerParts,
-  removeAt,
-  testOf,
-  valueAt,
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+  splitJsonPointer,
 } from '../../kube/objects/json-patch.ts';
 import {
-  controllerOf,
-  groupOf,
+  createObjectRef,
+  findControllerOwnerRef,
+  formatObjectRef,
+  getApiGroup,
+  getCachedObject,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
   type ObjectCache,
-  objectIn,
-  objectRef,
   type ReadRef,
-  type Request,
-  refText,
   SCALED_OBJECT,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { copiedAnnotations, copiedLabels } from '../../kube/objects/tracking.ts';
-import { MIN_REPLICAS } from '../../rollout/machine/sizing.ts';
-import type { Autoscaler, CopiedResource, Target } from '../../rollout/model/plan.ts';
-import type { Progress } from '../../rollout/model/rollout.ts';
-import { canonical, fieldsOf, textOf } from '../../util/shape.ts';
+import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
+import type { CopiedResource, PinnedAutoscaler, Target } from '../../rollout/model/plan.ts';
+import type { StageProgress } from '../../rollout/model/rollout.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
-import { DONE, guarded, pending, type Requests } from '../requests.ts';
-import { type Discovery, isOfRollout } from './read/discovery.ts';
-import { type Deployment, plain, toJson, without } from './read/shape.ts';
+import { buildFencedPatch, createPendingProgress, type PlannedRequests, PROGRESS_DONE } from '../requests.ts';
+import { type Discovery, isCreatedByThisRollout } from './read/discovery.ts';
+import { type Deployment, omitKeys, toJson, toSanitizedLine } from './read/shape.ts';
 
-type PinnedField = Autoscaler['fields'][number];
+type PinnedField = PinnedAutoscaler['fields'][number];
 type PinnedFieldState = PinnedField & { readonly now: Json };
 
-export const MAX_REPLICAS = '/spec/maxReplicas';
+export const MAX_REPLICAS_PATH = '/spec/maxReplicas';
 
-export const autoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
+export const listAutoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
   autoscaler === null ? [] : [autoscaler.ref];
 
-const areJsonValuesEqual = (a: Json, b: Json): boolean => canonical(a) === canonical(b);
+const areJsonValuesEqual = (a: Json, b: Json): boolean => toCanonicalJson(a) === toCanonicalJson(b);
 
 /** A `minReplicas` above the pinned value also counts as pinned, because it still keeps stable at its initial size. */
 const isFieldPinned = ({ path, now, held }: PinnedFieldState): boolean =>
   areJsonValuesEqual(now, held) ||
-  (path === MIN_REPLICAS && typeof now === 'number' && typeof held === 'number' && now >= held);
+  (path === MIN_REPLICAS_PATH && typeof now === 'number' && typeof held === 'number' && now >= held);
 
 /** True if the field has the value that the rollout pinned, or a lower one that it pinned before the load grew. */
 const isValueSetByRollout = ({ now, held, earlier = [] }: PinnedFieldState): boolean =>
   [held, ...earlier].some((value) => areJsonValuesEqual(now, value));
 
-const readPinnedFields = (object: KubeObject, { fields }: Autoscaler): readonly PinnedFieldState[] =>
-  fields.map((field) => ({ ...field, now: toJson(valueAt(object, field.path)) }));
+const readPinnedFields = (object: KubeObject, { fields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
+  fields.map((field) => ({ ...field, now: toJson(getValueAtPointer(object, field.path)) }));
 
 /** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
-const getFieldNameFromPointer = (path: string): string => pointerParts(path).at(-1) ?? path;
+const getFieldNameFromPointer = (path: string): string => splitJsonPointer(path).at(-1) ?? path;
 const formatFieldValue = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
 
 /** JSON Patch cannot test that a field is absent, so the object's `resourceVersion` is tested instead. */
-const buildFieldUnchangedTest = (object: KubeObject, { path, now }: PinnedFieldState): Operation =>
-  now === null ? testOf('/metadata/resourceVersion', object.metadata.resourceVersion ?? '') : testOf(path, now);
+const buildFieldUnchangedTest = (object: KubeObject, { path, now }: PinnedFieldState): PatchOperation =>
+  now === null
+    ? buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')
+    : buildTestOperation(path, now);
 
 /**
  * An annotation can be added only if the `annotations` map exists. The map may be missing before the fencing tokens are
  * written, as in a dry run.
  */
-const addAnnotationsMapIfMissing = (object: KubeObject, fields: readonly PinnedFieldState[]): readonly Operation[] =>
+const addAnnotationsMapIfMissing = (
+  object: KubeObject,
+  fields: readonly PinnedFieldState[],
+): readonly PatchOperation[] =>
   object.metadata.annotations === undefined && fields.some(({ path }) => path.startsWith('/metadata/annotations/'))
-    ? [addAt('/metadata/annotations', {})]
+    ? [buildAddOperation('/metadata/annotations', {})]
     : [];
 
 /**
  * Pins the autoscaler's fields with a patch that first tests their original values. A deleted autoscaler is skipped,
  * because it scales nothing.
  */
-export const holdAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
+export const planAutoscalerPin = (cache: ObjectCache, { autoscaler }: Target, guard: FencingGuard): PlannedRequests => {
   if (autoscaler === null) return ok([]);
-  const object = objectIn(cache, autoscaler.ref);
+  const object = getCachedObject(cache, autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const unpinnedFields = readPinnedFields(object, autoscaler).filter((field) => !isFieldPinned(field));
   const changedField = unpinnedFields.find(({ now, was }) => !areJsonValuesEqual(now, was));
   if (changedField !== undefined) {
     const { path, now, was } = changedField;
     return problem(
-      `${getFieldNameFromPointer(path)} of ${refText(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(now)} after the rollout was planned. Re-run the job.`,
+      `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(now)} after the rollout was planned. Re-run the job.`,
     );
   }
   if (unpinnedFields.length === 0) return ok([]);
   const operations = unpinnedFields.flatMap((field) => [
     buildFieldUnchangedTest(object, field),
-    addAt(field.path, field.held),
+    buildAddOperation(field.path, field.held),
   ]);
   return ok([
-    guarded(object, autoscaler.ref, guard, [...addAnnotationsMapIfMissing(object, unpinnedFields), ...operations]),
+    buildFencedPatch(object, autoscaler.ref, guard, [
+      ...addAnnotationsMapIfMissing(object, unpinnedFields),
+      ...operations,
+    ]),
   ]);
 };
 
@@ -105,92 +113,105 @@ export const holdAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard
  * Raises the autoscaler's pinned minimum. If the autoscaler was not pinned at the start, the same patch adds the
  * fencing token.
  */
-export const raiseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
-  const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
+export const planAutoscalerMinimumRaise = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
+  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = readPinnedFields(object, autoscaler).filter((candidate) => !isFieldPinned(candidate));
   if (field === undefined) return ok([]);
   if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.now, field.was))
     return problem(`it was changed to ${formatFieldValue(field.now)} outside this rollout`);
-  const raiseOperations = [buildFieldUnchangedTest(object, field), addAt(field.path, field.held)];
-  if (markOn(object, guard.holder) !== null) return ok([guarded(object, autoscaler.ref, guard, raiseOperations)]);
+  const raiseOperations = [buildFieldUnchangedTest(object, field), buildAddOperation(field.path, field.held)];
+  if (readFencingToken(object, guard.holder) !== null)
+    return ok([buildFencedPatch(object, autoscaler.ref, guard, raiseOperations)]);
   const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
-  const unchangedTest = testOf('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
+  const unchangedTest = buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
   return ok([
-    jsonPatch(autoscaler.ref, [unchangedTest, ...raiseOperations, addAt('/metadata/annotations', annotations)]),
+    buildJsonPatchRequest(autoscaler.ref, [
+      unchangedTest,
+      ...raiseOperations,
+      buildAddOperation('/metadata/annotations', annotations),
+    ]),
   ]);
 };
 
 /** Restores the autoscaler fields that still have their pinned values. Fields that someone else changed are kept. */
-export const releaseAutoscaler = (cache: ObjectCache, { autoscaler }: Target, guard: Guard): Requests => {
+export const planAutoscalerRestore = (
+  cache: ObjectCache,
+  { autoscaler }: Target,
+  guard: FencingGuard,
+): PlannedRequests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
-  const object = objectIn(cache, ref);
+  const object = getCachedObject(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const fieldsToRestore = readPinnedFields(object, autoscaler).filter(isValueSetByRollout);
   if (fieldsToRestore.length === 0) return ok([]);
-  if (markOn(object, guard.holder) !== guard.holder.value)
-    return problem(`${refText(ref)} is not locked by this run, so it was not changed`);
+  if (readFencingToken(object, guard.holder) !== guard.holder.value)
+    return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
   const operations = fieldsToRestore.flatMap((field) => [
-    testOf(field.path, field.now),
-    field.was === null ? removeAt(field.path) : addAt(field.path, field.was),
+    buildTestOperation(field.path, field.now),
+    field.was === null ? buildRemoveOperation(field.path) : buildAddOperation(field.path, field.was),
   ]);
-  return ok([guarded(object, ref, guard, operations)]);
+  return ok([buildFencedPatch(object, ref, guard, operations)]);
 };
 
 /** Describes the autoscaler fields that were not restored because someone else changed them. */
-export const releaseNotes = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
-  const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
+export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
+  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return readPinnedFields(object, autoscaler)
     .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.now, field.was))
     .map(
       ({ path, now, was, held }) =>
-        `${getFieldNameFromPointer(path)} of ${refText(autoscaler.ref)} was changed to ${formatFieldValue(now)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
+        `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(now)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
     );
 };
 
-export const autoscalerProgress = (
+export const getAutoscalerProgress = (
   cache: ObjectCache,
   { autoscaler }: Target,
   stage: 'hold-autoscaler' | 'release-autoscaler',
-): Progress => {
-  const object = autoscaler === null ? null : objectIn(cache, autoscaler.ref);
-  if (autoscaler === null || object === null) return DONE;
+): StageProgress => {
+  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  if (autoscaler === null || object === null) return PROGRESS_DONE;
   const fields = readPinnedFields(object, autoscaler);
   const isDone = stage === 'hold-autoscaler' ? fields.every(isFieldPinned) : !fields.some(isValueSetByRollout);
   const desiredState = stage === 'hold-autoscaler' ? 'held' : 'released';
-  return isDone ? DONE : pending(`${refText(autoscaler.ref)} to be ${desiredState}`);
+  return isDone ? PROGRESS_DONE : createPendingProgress(`${formatObjectRef(autoscaler.ref)} to be ${desiredState}`);
 };
 
 /**
  * Raises `minReplicas` of the canary's own HorizontalPodAutoscaler, which would otherwise scale the canary back down.
  * Returns no requests if the canary has no autoscaler, or if its minimum is high enough.
  */
-export const raiseCanaryMinimum = (
+export const planCanaryMinReplicasRaise = (
   cache: ObjectCache,
   { companions }: Target,
   replicas: number,
-  guard: Guard,
-): readonly Request[] => {
+  guard: FencingGuard,
+): readonly WriteRequest[] => {
   const ref = companions.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
-  const object = ref === undefined ? null : objectIn(cache, ref);
+  const object = ref === undefined ? null : getCachedObject(cache, ref);
   if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
-  const { spec } = asKind('HorizontalPodAutoscaler', object);
+  const { spec } = asBuiltInKind('HorizontalPodAutoscaler', object);
   const minimum = spec?.minReplicas ?? null;
-  if ((minimum ?? 1) >= replicas || markOn(object, guard.holder) !== guard.holder.value) return [];
+  if ((minimum ?? 1) >= replicas || readFencingToken(object, guard.holder) !== guard.holder.value) return [];
   const maximum = spec?.maxReplicas ?? replicas;
   return [
-    guarded(object, ref, guard, [
-      buildFieldUnchangedTest(object, { path: MIN_REPLICAS, was: null, held: null, now: minimum }),
-      addAt(MIN_REPLICAS, replicas),
-      ...(maximum < replicas ? [addAt(MAX_REPLICAS, replicas)] : []),
+    buildFencedPatch(object, ref, guard, [
+      buildFieldUnchangedTest(object, { path: MIN_REPLICAS_PATH, was: null, held: null, now: minimum }),
+      buildAddOperation(MIN_REPLICAS_PATH, replicas),
+      ...(maximum < replicas ? [buildAddOperation(MAX_REPLICAS_PATH, replicas)] : []),
     ]),
   ];
 };
 
-export interface Scaling extends Pick<Target, 'hpa'> {
-  readonly autoscaler: Autoscaler | null;
+export interface AutoscalingPlan extends Pick<Target, 'hpa'> {
+  readonly autoscaler: PinnedAutoscaler | null;
   /** The canary's copy of stable's HorizontalPodAutoscaler, if it gets one. */
   readonly companions: readonly CopiedResource[];
   readonly findings: readonly Finding[];
@@ -205,7 +226,7 @@ const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /** The autoscaling/v1 API stores fields of autoscaling/v2 in annotations with this prefix. */
 const HPA_V1_ANNOTATION_PREFIX = 'autoscaling.alpha.kubernetes.io/';
 
-const NO_AUTOSCALING: Scaling = { autoscaler: null, companions: [], findings: [] };
+const NO_AUTOSCALING: AutoscalingPlan = { autoscaler: null, companions: [], findings: [] };
 
 /**
  * The API groups that Deployments have belonged to. The HPA controller finds its target by group and kind, and ignores
@@ -214,17 +235,23 @@ const NO_AUTOSCALING: Scaling = { autoscaler: null, companions: [], findings: []
 const DEPLOYMENT_API_GROUPS = ['apps', 'extensions', ''];
 
 const autoscalerTargetsDeployment = (autoscaler: KubeObject, deployment: string): boolean => {
-  const target = fieldsOf(fieldsOf(autoscaler['spec'])['scaleTargetRef']);
-  const group = groupOf({ apiVersion: textOf(target['apiVersion']) ?? '' });
+  const target = asRecord(asRecord(autoscaler['spec'])['scaleTargetRef']);
+  const group = getApiGroup({ apiVersion: asString(target['apiVersion']) ?? '' });
   // In a KEDA ScaledObject, `scaleTargetRef.kind` defaults to Deployment.
-  const kind = textOf(target['kind']) ?? 'Deployment';
+  const kind = asString(target['kind']) ?? 'Deployment';
   return kind === 'Deployment' && target['name'] === deployment && DEPLOYMENT_API_GROUPS.includes(group);
 };
 
-export type Scaler = { readonly kind: 'ScaledObject' | 'HorizontalPodAutoscaler'; readonly object: KubeObject };
+export type DiscoveredAutoscaler = {
+  readonly kind: 'ScaledObject' | 'HorizontalPodAutoscaler';
+  readonly object: KubeObject;
+};
 
 /** Lists the HorizontalPodAutoscalers and KEDA ScaledObjects that target a Deployment. */
-export const scalersOf = (discovery: Discovery, deployment: string): readonly Scaler[] => {
+export const listDeploymentAutoscalers = (
+  discovery: Discovery,
+  deployment: string,
+): readonly DiscoveredAutoscaler[] => {
   const isOwnedByKeda = ({ metadata }: KubeObject): boolean =>
     discovery.scaledObjects.some(({ metadata: { name } }) =>
       metadata.ownerReferences?.some((owner) => owner.kind === 'ScaledObject' && owner.name === name),
@@ -238,7 +265,7 @@ export const scalersOf = (discovery: Discovery, deployment: string): readonly Sc
   ].filter(({ object }) => autoscalerTargetsDeployment(object, deployment));
 };
 
-const formatAutoscalerName = ({ request }: Discovery, { kind, object }: Scaler): string =>
+const formatAutoscalerName = ({ request }: Discovery, { kind, object }: DiscoveredAutoscaler): string =>
   `${kind} ${request.namespace}/${object.metadata.name}`;
 
 /** Returns stable's initial size as the plan counts it: the larger of its desired replicas and its ready pods. */
@@ -248,13 +275,13 @@ const listHpaBoundsToPin = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
   initialReplicas: number,
   unit: Discovery['request']['unit'],
-): Autoscaler['fields'] => [
+): PinnedAutoscaler['fields'] => [
   ...((bounds.minimum ?? 1) < initialReplicas
-    ? [{ path: MIN_REPLICAS, was: bounds.minimum, held: initialReplicas }]
+    ? [{ path: MIN_REPLICAS_PATH, was: bounds.minimum, held: initialReplicas }]
     : []),
   // If pod counts set the weight, `maxReplicas` is pinned too, because an extra stable pod would change the weight.
   ...(unit === 'pods' && bounds.maximum !== initialReplicas
-    ? [{ path: MAX_REPLICAS, was: bounds.maximum, held: initialReplicas }]
+    ? [{ path: MAX_REPLICAS_PATH, was: bounds.maximum, held: initialReplicas }]
     : []),
 ];
 
@@ -264,49 +291,54 @@ const listHpaBoundsToPin = (
  */
 const checkHpaCanBePinned = (
   discovery: Discovery,
-  scaler: Scaler,
+  scaler: DiscoveredAutoscaler,
   { minimum, maximum, start }: { readonly minimum: number | null; readonly maximum: number; readonly start: number },
 ): readonly Finding[] => {
   const where = formatAutoscalerName(discovery, scaler);
   const { name } = scaler.object.metadata;
-  const owner = controllerOf(scaler.object);
+  const owner = findControllerOwnerRef(scaler.object);
   const clause = `has ${start} pods, and ${where}`;
   const stable = `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
   const findings: Finding[] = [];
   if (maximum < start) {
     const message = `${stable} ${clause} allows at most ${maximum}, so stable is about to be scaled down.`;
-    findings.push(finding('hpa-scaling-down', where, message, 'Wait for scaling to finish, or raise maxReplicas.'));
+    findings.push(
+      createFinding('hpa-scaling-down', where, message, 'Wait for scaling to finish, or raise maxReplicas.'),
+    );
   }
   if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
     const message = `${stable} ${clause} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
-    findings.push(finding('hpa-scaling-up', where, message, 'Wait for scaling to finish.'));
+    findings.push(createFinding('hpa-scaling-up', where, message, 'Wait for scaling to finish.'));
   }
   if (owner === undefined) return findings;
-  const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
+  const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
   const advice = "Configure the owner to keep minReplicas at stable's current pod count during the release.";
-  return [...findings, finding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` })];
+  return [
+    ...findings,
+    createFinding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` }),
+  ];
 };
 
 /** The canary's HPA starts with `minReplicas: 1`. The minimum is raised just before each scale-up of the canary. */
 const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: number): CopiedResource => {
   const { request, canaryDeployment: name } = discovery;
   const replacedFields = new Set(['scaleTargetRef', 'minReplicas', 'maxReplicas']);
-  const annotations = Object.entries(copiedAnnotations(hpa)).filter(
+  const annotations = Object.entries(buildAnnotationsForCopy(hpa)).filter(
     ([key]) => !key.startsWith(HPA_V1_ANNOTATION_PREFIX),
   );
   return {
-    ref: objectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, name),
+    ref: createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, name),
     body: toJson({
       apiVersion: HORIZONTAL_POD_AUTOSCALER.apiVersion,
       kind: HORIZONTAL_POD_AUTOSCALER.kind,
       metadata: {
         name,
         namespace: request.namespace,
-        labels: copiedLabels(hpa),
+        labels: buildLabelsForCopy(hpa),
         annotations: { ...Object.fromEntries(annotations), ...request.annotations },
       },
       spec: {
-        ...without(fieldsOf(hpa['spec']), replacedFields),
+        ...omitKeys(asRecord(hpa['spec']), replacedFields),
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
         minReplicas: 1,
         maxReplicas: maximum,
@@ -315,14 +347,18 @@ const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: numb
   };
 };
 
-const planHpaAutoscaling = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
+const planHpaAutoscaling = (
+  discovery: Discovery,
+  stable: Deployment,
+  scaler: DiscoveredAutoscaler,
+): AutoscalingPlan => {
   const { request } = discovery;
-  const { spec } = asKind('HorizontalPodAutoscaler', scaler.object);
+  const { spec } = asBuiltInKind('HorizontalPodAutoscaler', scaler.object);
   const minimum = spec?.minReplicas ?? null;
   const initialReplicas = computeInitialReplicas(stable);
   const maximum = spec?.maxReplicas ?? initialReplicas;
   const fields = listHpaBoundsToPin({ minimum, maximum }, initialReplicas, request.unit);
-  const ref = objectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
+  const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
   // The canary gets no autoscaler if pod counts set the weight, or if the user owns the canary Deployment.
   const isCopied = request.unit === 'requests' && request.canaryDeployment === null;
   return {
@@ -335,26 +371,30 @@ const planHpaAutoscaling = (discovery: Discovery, stable: Deployment, scaler: Sc
 
 const isAnnotationTrue = (value: string | undefined): boolean => /^(1|t|true)$/i.test(value ?? '');
 
-const planKedaAutoscaling = (discovery: Discovery, stable: Deployment, scaler: Scaler): Scaling => {
+const planKedaAutoscaling = (
+  discovery: Discovery,
+  stable: Deployment,
+  scaler: DiscoveredAutoscaler,
+): AutoscalingPlan => {
   const { name, annotations = {} } = scaler.object.metadata;
   const where = formatAutoscalerName(discovery, scaler);
   const pausedReplicas = annotations[KEDA_PAUSED_REPLICAS_ANNOTATION];
   if (pausedReplicas !== undefined) {
     if (Number(pausedReplicas) === computeInitialReplicas(stable)) return NO_AUTOSCALING;
-    const message = `${where} is paused at ${plain(JSON.stringify(pausedReplicas))} pods (${KEDA_PAUSED_REPLICAS_ANNOTATION}), but stable has ${computeInitialReplicas(stable)}. KEDA is about to scale it.`;
+    const message = `${where} is paused at ${toSanitizedLine(JSON.stringify(pausedReplicas))} pods (${KEDA_PAUSED_REPLICAS_ANNOTATION}), but stable has ${computeInitialReplicas(stable)}. KEDA is about to scale it.`;
     return {
       ...NO_AUTOSCALING,
       findings: [
-        finding('keda-paused-replicas', where, message, 'Wait for scaling to finish, or remove the annotation.'),
+        createFinding('keda-paused-replicas', where, message, 'Wait for scaling to finish, or remove the annotation.'),
       ],
     };
   }
   if (isAnnotationTrue(annotations[KEDA_PAUSED_ANNOTATION])) return NO_AUTOSCALING;
-  const path = annotationPath(KEDA_PAUSED_ANNOTATION);
+  const path = buildAnnotationPointer(KEDA_PAUSED_ANNOTATION);
   return {
     ...NO_AUTOSCALING,
     autoscaler: {
-      ref: objectRef(SCALED_OBJECT, discovery.request.namespace, name),
+      ref: createObjectRef(SCALED_OBJECT, discovery.request.namespace, name),
       fields: [{ path, was: annotations[KEDA_PAUSED_ANNOTATION] ?? null, held: 'true' }],
     },
   };
@@ -366,18 +406,18 @@ const checkCanaryAutoscalerConflicts = (
   companions: readonly CopiedResource[],
 ): readonly Finding[] => {
   const { namespace } = discovery.request;
-  const foreignScalers = scalersOf(discovery, discovery.canaryDeployment).filter(
-    ({ object }) => !isOfRollout(object, discovery.request),
+  const foreignScalers = listDeploymentAutoscalers(discovery, discovery.canaryDeployment).filter(
+    ({ object }) => !isCreatedByThisRollout(object, discovery.request),
   );
   const nameConflicts = discovery.autoscalers.filter(
     (hpa) =>
       companions.some(({ ref }) => ref.name === hpa.metadata.name) &&
-      !isOfRollout(hpa, discovery.request) &&
+      !isCreatedByThisRollout(hpa, discovery.request) &&
       !foreignScalers.some(({ object }) => object === hpa),
   );
   return [
     ...foreignScalers.map((scaler) =>
-      finding(
+      createFinding(
         'autoscaler-on-canary',
         formatAutoscalerName(discovery, scaler),
         `${formatAutoscalerName(discovery, scaler)} scales Deployment ${namespace}/${discovery.canaryDeployment}, but the rollout must control the canary's replicas.`,
@@ -385,7 +425,7 @@ const checkCanaryAutoscalerConflicts = (
       ),
     ),
     ...nameConflicts.map(({ metadata: { name } }) =>
-      finding(
+      createFinding(
         'canary-name-taken',
         `HorizontalPodAutoscaler ${namespace}/${name}`,
         `HorizontalPodAutoscaler ${namespace}/${name} already exists and was not created by this action, but the canary's autoscaler needs that name.`,
@@ -396,8 +436,8 @@ const checkCanaryAutoscalerConflicts = (
 };
 
 /** Finds stable's autoscaler, decides which fields to pin, and reports every reason why it cannot be pinned. */
-export const scalingOf = (discovery: Discovery, stable: Deployment): Scaling => {
-  const scalers = scalersOf(discovery, stable.name);
+export const planStableAutoscaling = (discovery: Discovery, stable: Deployment): AutoscalingPlan => {
+  const scalers = listDeploymentAutoscalers(discovery, stable.name);
   const [firstScaler] = scalers;
   if (firstScaler === undefined) return { ...NO_AUTOSCALING, findings: checkCanaryAutoscalerConflicts(discovery, []) };
   if (scalers.length > 1) {
@@ -405,7 +445,7 @@ export const scalingOf = (discovery: Discovery, stable: Deployment): Scaling => 
     const message = `Several autoscalers target Deployment ${discovery.request.namespace}/${stable.name}: ${names.join(', ')}. The HPA controller supports only one, so the rollout cannot pin stable's size.`;
     return {
       ...NO_AUTOSCALING,
-      findings: [finding('autoscaler-multiple', names[0] ?? '', message, 'Keep only one of them.')],
+      findings: [createFinding('autoscaler-multiple', names[0] ?? '', message, 'Keep only one of them.')],
     };
   }
   const scaling =

@@ -1,18 +1,24 @@
 // Reports a stable Deployment that is missing, unhealthy or owned by a controller.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { asKind } from '../../kube/objects/built-in.ts';
-import { controllerOf, type ObjectCache, type ObjectRef, objectIn, objectRef } from '../../kube/objects/objects.ts';
-import { KNATIVE_SERVICE, OTHER_WORKLOADS, onlyDeployments } from '../../kube/objects/other-workloads.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import {
+  createObjectRef,
+  findControllerOwnerRef,
+  getCachedObject,
+  type ObjectCache,
+  type ObjectRef,
+} from '../../kube/objects/objects.ts';
+import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../kube/objects/other-workloads.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
-import { suggestion } from '../../util/nearest.ts';
-import { type Discovery, podsOf } from './read/discovery.ts';
-import { areStarting, worstPod } from './read/pod-problem.ts';
-import { matches, selects } from './read/selectors.ts';
-import { type Deployment, isRolledOut, plain } from './read/shape.ts';
-import { scalersOf } from './scaling.ts';
-import { chooseImages } from './version/images.ts';
+import { formatNameSuggestion } from '../../util/nearest.ts';
+import { type Discovery, listDeploymentPods } from './read/discovery.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from './read/pod-problem.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from './read/selectors.ts';
+import { type Deployment, isDeploymentRolledOut, toSanitizedLine } from './read/shape.ts';
+import { listDeploymentAutoscalers } from './scaling.ts';
+import { assignImagesToContainers } from './version/images.ts';
 
 type HealthProblem = readonly [rule: RuleId, message: string, advice: string];
 
@@ -22,7 +28,7 @@ type HealthProblem = readonly [rule: RuleId, message: string, advice: string];
  */
 const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment): string | null => {
   if (request.version.kind !== 'images') return null;
-  const { images, findings } = chooseImages(stable, request.version.images);
+  const { images, findings } = assignImagesToContainers(stable, request.version.images);
   if (findings.length > 0 || images.length === 0) return null;
   const assignments = images.map(({ container, image }) => `${container}=${image}`).join(' ');
   return `\`kubectl -n ${request.namespace} set image deployment/${stable.name} ${assignments}\``;
@@ -34,15 +40,15 @@ const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment)
  */
 const describeServingDeployment = (discovery: Discovery, stable: Deployment): string | null => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);
-  if (service === undefined || selects(service, stable.labels)) return null;
+  if (service === undefined || serviceSelectsLabels(service, stable.labels)) return null;
   const servingDeployment = discovery.deployments.find(
-    (deployment) => deployment.replicas > 0 && selects(service, deployment.labels),
+    (deployment) => deployment.replicas > 0 && serviceSelectsLabels(service, deployment.labels),
   );
   if (servingDeployment === undefined) return null;
-  const owner = controllerOf(servingDeployment.object);
+  const owner = findControllerOwnerRef(servingDeployment.object);
   const selectionText = `Service ${stable.name} selects Deployment ${servingDeployment.name}`;
   if (owner === undefined) return `${selectionText}. Set \`deployment\` to that name.`;
-  const name = plain(`${owner.kind} ${owner.name}`);
+  const name = toSanitizedLine(`${owner.kind} ${owner.name}`);
   return `${selectionText}, which ${name} owns. Release through ${name}, or migrate the Deployment away from it first.`;
 };
 
@@ -55,12 +61,15 @@ const describeManagingArgoRollout = ({ replicaSets }: Discovery, stable: Deploym
   const stableSelector = { matchLabels: stable.labels, matchExpressions: [] };
   const owner = replicaSets
     .filter((replicaSet) =>
-      matches(stableSelector, asKind('ReplicaSet', replicaSet).spec?.template?.metadata?.labels ?? {}),
+      matchesLabelSelector(
+        stableSelector,
+        asBuiltInKind('ReplicaSet', replicaSet).spec?.template?.metadata?.labels ?? {},
+      ),
     )
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
     .find(({ kind }) => kind === 'Rollout');
   if (owner === undefined) return null;
-  const name = plain(`Rollout ${owner.name}`);
+  const name = toSanitizedLine(`Rollout ${owner.name}`);
   return `Its pods are managed by Argo Rollouts (${name}). Release through that Rollout, or delete it and scale the Deployment up first.`;
 };
 
@@ -72,7 +81,7 @@ const hasKubeDownscalerAnnotation = ({ object }: Deployment): boolean =>
   Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith('downscaler/'));
 
 const buildScaleUpAdvice = (discovery: Discovery, stable: Deployment): string => {
-  const scaledObject = scalersOf(discovery, stable.name).find(({ kind }) => kind === 'ScaledObject');
+  const scaledObject = listDeploymentAutoscalers(discovery, stable.name).find(({ kind }) => kind === 'ScaledObject');
   if (scaledObject !== undefined)
     return `ScaledObject ${scaledObject.object.metadata.name} scales it to 0 when idle. Set minReplicaCount to 1 or more during the release.`;
   return hasKubeDownscalerAnnotation(stable)
@@ -106,7 +115,7 @@ const findStableHealthProblem = (discovery: Discovery, stable: Deployment): Heal
   if (stable.paused)
     return ['stable-paused', 'is paused', `Run \`kubectl rollout resume deployment/${stable.name}\` first.`];
   if (replicas === 0) return ['stable-zero-replicas', 'has 0 replicas', buildZeroReplicasAdvice(discovery, stable)];
-  if (isRolledOut(stable)) return null;
+  if (isDeploymentRolledOut(stable)) return null;
   const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
   const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
   const { version } = discovery.request;
@@ -132,23 +141,26 @@ const canStableBecomeReady = ({ request }: Discovery, { object, paused, replicas
   request.version.kind !== 'previous' && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
 /** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
-export const healthFindings = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
+export const checkStableHealth = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
   const problem = findStableHealthProblem(discovery, stable);
   if (problem === null) return [];
   const [rule, message, advice] = problem;
   const where = formatStableDeploymentName(discovery);
-  const pods = podsOf(stable, discovery.replicaSets, discovery.pods);
-  const podProblem = worstPod(pods);
+  const pods = listDeploymentPods(stable, discovery.replicaSets, discovery.pods);
+  const podProblem = describeWorstPodProblem(pods);
   const podProblemSuffix = podProblem === null ? '' : ` (${podProblem})`;
-  const options = canStableBecomeReady(discovery, stable) && areStarting(pods) ? ({ passes: 'perhaps' } as const) : {};
-  return [finding(rule, where, `${where} ${message}${podProblemSuffix}.`, advice, options)];
+  const options =
+    canStableBecomeReady(discovery, stable) && arePodsOnlyStarting(pods) ? ({ passes: 'perhaps' } as const) : {};
+  return [createFinding(rule, where, `${where} ${message}${podProblemSuffix}.`, advice, options)];
 };
 
 const formatStableDeploymentName = (discovery: Discovery): string =>
   `Deployment ${discovery.request.namespace}/${discovery.request.deployment}`;
 
-export const sameNameWorkloads = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
-  OTHER_WORKLOADS.map(({ apiVersion, kind, plural }) => objectRef({ apiVersion, kind, plural }, namespace, deployment));
+export const listSameNameWorkloadRefs = ({ namespace, deployment }: WorkloadRequest): readonly ObjectRef[] =>
+  OTHER_WORKLOADS.map(({ apiVersion, kind, plural }) =>
+    createObjectRef({ apiVersion, kind, plural }, namespace, deployment),
+  );
 
 /**
  * Returns the name of the Knative Service that this Deployment belongs to, or null if there is none. Knative copies a
@@ -164,11 +176,11 @@ const findOwningKnativeService = ({ object }: Deployment): string | null =>
 const findUnsupportedWorkloadKind = (cache: ObjectCache, { request, deployments }: Discovery): Finding | null => {
   const { namespace, deployment } = request;
   const workloadKind =
-    OTHER_WORKLOADS.find((kind) => objectIn(cache, objectRef(kind, namespace, deployment)) !== null) ??
+    OTHER_WORKLOADS.find((kind) => getCachedObject(cache, createObjectRef(kind, namespace, deployment)) !== null) ??
     (deployments.some((candidate) => findOwningKnativeService(candidate) === deployment) ? KNATIVE_SERVICE : null);
   if (workloadKind === null) return null;
-  const message = `${onlyDeployments(deployment, workloadKind)}.`;
-  return finding(
+  const message = `${formatNotDeploymentMessage(deployment, workloadKind)}.`;
+  return createFinding(
     'workload-kind-unsupported',
     `${workloadKind.title} ${namespace}/${deployment}`,
     message,
@@ -176,13 +188,13 @@ const findUnsupportedWorkloadKind = (cache: ObjectCache, { request, deployments 
   );
 };
 
-export const missingDeployment = (cache: ObjectCache, discovery: Discovery): Finding => {
+export const buildDeploymentMissingFinding = (cache: ObjectCache, discovery: Discovery): Finding => {
   const unsupportedKindFinding = findUnsupportedWorkloadKind(cache, discovery);
   if (unsupportedKindFinding !== null) return unsupportedKindFinding;
   const { namespace, deployment } = discovery.request;
   const names = discovery.deployments.map(({ name }) => name);
   const message = `${formatStableDeploymentName(discovery)} does not exist.`;
-  const advice = suggestion(
+  const advice = formatNameSuggestion(
     deployment,
     names,
     'The namespace',
@@ -190,17 +202,17 @@ export const missingDeployment = (cache: ObjectCache, discovery: Discovery): Fin
       ? 'Namespace default has no Deployments. It is used when the kubeconfig has no namespace, so set `namespace`.'
       : `Namespace ${namespace} has no Deployments. Check \`namespace\`.`,
   );
-  return finding('deployment-missing', formatStableDeploymentName(discovery), message, advice);
+  return createFinding('deployment-missing', formatStableDeploymentName(discovery), message, advice);
 };
 
 /** Owners of these kinds would revert the rollout's changes, even if their owner reference lacks `controller: true`. */
 const REVERTING_OWNER_KINDS = new Set(['Rollout', 'Canary', 'Revision', 'Configuration']);
 
-export const ownerFindings = (discovery: Discovery, stable: Deployment): readonly Finding[] =>
+export const checkStableOwnership = (discovery: Discovery, stable: Deployment): readonly Finding[] =>
   (stable.object.metadata.ownerReferences ?? [])
     .filter(({ controller, kind }) => controller === true || REVERTING_OWNER_KINDS.has(kind))
     .map(({ kind, name, apiVersion }) =>
-      finding(
+      createFinding(
         'controller-owns-stable',
         formatStableDeploymentName(discovery),
         `${formatStableDeploymentName(discovery)} is owned by ${kind} ${name} (${apiVersion}), which would revert the rollout's changes.`,

@@ -1,75 +1,92 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { type Finding, finding } from '../../findings/finding.ts';
-import { isTrue } from '../../kube/objects/conditions.ts';
-import { fitName, type Guard, markOn, markPath } from '../../kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, type Operation, testOf } from '../../kube/objects/json-patch.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { isConditionTrue } from '../../kube/objects/conditions.ts';
 import {
-  conditionNow,
-  isSameTemplate,
-  KNATIVE,
-  knativeRef,
-  latestCreated,
-  latestReady,
-  pinned,
-  placesIn,
-  REVISION,
-  templateOf,
-  trafficOf,
+  buildFencingTokenPath,
+  type FencingGuard,
+  readFencingToken,
+  truncateNameWithHash,
+} from '../../kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
+import {
+  buildKnativeServiceRef,
+  findTrafficEntryIndexes,
+  findUpToDateCondition,
+  getKnativeTemplate,
+  getLatestCreatedRevision,
+  getLatestReadyRevision,
+  isSameKnativeTemplate,
+  KNATIVE_REVISION_KIND,
+  KNATIVE_SERVICE_KIND,
+  pinEntryToRevision,
+  readKnativeTraffic,
 } from '../../kube/objects/knative.ts';
 import {
+  createListRef,
+  createObjectRef,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
-  listRef,
   type ObjectCache,
-  objectIn,
-  objectRef,
   type Permission,
   POD,
   type ReadRef,
-  type Request,
-  refKey,
-  refText,
+  toCacheKey,
+  type WriteRequest,
 } from '../../kube/objects/objects.ts';
-import { runsImages } from '../../kube/objects/pair.ts';
+import { containersRunImages } from '../../kube/objects/pair.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import type { ContainerImage, Target, UnroutedTarget } from '../../rollout/model/plan.ts';
-import type { ArmStatus, Progress, WorkloadStage } from '../../rollout/model/rollout.ts';
-import { type Fields, fieldsOf, textOf } from '../../util/shape.ts';
-import { type Arm, type Json, ok, problem } from '../../util/units.ts';
-import { worstPod } from '../deployment/read/pod-problem.ts';
-import { livesOf } from '../deployment/read/restarts.ts';
-import { containersOf, items, plain, texts, toJson, without } from '../deployment/read/shape.ts';
-import { podSpecWithImages, templateHash } from '../deployment/read/template.ts';
-import { chooseImages } from '../deployment/version/images.ts';
-import { DONE, pending, type Requests } from '../requests.ts';
+import type { StageProgress, VersionStatus, WorkloadStage } from '../../rollout/model/rollout.ts';
+import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { type Json, ok, problem, type VersionRole } from '../../util/units.ts';
+import { describeWorstPodProblem } from '../deployment/read/pod-problem.ts';
+import { buildRestartFingerprintsByPod } from '../deployment/read/restarts.ts';
 import {
-  complaintOf,
-  isAsleep,
-  isPinned,
-  isPinnedByStatus,
-  podsExpression,
-  podsIn,
-  podsOf,
-  reads,
-  revisionRef,
-  SERVICE_LABEL,
-  servingRevision,
+  asRecordArray,
+  asStringMap,
+  listPodSpecContainers,
+  omitKeys,
+  toJson,
+  toSanitizedLine,
+} from '../deployment/read/shape.ts';
+import { hashPodTemplate, withContainerImages } from '../deployment/read/template.ts';
+import { assignImagesToContainers } from '../deployment/version/images.ts';
+import { createPendingProgress, type PlannedRequests, PROGRESS_DONE } from '../requests.ts';
+import {
+  buildRevisionPodListRef,
+  buildRevisionPodsRegexes,
+  describeFailedCondition,
+  findServingRevisionName,
+  getRevisionRef,
+  isRevisionScaledToZero,
+  isTrafficPinnedInSpec,
+  isTrafficPinnedInStatus,
+  KNATIVE_SERVICE_LABEL,
+  listKnativeReads,
+  listRevisionPods,
 } from './read.ts';
 
-export const TITLE = 'Knative Service';
+export const KNATIVE_SERVICE_TITLE = 'Knative Service';
 
 const listKnativeDiscoveryReads = ({ namespace, deployment }: WorkloadRequest): readonly ReadRef[] => [
-  objectRef(KNATIVE, namespace, deployment),
-  listRef(REVISION, namespace, `${SERVICE_LABEL}=${deployment}`),
+  createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment),
+  createListRef(KNATIVE_REVISION_KIND, namespace, `${KNATIVE_SERVICE_LABEL}=${deployment}`),
 ];
 
 const findKnativeService = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
-  objectIn(cache, objectRef(KNATIVE, namespace, deployment));
+  getCachedObject(cache, createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment));
 
 const createServiceFindingBuilder =
   ({ namespace, deployment }: WorkloadRequest) =>
   (rule: RuleId, text: string, advice: string): Finding => {
-    const where = `${TITLE} ${namespace}/${deployment}`;
-    return finding(rule, where, `${where} ${text}.`, advice);
+    const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;
+    return createFinding(rule, where, `${where} ${text}.`, advice);
   };
 
 /**
@@ -77,9 +94,9 @@ const createServiceFindingBuilder =
  * (pkg/reconciler/configuration/resources/revision.go). Returns null if the latest revision's name does not follow this
  * pattern.
  */
-export const nextRevision = (service: KubeObject): string | null => {
+export const predictNextRevisionName = (service: KubeObject): string | null => {
   const { name } = service.metadata;
-  const latestRevision = latestCreated(service);
+  const latestRevision = getLatestCreatedRevision(service);
   const sequenceNumber = latestRevision.startsWith(`${name}-`) ? latestRevision.slice(name.length + 1) : '';
   return /^\d{5,10}$/.test(sequenceNumber) ? `${name}-${String(Number(sequenceNumber) + 1).padStart(5, '0')}` : null;
 };
@@ -92,12 +109,12 @@ const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadReq
   const { name, deletionTimestamp } = service.metadata;
   if (deletionTimestamp !== undefined)
     return [buildFinding('stable-terminating', 'is being deleted', 'Recreate it first.')];
-  if (!isTrue(conditionNow(service, 'Ready'))) {
-    const reason = complaintOf(service, 'Ready');
+  if (!isConditionTrue(findUpToDateCondition(service, 'Ready'))) {
+    const reason = describeFailedCondition(service, 'Ready');
     const text = `is not ready${reason === null ? '' : ` (${reason})`}`;
     return [buildFinding('stable-not-ready', text, 'Wait until it is ready, or fix it first.')];
   }
-  if (textOf(fieldsOf(templateOf(service)['metadata'])['name']) !== null)
+  if (asString(asRecord(getKnativeTemplate(service)['metadata'])['name']) !== null)
     return [
       buildFinding(
         'knative-revision-name',
@@ -105,11 +122,11 @@ const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadReq
         'Remove that field, so that Knative generates revision names.',
       ),
     ];
-  if (name.length > MAX_SERVICE_NAME_LENGTH || nextRevision(service) === null)
+  if (name.length > MAX_SERVICE_NAME_LENGTH || predictNextRevisionName(service) === null)
     return [
       buildFinding(
         'knative-revision-name',
-        `has the latest revision ${latestCreated(service) || 'none'}, from which the next revision's name cannot be derived`,
+        `has the latest revision ${getLatestCreatedRevision(service) || 'none'}, from which the next revision's name cannot be derived`,
         `Keep the Service name within ${MAX_SERVICE_NAME_LENGTH} characters, and deploy once without a revision name so that Knative generates it.`,
       ),
     ];
@@ -122,9 +139,9 @@ const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadReq
  */
 const USER_IMAGE_ANNOTATION = 'client.knative.dev/user-image';
 
-const withTemplateImages = (template: Fields, images: readonly ContainerImage[]): Fields => {
-  const metadata = fieldsOf(template['metadata']);
-  const annotations = texts(metadata['annotations']);
+const withTemplateImages = (template: UnknownRecord, images: readonly ContainerImage[]): UnknownRecord => {
+  const metadata = asRecord(template['metadata']);
+  const annotations = asStringMap(metadata['annotations']);
   const [firstImage] = images;
   const hasUserImageAnnotation = firstImage !== undefined && annotations[USER_IMAGE_ANNOTATION] !== undefined;
   return {
@@ -132,16 +149,16 @@ const withTemplateImages = (template: Fields, images: readonly ContainerImage[])
     ...(hasUserImageAnnotation
       ? { metadata: { ...metadata, annotations: { ...annotations, [USER_IMAGE_ANNOTATION]: firstImage.image } } }
       : {}),
-    spec: podSpecWithImages(fieldsOf(template['spec']), images),
+    spec: withContainerImages(asRecord(template['spec']), images),
   };
 };
 
 const assignImagesToKnativeContainers = (service: KubeObject, { version }: WorkloadRequest) =>
-  chooseImages(
+  assignImagesToContainers(
     {
       name: service.metadata.name,
-      containers: containersOf(fieldsOf(templateOf(service)['spec'])),
-      title: TITLE,
+      containers: listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec'])),
+      title: KNATIVE_SERVICE_TITLE,
     },
     version.kind === 'images' ? version.images : [],
   );
@@ -151,11 +168,11 @@ const assignImagesToKnativeContainers = (service: KubeObject, { version }: Workl
  * along with the image.
  */
 const checkLatestRevisionIsServing = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {
-  const [servingName, latestCreatedName] = [servingRevision(service), latestCreated(service)];
+  const [servingName, latestCreatedName] = [findServingRevisionName(service), getLatestCreatedRevision(service)];
   if (servingName === latestCreatedName) return [];
-  const where = `${TITLE} ${request.namespace}/${request.deployment}`;
+  const where = `${KNATIVE_SERVICE_TITLE} ${request.namespace}/${request.deployment}`;
   const message = `${where} serves revision ${servingName}, but the new version is based on the template of ${latestCreatedName}. That revision's changes are released too.`;
-  return [finding('knative-older-revision', where, message)];
+  return [createFinding('knative-older-revision', where, message)];
 };
 
 const buildKnativeTarget = (
@@ -163,12 +180,12 @@ const buildKnativeTarget = (
   request: WorkloadRequest,
   images: readonly ContainerImage[],
 ): UnroutedTarget => {
-  const template = templateOf(service);
+  const template = getKnativeTemplate(service);
   return {
     rolloutId: request.rolloutId,
     namespace: request.namespace,
     deployment: request.deployment,
-    canaryDeployment: nextRevision(service) ?? '',
+    canaryDeployment: predictNextRevisionName(service) ?? '',
     service: null,
     canaryService: null,
     relabel: {},
@@ -179,8 +196,8 @@ const buildKnativeTarget = (
     pair: null,
     succeeds: {
       workload: 'knative',
-      title: TITLE,
-      stable: servingRevision(service),
+      title: KNATIVE_SERVICE_TITLE,
+      stable: findServingRevisionName(service),
       before: toJson(template),
       released: toJson(withTemplateImages(template, images)),
     },
@@ -210,26 +227,26 @@ const resolveKnativeTarget: Workload['resolve'] = (cache, request) => {
 /** True if the Knative Service's latest revision has the requested images, is ready and serves the traffic. */
 const isRequestedVersionServing: Workload['isUnchanged'] = (cache, request) => {
   const service = findKnativeService(cache, request);
-  if (service === null || !isTrue(conditionNow(service, 'Ready'))) return false;
-  const [servingName, latestReadyName] = [servingRevision(service), latestReady(service)];
-  if (servingName !== latestCreated(service) || servingName !== latestReadyName) return false;
+  if (service === null || !isConditionTrue(findUpToDateCondition(service, 'Ready'))) return false;
+  const [servingName, latestReadyName] = [findServingRevisionName(service), getLatestReadyRevision(service)];
+  if (servingName !== getLatestCreatedRevision(service) || servingName !== latestReadyName) return false;
   const { images, findings } = assignImagesToKnativeContainers(service, request);
-  const containers = containersOf(fieldsOf(templateOf(service)['spec']));
-  return findings.length === 0 && images.length > 0 && runsImages(containers, images);
+  const containers = listPodSpecContainers(asRecord(getKnativeTemplate(service)['spec']));
+  return findings.length === 0 && images.length > 0 && containersRunImages(containers, images);
 };
 
 const buildGuardedServicePatch = (
   service: KubeObject,
   target: Target,
-  guard: Guard,
-  operations: readonly Operation[],
-): Requests => {
-  const ref = knativeRef(target);
+  guard: FencingGuard,
+  operations: readonly PatchOperation[],
+): PlannedRequests => {
+  const ref = buildKnativeServiceRef(target);
   return ok([
-    jsonPatch(ref, [
-      testOf('/metadata/uid', service.metadata.uid ?? ''),
-      testOf('/metadata/generation', service.metadata.generation ?? 0),
-      testOf(markPath(ref.kind, guard.holder), guard.holder.value),
+    buildJsonPatchRequest(ref, [
+      buildTestOperation('/metadata/uid', service.metadata.uid ?? ''),
+      buildTestOperation('/metadata/generation', service.metadata.generation ?? 0),
+      buildTestOperation(buildFencingTokenPath(ref.kind, guard.holder), guard.holder.value),
       ...operations,
     ]),
   ]);
@@ -239,35 +256,41 @@ const buildGuardedServicePatch = (
  * Pins the traffic to the serving revision by name. With `latestRevision: true`, a new revision would get all traffic
  * as soon as it is ready.
  */
-const planPinTrafficToStable = (service: KubeObject, target: Target, guard: Guard): Requests => {
-  const entries = trafficOf(service);
-  if (entries === null) return problem(`${refText(knativeRef(target))}: spec.traffic cannot be parsed`);
-  if (isPinned(service, target)) return ok([]);
+const planPinTrafficToStable = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests => {
+  const entries = readKnativeTraffic(service);
+  if (entries === null)
+    return problem(`${formatObjectRef(buildKnativeServiceRef(target))}: spec.traffic cannot be parsed`);
+  if (isTrafficPinnedInSpec(service, target)) return ok([]);
   const tag = entries.find(({ percent }) => percent > 0)?.tag ?? '';
-  const { stable } = placesIn(entries, target, tag);
+  const { stable } = findTrafficEntryIndexes(entries, target, tag);
   const traffic = entries.map(
     (entry, index): Json =>
-      index === stable ? pinned(entry, target.succeeds?.stable ?? '', entry.percent) : toJson(entry.fields),
+      index === stable ? pinEntryToRevision(entry, target.succeeds?.stable ?? '', entry.percent) : toJson(entry.fields),
   );
-  return buildGuardedServicePatch(service, target, guard, [addAt('/spec/traffic', traffic)]);
+  return buildGuardedServicePatch(service, target, guard, [buildAddOperation('/spec/traffic', traffic)]);
 };
 
-const planTemplateReplacement = (service: KubeObject, target: Target, guard: Guard, template: Json): Requests =>
+const planTemplateReplacement = (
+  service: KubeObject,
+  target: Target,
+  guard: FencingGuard,
+  template: Json,
+): PlannedRequests =>
   buildGuardedServicePatch(service, target, guard, [
-    testOf('/spec/template', toJson(templateOf(service))),
-    addAt('/spec/template', template),
+    buildTestOperation('/spec/template', toJson(getKnativeTemplate(service))),
+    buildAddOperation('/spec/template', template),
   ]);
 
-const planCanaryRevision = (service: KubeObject, target: Target, guard: Guard): Requests => {
-  const where = refText(knativeRef(target));
-  const currentTemplate = templateOf(service);
-  if (isSameTemplate(currentTemplate, target.succeeds?.released)) return ok([]);
+const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests => {
+  const where = formatObjectRef(buildKnativeServiceRef(target));
+  const currentTemplate = getKnativeTemplate(service);
+  if (isSameKnativeTemplate(currentTemplate, target.succeeds?.released)) return ok([]);
   // These checks apply only once the rollout has locked the Service. Before that, the write is a dry run, and a
   // different template is a webhook's rewrite of the released one.
-  if (markOn(service, guard.holder) === guard.holder.value) {
-    if (!isSameTemplate(currentTemplate, target.succeeds?.before))
+  if (readFencingToken(service, guard.holder) === guard.holder.value) {
+    if (!isSameKnativeTemplate(currentTemplate, target.succeeds?.before))
       return problem(`the template of ${where} was changed outside this rollout`);
-    if (!isPinned(service, target))
+    if (!isTrafficPinnedInSpec(service, target))
       return problem(
         `${where} would send all traffic to a new revision, because \`latestRevision: true\` was restored outside this rollout`,
       );
@@ -279,8 +302,8 @@ const planCanaryRevision = (service: KubeObject, target: Target, guard: Guard): 
  * Restores the old template only if the Service still has the released one, so that a newer deployment by someone else
  * is kept.
  */
-const planOldTemplateRestore = (service: KubeObject, target: Target, guard: Guard): Requests =>
-  isSameTemplate(templateOf(service), target.succeeds?.released)
+const planOldTemplateRestore = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests =>
+  isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released)
     ? planTemplateReplacement(service, target, guard, target.succeeds?.before ?? null)
     : ok([]);
 
@@ -288,9 +311,14 @@ const planOldTemplateRestore = (service: KubeObject, target: Target, guard: Guar
  * Plans the requests for a stage. Only the Knative Service is written, because Knative creates, scales and removes
  * everything else.
  */
-const planKnativeStage = (cache: ObjectCache, target: Target, stage: WorkloadStage, guard: Guard): Requests => {
-  const service = objectIn(cache, knativeRef(target));
-  if (service === null) return problem(`${refText(knativeRef(target))} does not exist.`);
+const planKnativeStage = (
+  cache: ObjectCache,
+  target: Target,
+  stage: WorkloadStage,
+  guard: FencingGuard,
+): PlannedRequests => {
+  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  if (service === null) return problem(`${formatObjectRef(buildKnativeServiceRef(target))} does not exist.`);
   switch (stage.kind) {
     case 'pin':
       return planPinTrafficToStable(service, target, guard);
@@ -308,55 +336,61 @@ const planKnativeStage = (cache: ObjectCache, target: Target, stage: WorkloadSta
  * original, because this rollout deployed it. The original is also assumed if the Service was not read.
  */
 const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
-  const service = objectIn(cache, knativeRef(target));
-  const currentTemplate = service === null ? null : templateOf(service);
-  const isReleasedOrUnknown = currentTemplate === null || isSameTemplate(currentTemplate, target.succeeds?.released);
-  return templateHash(isReleasedOrUnknown ? fieldsOf(target.succeeds?.before) : currentTemplate);
+  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  const currentTemplate = service === null ? null : getKnativeTemplate(service);
+  const isReleasedOrUnknown =
+    currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.succeeds?.released);
+  return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.succeeds?.before) : currentTemplate);
 };
 
 const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
-  if (isTrue(conditionNow(revision, 'Ready'))) return null;
-  const conditionFailure = complaintOf(revision, 'Ready');
-  return worstPod(pods) ?? (conditionFailure === null ? null : plain(conditionFailure));
+  if (isConditionTrue(findUpToDateCondition(revision, 'Ready'))) return null;
+  const conditionFailure = describeFailedCondition(revision, 'Ready');
+  return describeWorstPodProblem(pods) ?? (conditionFailure === null ? null : toSanitizedLine(conditionFailure));
 };
 
 /**
  * Reports a revision as a single pod that is ready whenever the revision is. Knative decides the real pod count, which
  * may be zero.
  */
-const readRevisionStatus = (cache: ObjectCache, target: Target, version: Arm): ArmStatus | null => {
-  const revision = objectIn(cache, revisionRef(target, version));
-  if (revision === null || cache.objects.get(refKey(knativeRef(target))) === null) return null;
-  const isReady = isTrue(conditionNow(revision, 'Ready'));
-  const pods = podsIn(cache, target, version);
-  const werePodsRead = cache.lists.has(refKey(podsOf(cache, target, version)));
-  const digests = items(fieldsOf(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
-    textOf(imageDigest),
+const readRevisionStatus = (cache: ObjectCache, target: Target, version: VersionRole): VersionStatus | null => {
+  const revision = getCachedObject(cache, getRevisionRef(target, version));
+  if (revision === null || cache.objects.get(toCacheKey(buildKnativeServiceRef(target))) === null) return null;
+  const isReady = isConditionTrue(findUpToDateCondition(revision, 'Ready'));
+  const pods = listRevisionPods(cache, target, version);
+  const werePodsRead = cache.lists.has(toCacheKey(buildRevisionPodListRef(cache, target, version)));
+  const digests = asRecordArray(asRecord(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
+    asString(imageDigest),
   );
-  const spec = fieldsOf(revision['spec']);
+  const spec = asRecord(revision['spec']);
   return {
     uid: revision.metadata.uid ?? '',
     replicas: 1,
     ready: isReady ? 1 : 0,
     endpoints: null,
     rolledOut: isReady,
-    template: version === 'stable' ? hashStableTemplate(cache, target) : templateHash({ spec }),
-    images: containersOf(spec).map(({ name, image }) => ({ container: name, image })),
+    template: version === 'stable' ? hashStableTemplate(cache, target) : hashPodTemplate({ spec }),
+    images: listPodSpecContainers(spec).map(({ name, image }) => ({ container: name, image })),
     imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
     problem: describeRevisionProblem(revision, pods),
-    lives: werePodsRead ? livesOf(pods) : null,
+    lives: werePodsRead ? buildRestartFingerprintsByPod(pods) : null,
   };
 };
 
-const observeKnativeRevisions = (cache: ObjectCache, target: Target): Readonly<Record<Arm, ArmStatus | null>> => ({
+const observeKnativeRevisions = (
+  cache: ObjectCache,
+  target: Target,
+): Readonly<Record<VersionRole, VersionStatus | null>> => ({
   stable: readRevisionStatus(cache, target, 'stable'),
   canary: readRevisionStatus(cache, target, 'canary'),
 });
 
-const getTrafficPinProgress = (service: KubeObject, target: Target): Progress =>
-  isPinned(service, target) && isTrue(conditionNow(service, 'RoutesReady')) && isPinnedByStatus(service)
-    ? DONE
-    : pending(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
+const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgress =>
+  isTrafficPinnedInSpec(service, target) &&
+  isConditionTrue(findUpToDateCondition(service, 'RoutesReady')) &&
+  isTrafficPinnedInStatus(service)
+    ? PROGRESS_DONE
+    : createPendingProgress(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
 
 /**
  * Condition reasons that mean a Knative revision will never become ready (pkg/apis/serving/v1/revision_lifecycle.go).
@@ -369,50 +403,54 @@ const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExc
  * pkg/apis/serving/v1/service_lifecycle.go).
  */
 const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
-  const configurationsReady = conditionNow(service, 'ConfigurationsReady');
-  const hasReleasedTemplate = isSameTemplate(templateOf(service), target.succeeds?.released);
+  const configurationsReady = findUpToDateCondition(service, 'ConfigurationsReady');
+  const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released);
   return hasReleasedTemplate && configurationsReady !== null && configurationsReady['reason'] !== 'OutOfDate'
-    ? latestCreated(service)
+    ? getLatestCreatedRevision(service)
     : null;
 };
 
-const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, target: Target): Progress => {
-  const revision = objectIn(cache, revisionRef(target, 'canary'));
+const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, target: Target): StageProgress => {
+  const revision = getCachedObject(cache, getRevisionRef(target, 'canary'));
   const name = target.canaryDeployment;
   if (revision === null) {
     const createdName = findCreatedRevisionName(service, target);
     return createdName === null || createdName === name
-      ? pending(`Knative to create revision ${name}`)
+      ? createPendingProgress(`Knative to create revision ${name}`)
       : {
           kind: 'failed',
           code: 'canary-not-ready',
           reason: `Knative created revision ${createdName} instead of ${name}`,
         };
   }
-  const readyCondition = conditionNow(revision, 'Ready');
-  if (isTrue(readyCondition)) return DONE;
-  const reason = describeRevisionProblem(revision, podsIn(cache, target, 'canary')) ?? 'it is starting';
-  return readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(textOf(readyCondition['reason']) ?? '')
+  const readyCondition = findUpToDateCondition(revision, 'Ready');
+  if (isConditionTrue(readyCondition)) return PROGRESS_DONE;
+  const reason = describeRevisionProblem(revision, listRevisionPods(cache, target, 'canary')) ?? 'it is starting';
+  return readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(asString(readyCondition['reason']) ?? '')
     ? { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` }
-    : pending(`revision ${name} to be ready: ${reason}`);
+    : createPendingProgress(`revision ${name} to be ready: ${reason}`);
 };
 
 /**
  * The rollback waits until another revision is the latest ready one. Until then, `latestRevision: true` would route to
  * the rejected canary.
  */
-const getTemplateRestoreProgress = (service: KubeObject, target: Target): Progress => {
-  if (isSameTemplate(templateOf(service), target.succeeds?.released)) return pending('the old template to be restored');
-  const [latestCreatedName, latestReadyName] = [latestCreated(service), latestReady(service)];
-  const isReady = isTrue(conditionNow(service, 'ConfigurationsReady')) && latestCreatedName === latestReadyName;
-  if (isReady && latestReadyName !== target.canaryDeployment) return DONE;
-  const reason = complaintOf(service, 'ConfigurationsReady');
-  return pending(`a revision of the old version to be ready${reason === null ? '' : `: ${plain(reason)}`}`);
+const getTemplateRestoreProgress = (service: KubeObject, target: Target): StageProgress => {
+  if (isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released))
+    return createPendingProgress('the old template to be restored');
+  const [latestCreatedName, latestReadyName] = [getLatestCreatedRevision(service), getLatestReadyRevision(service)];
+  const isReady =
+    isConditionTrue(findUpToDateCondition(service, 'ConfigurationsReady')) && latestCreatedName === latestReadyName;
+  if (isReady && latestReadyName !== target.canaryDeployment) return PROGRESS_DONE;
+  const reason = describeFailedCondition(service, 'ConfigurationsReady');
+  return createPendingProgress(
+    `a revision of the old version to be ready${reason === null ? '' : `: ${toSanitizedLine(reason)}`}`,
+  );
 };
 
-const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): Progress => {
-  const service = objectIn(cache, knativeRef(target));
-  if (service === null) return pending(`${refText(knativeRef(target))} to exist`);
+const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
+  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  if (service === null) return createPendingProgress(`${formatObjectRef(buildKnativeServiceRef(target))} to exist`);
   switch (stage.kind) {
     case 'pin':
       return getTrafficPinProgress(service, target);
@@ -421,7 +459,7 @@ const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: Work
     case 'withdraw':
       return getTemplateRestoreProgress(service, target);
     default:
-      return DONE;
+      return PROGRESS_DONE;
   }
 };
 
@@ -461,10 +499,10 @@ const REVISION_ONLY_FIELDS = new Set([
 /** A pod's name is also its hostname, which is limited to 63 characters. */
 const MAX_POD_NAME_LENGTH = 63;
 
-const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target): Request => {
-  const { metadata, spec } = fieldsOf(succeeds?.released);
-  const ref = objectRef(POD, namespace, fitName(`${canaryDeployment}-sample`, MAX_POD_NAME_LENGTH));
-  const { labels, annotations } = fieldsOf(metadata);
+const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target): WriteRequest => {
+  const { metadata, spec } = asRecord(succeeds?.released);
+  const ref = createObjectRef(POD, namespace, truncateNameWithHash(`${canaryDeployment}-sample`, MAX_POD_NAME_LENGTH));
+  const { labels, annotations } = asRecord(metadata);
   return {
     verb: 'create',
     ref,
@@ -472,8 +510,8 @@ const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target
     body: {
       apiVersion: POD.apiVersion,
       kind: POD.kind,
-      metadata: { name: ref.name, namespace, labels: texts(labels), annotations: texts(annotations) },
-      spec: toJson(without(fieldsOf(spec), REVISION_ONLY_FIELDS)),
+      metadata: { name: ref.name, namespace, labels: asStringMap(labels), annotations: asStringMap(annotations) },
+      spec: toJson(omitKeys(asRecord(spec), REVISION_ONLY_FIELDS)),
     },
   };
 };
@@ -491,18 +529,18 @@ export const knativeWorkload: Workload = {
   services: () => [],
   resolve: resolveKnativeTarget,
   isUnchanged: isRequestedVersionServing,
-  reads,
+  reads: listKnativeReads,
   plan: planKnativeStage,
   samplePod: (_cache, target) => buildSamplePodRequest(target),
   // Peak capacity cannot be predicted, because Knative scales each revision with its traffic.
   peak: () => null,
   progress: getKnativeStageProgress,
   observe: observeKnativeRevisions,
-  podsExpression,
-  podsOf,
-  isAsleep,
-  stable: (namespace, deployment) => knativeRef({ namespace, deployment }),
-  canary: (target) => revisionRef(target, 'canary'),
-  marked: (target) => [knativeRef(target)],
-  pods: podsIn,
+  podsExpression: buildRevisionPodsRegexes,
+  podsOf: buildRevisionPodListRef,
+  isAsleep: isRevisionScaledToZero,
+  stable: (namespace, deployment) => buildKnativeServiceRef({ namespace, deployment }),
+  canary: (target) => getRevisionRef(target, 'canary'),
+  marked: (target) => [buildKnativeServiceRef(target)],
+  pods: listRevisionPods,
 };

@@ -1,50 +1,57 @@
-import { isTrue, reasonAndMessage } from '../../kube/objects/conditions.ts';
-import { conditionNow, knativeRef, latestReady, placesIn, REVISION, trafficOf } from '../../kube/objects/knative.ts';
+import { formatReasonAndMessage, isConditionTrue } from '../../kube/objects/conditions.ts';
 import {
+  buildKnativeServiceRef,
+  findTrafficEntryIndexes,
+  findUpToDateCondition,
+  getLatestReadyRevision,
+  KNATIVE_REVISION_KIND,
+  readKnativeTraffic,
+} from '../../kube/objects/knative.ts';
+import {
+  createListRef,
+  createObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
   POD,
   type ReadRef,
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { fieldsOf } from '../../util/shape.ts';
-import type { Arm } from '../../util/units.ts';
-import { items } from '../deployment/read/shape.ts';
+import { asRecord } from '../../util/shape.ts';
+import type { VersionRole } from '../../util/units.ts';
+import { asRecordArray } from '../deployment/read/shape.ts';
 
 /**
  * Knative puts this label on revisions and on every object that it creates for them
  * (pkg/reconciler/revision/resources/meta.go).
  */
-export const SERVICE_LABEL = 'serving.knative.dev/service';
+export const KNATIVE_SERVICE_LABEL = 'serving.knative.dev/service';
 const REVISION_LABEL = 'serving.knative.dev/revision';
 
-const getRevisionName = ({ succeeds, canaryDeployment }: Target, version: Arm): string =>
+const getRevisionName = ({ succeeds, canaryDeployment }: Target, version: VersionRole): string =>
   version === 'canary' ? canaryDeployment : (succeeds?.stable ?? '');
 
-export const revisionRef = (target: Target, version: Arm): ObjectRef =>
-  objectRef(REVISION, target.namespace, getRevisionName(target, version));
+export const getRevisionRef = (target: Target, version: VersionRole): ObjectRef =>
+  createObjectRef(KNATIVE_REVISION_KIND, target.namespace, getRevisionName(target, version));
 
-export const podsOf = (_cache: ObjectCache, target: Target, version: Arm): ListRef =>
-  listRef(POD, target.namespace, `${REVISION_LABEL}=${getRevisionName(target, version)}`);
+export const buildRevisionPodListRef = (_cache: ObjectCache, target: Target, version: VersionRole): ListRef =>
+  createListRef(POD, target.namespace, `${REVISION_LABEL}=${getRevisionName(target, version)}`);
 
-const VERSION_ROLES: readonly Arm[] = ['stable', 'canary'];
+const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
 
-export const reads = (target: Target, includePods: boolean): readonly ReadRef[] => [
-  knativeRef(target),
-  ...VERSION_ROLES.map((version) => revisionRef(target, version)),
+export const listKnativeReads = (target: Target, includePods: boolean): readonly ReadRef[] => [
+  buildKnativeServiceRef(target),
+  ...VERSION_ROLES.map((version) => getRevisionRef(target, version)),
   ...(includePods
-    ? VERSION_ROLES.map((version) => podsOf({ objects: new Map(), lists: new Map() }, target, version))
+    ? VERSION_ROLES.map((version) => buildRevisionPodListRef({ objects: new Map(), lists: new Map() }, target, version))
     : []),
 ];
 
-export const podsIn = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] =>
-  [...listIn(cache, podsOf(cache, target, version))].sort((a, b) =>
+export const listRevisionPods = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] =>
+  [...getCachedList(cache, buildRevisionPodListRef(cache, target, version))].sort((a, b) =>
     (a.metadata.creationTimestamp ?? '') > (b.metadata.creationTimestamp ?? '') ? -1 : 1,
   );
 
@@ -58,8 +65,11 @@ const MAX_NAME_PREFIX_LENGTH = 58;
  * Builds an RE2 pattern for each revision's pod names. A revision's Deployment is named `NAME-deployment`
  * (pkg/reconciler/revision/resources/names/names.go).
  */
-export const podsExpression = (_cache: ObjectCache, target: Target): Readonly<Record<Arm, string>> => {
-  const buildRegex = (version: Arm): string =>
+export const buildRevisionPodsRegexes = (
+  _cache: ObjectCache,
+  target: Target,
+): Readonly<Record<VersionRole, string>> => {
+  const buildRegex = (version: VersionRole): string =>
     `${`${getRevisionName(target, version)}-deployment-`.slice(0, MAX_NAME_PREFIX_LENGTH)}.*`;
   return { stable: buildRegex('stable'), canary: buildRegex('canary') };
 };
@@ -68,35 +78,38 @@ export const podsExpression = (_cache: ObjectCache, target: Target): Readonly<Re
  * True if the revision is ready but inactive, which means that it is scaled to zero
  * (pkg/apis/serving/v1/revision_lifecycle.go).
  */
-export const isAsleep = (cache: ObjectCache, target: Target, version: Arm): boolean => {
-  const revision = objectIn(cache, revisionRef(target, version));
-  if (revision === null || !isTrue(conditionNow(revision, 'Ready'))) return false;
-  return conditionNow(revision, 'Active')?.['status'] === 'False';
+export const isRevisionScaledToZero = (cache: ObjectCache, target: Target, version: VersionRole): boolean => {
+  const revision = getCachedObject(cache, getRevisionRef(target, version));
+  if (revision === null || !isConditionTrue(findUpToDateCondition(revision, 'Ready'))) return false;
+  return findUpToDateCondition(revision, 'Active')?.['status'] === 'False';
 };
 
 /**
  * Formats a condition that is not true, such as `ExitCode1: Container failed with: …`. Returns null if the condition is
  * true or missing.
  */
-export const complaintOf = (object: KubeObject, type: string): string | null => {
-  const condition = conditionNow(object, type);
-  if (condition === null || isTrue(condition)) return null;
-  return reasonAndMessage(condition) || null;
+export const describeFailedCondition = (object: KubeObject, type: string): string | null => {
+  const condition = findUpToDateCondition(object, type);
+  if (condition === null || isConditionTrue(condition)) return null;
+  return formatReasonAndMessage(condition) || null;
 };
 
 /** Returns the name of the revision that serves traffic before the rollout, or '' if no revision is ready. */
-export const servingRevision = (service: KubeObject): string => {
-  const entries = trafficOf(service) ?? [];
+export const findServingRevisionName = (service: KubeObject): string => {
+  const entries = readKnativeTraffic(service) ?? [];
   const servingEntry = entries.find(({ percent }) => percent > 0);
-  return servingEntry === undefined || servingEntry.revision === '' ? latestReady(service) : servingEntry.revision;
+  return servingEntry === undefined || servingEntry.revision === ''
+    ? getLatestReadyRevision(service)
+    : servingEntry.revision;
 };
 
 /**
  * True if every `spec.traffic` entry with traffic names its revision, so that a newly deployed revision cannot get any.
  */
-export const isPinned = (service: KubeObject, target: Target): boolean => {
-  const entries = trafficOf(service) ?? [];
-  const stable = entries[placesIn(entries, target, entries.find(({ percent }) => percent > 0)?.tag ?? '').stable];
+export const isTrafficPinnedInSpec = (service: KubeObject, target: Target): boolean => {
+  const entries = readKnativeTraffic(service) ?? [];
+  const stable =
+    entries[findTrafficEntryIndexes(entries, target, entries.find(({ percent }) => percent > 0)?.tag ?? '').stable];
   return (
     stable !== undefined &&
     stable.revision !== '' &&
@@ -105,8 +118,8 @@ export const isPinned = (service: KubeObject, target: Target): boolean => {
 };
 
 /** True if `status.traffic` confirms that no traffic follows `latestRevision`. */
-export const isPinnedByStatus = (service: KubeObject): boolean => {
-  const traffic = items(fieldsOf(service['status'])['traffic']);
+export const isTrafficPinnedInStatus = (service: KubeObject): boolean => {
+  const traffic = asRecordArray(asRecord(service['status'])['traffic']);
   const servingEntries = traffic.filter(({ percent }) => percent !== 0 && percent !== undefined);
   return servingEntries.length > 0 && servingEntries.every(({ latestRevision }) => latestRevision !== true);
 };

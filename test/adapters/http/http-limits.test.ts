@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { createHttp } from '../../../src/adapters/http/http.ts';
+import { createHttpClient } from '../../../src/adapters/http/http.ts';
 import { startServer } from './server.ts';
 
 const closing: (() => Promise<void>)[] = [];
@@ -17,7 +17,7 @@ const answering = async (status: number, body: string) => {
 
 test('an answer may have a limit of its own', async () => {
   const { origin } = await answering(200, 'x'.repeat(1024 * 1024 + 1));
-  const http = createHttp({ environment: {} });
+  const http = createHttpClient({ environment: {} });
 
   expect(await http.get(origin, { ...OPTIONS, largestBytes: 1024 * 1024 })).toMatchObject({
     kind: 'unreachable',
@@ -28,7 +28,7 @@ test('an answer may have a limit of its own', async () => {
 
 test('a call may be one that is not tried again', async () => {
   const { origin, requests } = await answering(503, 'no');
-  const http = createHttp({ environment: {} });
+  const http = createHttpClient({ environment: {} });
 
   expect(await http.get(origin, { ...OPTIONS, retries: 0 })).toMatchObject({ kind: 'answer', status: 503 });
   expect(requests).toHaveLength(1);

@@ -1,7 +1,7 @@
 import type { LookupFunction } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { createHttp } from '../../../src/adapters/http/http.ts';
-import { isRefusedAddress, isRefusedHost } from '../../../src/adapters/http/refused-address.ts';
+import { createHttpClient } from '../../../src/adapters/http/http.ts';
+import { isBlockedHost, isBlockedIpAddress } from '../../../src/adapters/http/refused-address.ts';
 import type { HttpOptions } from '../../../src/ports/http.ts';
 import { startProxy, startServer } from './server.ts';
 
@@ -28,7 +28,7 @@ const options = (changes: Partial<HttpOptions> = {}): HttpOptions => ({
 test('what is sent arrives whole, and is not sent again after a 5xx', async () => {
   const server = await serve((request, response) => response.writeHead(502).end(request.text));
 
-  const answer = await createHttp({ environment: {} }).send('POST', server.origin, '{"é":1}', options());
+  const answer = await createHttpClient({ environment: {} }).send('POST', server.origin, '{"é":1}', options());
 
   expect(answer).toMatchObject({ status: 502, body: '{"é":1}' });
   expect(server.requests.map(({ line }) => line)).toEqual(['POST /']);
@@ -38,7 +38,7 @@ describe('a GET', () => {
   test('sends the headers and gives status and body', async () => {
     const server = await serve((_request, response) => response.writeHead(418).end('tea'));
 
-    const answer = await createHttp({ environment: {} }).get(`${server.origin}/x?y=1`, options());
+    const answer = await createHttpClient({ environment: {} }).get(`${server.origin}/x?y=1`, options());
 
     expect(answer).toEqual({ kind: 'answer', status: 418, body: 'tea', retryAfterMs: null });
     expect(server.requests[0]).toMatchObject({ line: 'GET /x?y=1', headers: { authorization: SECRET } });
@@ -47,7 +47,7 @@ describe('a GET', () => {
   test('turns user and password of the URL into a Basic header', async () => {
     const server = await serve((_request, response) => response.end('ok'));
 
-    await createHttp({ environment: {} }).get(
+    await createHttpClient({ environment: {} }).get(
       `http://us%20er:p%40ss@127.0.0.1:${server.port}/`,
       options({ headers: [] }),
     );
@@ -59,7 +59,7 @@ describe('a GET', () => {
   test('does not follow a redirect, and drops its body', async () => {
     const server = await serve((_request, response) => response.writeHead(302, { location: '/stolen' }).end('moved'));
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options());
+    const answer = await createHttpClient({ environment: {} }).get(server.origin, options());
 
     expect(answer).toMatchObject({ kind: 'answer', status: 302, body: '' });
     expect(server.requests).toHaveLength(1);
@@ -68,7 +68,7 @@ describe('a GET', () => {
   test('is tried again after a 5xx, three times in all, and the last answer counts', async () => {
     const server = await serve((_request, response) => response.writeHead(502).end('bad gateway'));
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options());
+    const answer = await createHttpClient({ environment: {} }).get(server.origin, options());
 
     expect(answer).toMatchObject({ kind: 'answer', status: 502 });
     expect(server.requests).toHaveLength(3);
@@ -80,7 +80,7 @@ describe('a GET', () => {
       else response.end('ok');
     });
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options());
+    const answer = await createHttpClient({ environment: {} }).get(server.origin, options());
 
     expect(answer).toMatchObject({ kind: 'answer', status: 200, body: 'ok' });
   });
@@ -88,7 +88,7 @@ describe('a GET', () => {
   test('is not tried again after a 429, and tells when to come back', async () => {
     const server = await serve((_request, response) => response.writeHead(429, { 'retry-after': '7' }).end());
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options());
+    const answer = await createHttpClient({ environment: {} }).get(server.origin, options());
 
     expect(answer).toMatchObject({ status: 429, retryAfterMs: 7_000 });
     expect(server.requests).toHaveLength(1);
@@ -97,7 +97,7 @@ describe('a GET', () => {
   test('ends when no answer comes in time', async () => {
     const server = await serve(() => {});
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options({ timeoutMs: 100 }));
+    const answer = await createHttpClient({ environment: {} }).get(server.origin, options({ timeoutMs: 100 }));
 
     expect(answer).toEqual({
       kind: 'unreachable',
@@ -110,7 +110,10 @@ describe('a GET', () => {
     const controller = new AbortController();
     const server = await serve(() => controller.abort());
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options({ signal: controller.signal }));
+    const answer = await createHttpClient({ environment: {} }).get(
+      server.origin,
+      options({ signal: controller.signal }),
+    );
 
     expect(answer).toEqual({ kind: 'unreachable', message: `${server.origin}: the request was cancelled` });
   });
@@ -118,7 +121,7 @@ describe('a GET', () => {
   test('reads no more than 16 MiB', async () => {
     const server = await serve((_request, response) => response.end(Buffer.alloc(16 * 1024 * 1024 + 1, 'x')));
 
-    const answer = await createHttp({ environment: {} }).get(server.origin, options());
+    const answer = await createHttpClient({ environment: {} }).get(server.origin, options());
 
     expect(answer).toEqual({
       kind: 'unreachable',
@@ -129,7 +132,7 @@ describe('a GET', () => {
   });
 
   test('of something that is no web address sends nothing', async () => {
-    expect(await createHttp({ environment: {} }).get('file:///etc/passwd', options())).toMatchObject({
+    expect(await createHttpClient({ environment: {} }).get('file:///etc/passwd', options())).toMatchObject({
       kind: 'unreachable',
     });
   });
@@ -139,7 +142,7 @@ describe('messages', () => {
   test('name neither headers nor the password of the URL', async () => {
     const lookup: LookupFunction = (_name, _options, callback) =>
       callback(Object.assign(new Error(`no such host, ${SECRET}, hunter22`), { code: 'ENOTFOUND' }), '', 4);
-    const http = createHttp({ environment: {}, lookup });
+    const http = createHttpClient({ environment: {}, lookup });
 
     const answer = await http.get('http://admin:hunter22@store.example/', options({ timeoutMs: 2_000 }));
 
@@ -155,7 +158,7 @@ describe('a proxy', () => {
     closing.push(proxy.close);
     const environment = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
 
-    const answer = await createHttp({ environment }).get('http://store.example:9090/q', options());
+    const answer = await createHttpClient({ environment }).get('http://store.example:9090/q', options());
 
     expect(answer).toMatchObject({ kind: 'answer', body: 'through' });
     expect(proxy.plain).toEqual(['http://store.example:9090/q']);
@@ -166,7 +169,7 @@ describe('a proxy', () => {
   test('does not reach metadata addresses either', async () => {
     const proxy = await startProxy(1);
     closing.push(proxy.close);
-    const http = createHttp({ environment: { HTTP_PROXY: proxy.origin } });
+    const http = createHttpClient({ environment: { HTTP_PROXY: proxy.origin } });
 
     const answer = await http.get('http://169.254.169.254/latest/meta-data', options());
 
@@ -187,13 +190,13 @@ describe('link-local and metadata addresses', () => {
     '::ffff:169.254.169.254',
     '64:ff9b::a9fe:a9fe',
   ])('%s is refused', (address) => {
-    expect(isRefusedAddress(address)).toBe(true);
+    expect(isBlockedIpAddress(address)).toBe(true);
   });
 
   test.each(['127.0.0.1', '10.0.0.1', '169.253.255.255', '192.168.1.1', 'fd00::1', '::1', '100.100.100.201'])(
     '%s is not refused',
     (address) => {
-      expect(isRefusedAddress(address)).toBe(false);
+      expect(isBlockedIpAddress(address)).toBe(false);
     },
   );
 
@@ -203,7 +206,7 @@ describe('link-local and metadata addresses', () => {
     'http://[::ffff:a9fe:a9fe]/',
     'http://metadata.google.internal./',
   ])('%s is refused as a host', (url) => {
-    expect(isRefusedHost(new URL(url).hostname)).toBe(true);
+    expect(isBlockedHost(new URL(url).hostname)).toBe(true);
   });
 
   test.each<[string, LookupFunction]>([
@@ -217,7 +220,7 @@ describe('link-local and metadata addresses', () => {
         ]),
     ],
   ])('are refused after a name was resolved to %s', async (_name, lookup) => {
-    const answer = await createHttp({ environment: {}, lookup }).get('http://rebind.example/', options());
+    const answer = await createHttpClient({ environment: {}, lookup }).get('http://rebind.example/', options());
 
     expect(answer).toMatchObject({ kind: 'unreachable', message: expect.stringContaining('metadata address') });
   });

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { askProxy } from '../../../src/adapters/http/plain-proxy.ts';
+import { fetchThroughProxy } from '../../../src/adapters/http/plain-proxy.ts';
 import { startProxy, startServer } from './server.ts';
 
 const closing: (() => Promise<void>)[] = [];
@@ -21,7 +21,7 @@ test('a proxy is asked for the whole URL, without a tunnel', async () => {
   const { server, proxy, url } = await behindProxy('through');
   const headers = [['X-Scope-OrgID', 'shop']] as const;
 
-  const answer = await askProxy(`http://me:p%40ss@127.0.0.1:${proxy.port}`, {
+  const answer = await fetchThroughProxy(`http://me:p%40ss@127.0.0.1:${proxy.port}`, {
     method: 'GET',
     body: null,
     url,
@@ -39,7 +39,14 @@ test('a proxy is asked for the whole URL, without a tunnel', async () => {
 
 test('an answer without an end is given up', async () => {
   const { proxy, url } = await behindProxy('x'.repeat(200));
-  const asked = askProxy(proxy.origin, { method: 'GET', body: null, url, headers: [], largestBytes: 100, signal });
+  const asked = fetchThroughProxy(proxy.origin, {
+    method: 'GET',
+    body: null,
+    url,
+    headers: [],
+    largestBytes: 100,
+    signal,
+  });
 
   await expect(asked).rejects.toMatchObject({ type: 'max-size' });
 });

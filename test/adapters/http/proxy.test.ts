@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { proxyFor } from '../../../src/adapters/http/proxy.ts';
+import { findProxyForUrl } from '../../../src/adapters/http/proxy.ts';
 
 const PROXY = { HTTPS_PROXY: 'http://proxy.example:3128' };
-const choose = (url: string, environment: Record<string, string>): string | null => proxyFor(new URL(url), environment);
+const choose = (url: string, environment: Record<string, string>): string | null =>
+  findProxyForUrl(new URL(url), environment);
 
 describe('the proxy for a URL', () => {
   test.each<[string, string, Record<string, string>, string | null]>([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { errorKinds } from '../../../src/analysis/pods/error-lines.ts';
-import { errorSection } from '../../../src/report/pod-diagnostics.ts';
+import { groupCanaryLogErrors } from '../../../src/analysis/pods/error-lines.ts';
+import { buildLogErrorsSection } from '../../../src/report/pod-diagnostics.ts';
 import type { PodDiagnostics } from '../../../src/rollout/model/pod-diagnostics.ts';
 
 describe('a line of a log', () => {
@@ -17,7 +17,7 @@ describe('a line of a log', () => {
     'panic: runtime error: index out of range',
     "TypeError: Cannot read properties of undefined (reading 'id')",
     'java.lang.NullPointerException',
-  ])('is an error: %j', (line) => expect(errorKinds([line], [])).toHaveLength(1));
+  ])('is an error: %j', (line) => expect(groupCanaryLogErrors([line], [])).toHaveLength(1));
 
   test.each([
     '{"level":"info","msg":"ERROR rate is fine","error":null}',
@@ -25,7 +25,7 @@ describe('a line of a log', () => {
     '10.0.0.1 "GET /error HTTP/1.1" 200',
     '    at handleError (/app/index.js:1:1)',
     'finished with 0 errors',
-  ])('is none: %j', (line) => expect(errorKinds([line], [])).toEqual([]));
+  ])('is none: %j', (line) => expect(groupCanaryLogErrors([line], [])).toEqual([]));
 });
 
 describe('kinds of errors', () => {
@@ -35,28 +35,30 @@ describe('kinds of errors', () => {
     ['{"level":"error","msg":"timeout"}', '{"level":"error","msg":"no column"}', true],
     ['level=error msg="failed" err="timeout"', 'level=error msg="failed" err="no column"', true],
   ])('%s beside %s is new: %s', (line, stable, isNew) => {
-    expect(errorKinds([line], [stable])).toEqual([{ line, count: 1, isNew }]);
+    expect(groupCanaryLogErrors([line], [stable])).toEqual([{ line, count: 1, isNew }]);
   });
 
   test('that are new come first, counted over all pods', () => {
-    expect(errorKinds(['ERROR old\nERROR new 1', 'ERROR new 2'], ['ERROR old'])).toEqual([
+    expect(groupCanaryLogErrors(['ERROR old\nERROR new 1', 'ERROR new 2'], ['ERROR old'])).toEqual([
       { line: 'ERROR new 1', count: 2, isNew: true },
       { line: 'ERROR old', count: 1, isNew: false },
     ]);
   });
 
   test("are not called new where stable's log could not be read", () => {
-    expect(errorKinds(['ERROR x'], [])[0]?.isNew).toBeNull();
+    expect(groupCanaryLogErrors(['ERROR x'], [])[0]?.isNew).toBeNull();
   });
 
   test('are quoted only where `pod-logs` allows it, in a fence that they cannot close', () => {
     const signs: PodDiagnostics = {
       weight: 0,
       usage: { stable: null, canary: null },
-      errors: errorKinds(['ERROR ``` hunter2'], ['']),
+      errors: groupCanaryLogErrors(['ERROR ``` hunter2'], ['']),
     };
 
-    expect(errorSection({ phase: 'rolled-back' }, signs, false)?.body).toMatch(/^The canary logged errors [^2]*$/);
-    expect(errorSection({ phase: 'rolled-back' }, signs, true)?.body).toMatch(/\n````\n.*hunter2\n````$/);
+    expect(buildLogErrorsSection({ phase: 'rolled-back' }, signs, false)?.body).toMatch(
+      /^The canary logged errors [^2]*$/,
+    );
+    expect(buildLogErrorsSection({ phase: 'rolled-back' }, signs, true)?.body).toMatch(/\n````\n.*hunter2\n````$/);
   });
 });

@@ -1,21 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { splitWords } from '../../../src/application/helm/words.ts';
-import { configFile, type Values, workflowFile } from '../../../src/cli/init/files.ts';
-import { referenceSecrets } from '../../../src/cli/init/secret-references.ts';
+import { splitShellWords } from '../../../src/application/helm/words.ts';
+import { buildInitConfigFile, buildInitWorkflowFile, type InitInputValues } from '../../../src/cli/init/files.ts';
+import { replaceSecretsWithReferences } from '../../../src/cli/init/secret-references.ts';
 
 interface Step {
-  readonly env?: Values;
-  readonly with: Values;
+  readonly env?: InitInputValues;
+  readonly with: InitInputValues;
 }
 
-const write = (flags: Values) => {
-  const referenced = referenceSecrets({ deployment: 'web', ...flags });
+const write = (flags: InitInputValues) => {
+  const referenced = replaceSecretsWithReferences({ deployment: 'web', ...flags });
   if (!referenced.ok) throw new Error(referenced.problem);
   const { values, references } = referenced.value;
-  const workflow = workflowFile(values, { action: 'acme/canary-rollout@v1', branch: 'main', references }).text;
-  const config = configFile(values).text;
+  const workflow = buildInitWorkflowFile(values, { action: 'acme/canary-rollout@v1', branch: 'main', references }).text;
+  const config = buildInitConfigFile(values).text;
   const step: Step = parse(workflow).jobs.release.steps[1];
   return { text: `${workflow}${config}${JSON.stringify(references)}`, config: parse(config), step, values, references };
 };
@@ -97,7 +97,9 @@ describe('a credential in a flag is in no file, and the workflow restores the fl
         const variables = Object.entries(step.env ?? {}).map(([name, value]) => [name, resolve(value, secret)]);
 
         expect(text).not.toContain('Zq');
-        expect(splitWords(step.with['helm'] ?? '', { SHA: 'abc', ...Object.fromEntries(variables) })).toMatchObject({
+        expect(
+          splitShellWords(step.with['helm'] ?? '', { SHA: 'abc', ...Object.fromEntries(variables) }),
+        ).toMatchObject({
           value: {
             words: ['upgrade', 'web', './chart', '--set', 'image.tag=abc', ...place(secret), '--wait'],
             unset: [],
@@ -130,7 +132,7 @@ test('two credentials of one name get a secret each', () => {
   expect(references.map(({ name }) => name)).toEqual(['LOAD_TOKEN', 'LOAD_TOKEN_2']);
 });
 
-test.each<Values>([
+test.each<InitInputValues>([
   { helm: 'upgrade web oci://registry.example:5000/web@sha256:0123 --pass-credentials -f values.yaml' },
   { helm: 'upgrade web . --set auth.existingSecret=web,tls.secretName=web,auth.enabled=true,topologyKey=zone' },
   {
@@ -149,5 +151,8 @@ test.each<Values>([
 test('a private key among the certificates is refused', () => {
   const key = '-----BEGIN PRIVATE KEY-----\nZq7madeUp41xVk9w\n-----END PRIVATE KEY-----';
 
-  expect(referenceSecrets({ 'prometheus-ca': key })).toEqual({ ok: false, problem: expect.not.stringContaining('Zq') });
+  expect(replaceSecretsWithReferences({ 'prometheus-ca': key })).toEqual({
+    ok: false,
+    problem: expect.not.stringContaining('Zq'),
+  });
 });

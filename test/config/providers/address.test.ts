@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { addressWarnings, readAddress } from '../../../src/config/providers/prometheus-address.ts';
-import { inputTree } from '../../../src/config/text/tree.ts';
+import { listProviderUrlWarnings, readProviderAddress } from '../../../src/config/providers/prometheus-address.ts';
+import { createInputTree } from '../../../src/config/text/tree.ts';
 
 const read = (text: string) => {
   const problems: string[] = [];
-  const found = readAddress(inputTree('prometheus', text), (_, message) => problems.push(message));
+  const found = readProviderAddress(createInputTree('prometheus', text), (_, message) => problems.push(message));
   if (found === null) return problems.join('\n');
   const { address } = found;
   if (address.kind === 'url') return address.url;
@@ -55,6 +55,6 @@ describe('the address of a store', () => {
     'https://grafana.example/connections/datasources/edit/abc123',
   ])('%s is used as written, with a warning that has the address of a data source', (text) => {
     expect(read(text)).toBe(text);
-    expect(addressWarnings(text)).toEqual([expect.stringContaining('/api/datasources/proxy/uid/UID')]);
+    expect(listProviderUrlWarnings(text)).toEqual([expect.stringContaining('/api/datasources/proxy/uid/UID')]);
   });
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseRouterScrape, parseScrape } from '../../../src/config/providers/scrape.ts';
+import { parseRouterScrapeInput, parseScrapeInput } from '../../../src/config/providers/scrape.ts';
 
 const SEEDED = { seed: 20_261_121, numRuns: 3_000 };
 
@@ -20,7 +20,7 @@ describe('where pods have their metrics', () => {
   test('comes back as it was written', () => {
     fc.assert(
       fc.property(port, fc.option(path), (number, at) => {
-        expect(parseScrape(`:${number}${at ?? ''}`)).toEqual({
+        expect(parseScrapeInput(`:${number}${at ?? ''}`)).toEqual({
           ok: true,
           value: { kind: 'port', port: number, path: at ?? '/metrics' },
         });
@@ -32,7 +32,7 @@ describe('where pods have their metrics', () => {
   test('of a router comes back as it was written', () => {
     fc.assert(
       fc.property(port, fc.option(path), (number, at) => {
-        expect(parseRouterScrape(`service://edge/traefik:${number}${at ?? ''}`)).toEqual({
+        expect(parseRouterScrapeInput(`service://edge/traefik:${number}${at ?? ''}`)).toEqual({
           ok: true,
           value: { namespace: 'edge', service: 'traefik', port: number, path: at ?? '/metrics' },
         });
@@ -42,18 +42,21 @@ describe('where pods have their metrics', () => {
   });
 
   test('is `off` as nothing, and `auto` as what the annotations say', () => {
-    expect([parseScrape('off'), parseRouterScrape('off'), parseScrape('auto')]).toEqual([
+    expect([parseScrapeInput('off'), parseRouterScrapeInput('off'), parseScrapeInput('auto')]).toEqual([
       { ok: true, value: null },
       { ok: true, value: null },
       { ok: true, value: { kind: 'auto' } },
     ]);
-    expect(parseRouterScrape('auto').ok).toBe(false);
+    expect(parseRouterScrapeInput('auto').ok).toBe(false);
   });
 
   test('never leads a request out of the pod, whatever is written', () => {
     fc.assert(
       fc.property(hostile, (text) => {
-        for (const read of [parseScrape(`:9102/${text}`), parseRouterScrape(`service://edge/traefik:9102/${text}`)]) {
+        for (const read of [
+          parseScrapeInput(`:9102/${text}`),
+          parseRouterScrapeInput(`service://edge/traefik:9102/${text}`),
+        ]) {
           if (!read.ok || read.value === null || !('path' in read.value)) continue;
           const url = new URL(`http://pod/proxy${read.value.path}`);
           expect([url.host, url.search, url.hash]).toEqual(['pod', '', '']);
@@ -82,6 +85,6 @@ describe('where pods have their metrics', () => {
     ':/metrics',
     '',
   ])('%j is refused', (text) => {
-    expect(parseScrape(text).ok).toBe(false);
+    expect(parseScrapeInput(text).ok).toBe(false);
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { kubeconfigSecrets } from '../../../src/config/secrets/kubeconfig-secrets.ts';
-import { inPieces, secretsOf } from '../../../src/config/secrets/secrets.ts';
-import { pieceRedactor } from '../../../src/util/redact.ts';
+import { listKubeconfigSecrets } from '../../../src/config/secrets/kubeconfig-secrets.ts';
+import { listInputSecrets, selectSecretsForSubstringMasking } from '../../../src/config/secrets/secrets.ts';
+import { createSecretFragmentRedactor } from '../../../src/util/redact.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const masked = (kubeconfig: string): readonly string[] => secretsOf({ kubeconfig });
+const masked = (kubeconfig: string): readonly string[] => listInputSecrets({ kubeconfig });
 
 const withUser = (user: string): string => `apiVersion: v1
 kind: Config
@@ -79,7 +79,7 @@ describe('what is masked of a kubeconfig', () => {
 
     expect(secrets).toContain('Xk29fLq7Zw01mNb4');
     expect(secrets.filter((secret) => told.includes(secret))).toEqual([]);
-    expect(pieceRedactor(inPieces(secrets))(told)).toBe(told);
+    expect(createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets))(told)).toBe(told);
   });
 
   test('is no address of a proxy that a plugin is told, but its password', () => {
@@ -116,7 +116,7 @@ describe('what is masked of a kubeconfig', () => {
   test('is everything long in one that was damaged', () => {
     const text = withUser('{ token: t0ken-of-some-length }').replaceAll(/\s+/g, ' ').trim();
 
-    expect(kubeconfigSecrets(text)).toEqual(expect.arrayContaining([text, 't0ken-of-some-length']));
+    expect(listKubeconfigSecrets(text)).toEqual(expect.arrayContaining([text, 't0ken-of-some-length']));
   });
 
   test('is a word that may be a token, but no path', () => {

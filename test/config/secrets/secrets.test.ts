@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { secretsOf } from '../../../src/config/secrets/secrets.ts';
+import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -22,7 +22,7 @@ users:
 
 describe('secrets of the inputs', () => {
   test('are the token and the credentials of a kubeconfig, in every form that could be printed', () => {
-    const secrets = secretsOf({ 'github-token': 'ghs_abc', kubeconfig: KUBECONFIG });
+    const secrets = listInputSecrets({ 'github-token': 'ghs_abc', kubeconfig: KUBECONFIG });
 
     expect(secrets).toEqual(
       expect.arrayContaining([
@@ -39,7 +39,7 @@ describe('secrets of the inputs', () => {
   });
 
   test('are not the words that every kubeconfig has, which would be masked in every report', () => {
-    const secrets = secretsOf({ kubeconfig: KUBECONFIG });
+    const secrets = listInputSecrets({ kubeconfig: KUBECONFIG });
 
     for (const harmless of ['kind: Config', 'Config', 'v1', 'production', 'deployer', 'users:', 'shown']) {
       expect(secrets).not.toContain(harmless);
@@ -48,23 +48,25 @@ describe('secrets of the inputs', () => {
   });
 
   test('are all lines of a kubeconfig that cannot be understood', () => {
-    expect(secretsOf({ kubeconfig: 'users: [\n  token: abcdef\n' })).toEqual(['users: [', 'token: abcdef']);
+    expect(listInputSecrets({ kubeconfig: 'users: [\n  token: abcdef\n' })).toEqual(['users: [', 'token: abcdef']);
   });
 
   test('are a kubeconfig in base64, and the credentials in it', () => {
     const encoded = base64(KUBECONFIG);
 
-    expect(secretsOf({ kubeconfig: encoded })).toEqual(expect.arrayContaining([encoded, 't0ken-value', 'MIIEvQ']));
+    expect(listInputSecrets({ kubeconfig: encoded })).toEqual(
+      expect.arrayContaining([encoded, 't0ken-value', 'MIIEvQ']),
+    );
   });
 
   test('are none where the kubeconfig is a path', () => {
-    expect(secretsOf({ kubeconfig: '/home/runner/.kube/config' })).toEqual([]);
+    expect(listInputSecrets({ kubeconfig: '/home/runner/.kube/config' })).toEqual([]);
   });
 
   test('are the values of headers, with both forms of basic auth', () => {
     const pair = base64('reader:s3cret');
 
-    const secrets = secretsOf({
+    const secrets = listInputSecrets({
       'prometheus-headers': `Authorization: Basic ${pair}\nX-Token: abc:def\nX-Other: Bearer jwt.jwt.jwt`,
     });
 
@@ -92,16 +94,16 @@ describe('secrets of the inputs', () => {
     ['123456:abc12345'],
     ['basic_auth:\n  username: 123456\n  password: abc12345'],
   ])('are the value in headers that are written as %s', (text) => {
-    expect(secretsOf({ 'prometheus-headers': text })).toContain('abc12345');
+    expect(listInputSecrets({ 'prometheus-headers': text })).toContain('abc12345');
   });
 
   test('are no tenant, which is called like what is released', () => {
-    expect(secretsOf({ 'prometheus-headers': 'X-Scope-OrgID: checkout-production' })).toEqual([]);
-    expect(secretsOf({ 'prometheus-headers': 'THANOS-TENANT: checkout' })).toEqual([]);
-    expect(secretsOf({ 'prometheus-headers': 'x-scope-orgid: shop|checkout\nX-Token: abc12345' })).toEqual([
+    expect(listInputSecrets({ 'prometheus-headers': 'X-Scope-OrgID: checkout-production' })).toEqual([]);
+    expect(listInputSecrets({ 'prometheus-headers': 'THANOS-TENANT: checkout' })).toEqual([]);
+    expect(listInputSecrets({ 'prometheus-headers': 'x-scope-orgid: shop|checkout\nX-Token: abc12345' })).toEqual([
       'abc12345',
     ]);
-    expect(secretsOf({ 'prometheus-headers': 'X-Scope-OrgID: Xk29fLq7Zw01mNb4' })).toContain('Xk29fLq7Zw01mNb4');
+    expect(listInputSecrets({ 'prometheus-headers': 'X-Scope-OrgID: Xk29fLq7Zw01mNb4' })).toContain('Xk29fLq7Zw01mNb4');
   });
 
   test('are what a password makes of an address, with whatever stands in it', () => {
@@ -111,23 +113,25 @@ describe('secrets of the inputs', () => {
       ['htps:/reader:100%%40@prometheus.example.com', '100%@'],
       ['https://prometheus.example.com/?a=1&api_key=abc%2Fdef', 'abc/def'],
     ] as const)
-      expect(secretsOf({ prometheus: address })).toContain(password);
+      expect(listInputSecrets({ prometheus: address })).toContain(password);
   });
 
   test('are none in an address without a password', () => {
-    expect(secretsOf({ prometheus: 'https://thanos.example.com/?partial_response=false&tenant=checkout' })).toEqual([]);
+    expect(
+      listInputSecrets({ prometheus: 'https://thanos.example.com/?partial_response=false&tenant=checkout' }),
+    ).toEqual([]);
   });
 
   test('are a key among certificates, and never the certificates', () => {
     const certificate = '-----BEGIN CERTIFICATE-----\nMIIBcertificate0\n-----END CERTIFICATE-----';
     const key = '-----BEGIN PRIVATE KEY-----\nMIIEkey0000\n-----END PRIVATE KEY-----';
 
-    expect(secretsOf({ 'prometheus-ca': `# ours, of 2026\n${certificate}` })).toEqual([]);
-    expect(secretsOf({ 'prometheus-ca': `${certificate}\n${key}` })).toEqual(['MIIEkey0000']);
+    expect(listInputSecrets({ 'prometheus-ca': `# ours, of 2026\n${certificate}` })).toEqual([]);
+    expect(listInputSecrets({ 'prometheus-ca': `${certificate}\n${key}` })).toEqual(['MIIEkey0000']);
   });
 
   test('are credentials in an input of another name', () => {
-    const secrets = secretsOf({
+    const secrets = listInputSecrets({
       context: 'Authorization: Bearer abc12345',
       service: 'token=def12345',
       namespace: 'ghs_0123456789abcdefghij',
@@ -143,17 +147,17 @@ describe('secrets of the inputs', () => {
     const metrics =
       '- name: basic\n  query: sum(up{secret="checkout-tls-2026", path="/token/v2"}) # token expired\n- requests: gha_started_jobs_total\n';
 
-    expect(secretsOf({ image: `token=${image}`, metrics, deployment: 'token-service-2', route: 'replicas' })).toEqual(
-      [],
-    );
+    expect(
+      listInputSecrets({ image: `token=${image}`, metrics, deployment: 'token-service-2', route: 'replicas' }),
+    ).toEqual([]);
   });
 
   test('are what a line of headers holds that is no header', () => {
-    expect(secretsOf({ 'prometheus-headers': 's3cret without a name' })).toContain('s3cret without a name');
+    expect(listInputSecrets({ 'prometheus-headers': 's3cret without a name' })).toContain('s3cret without a name');
   });
 
   test('are the credentials in a URL, as written, decoded and as the header they become', () => {
-    const secrets = secretsOf({ prometheus: 'https://reader:p%40ss@prometheus.example.com' });
+    const secrets = listInputSecrets({ prometheus: 'https://reader:p%40ss@prometheus.example.com' });
 
     expect(secrets).toEqual(
       expect.arrayContaining(['reader:p%40ss', 'p%40ss', 'p@ss', 'reader:p@ss', base64('reader:p@ss')]),
@@ -161,6 +165,6 @@ describe('secrets of the inputs', () => {
   });
 
   test('shorter than three characters are left alone, for masking them would blind every report', () => {
-    expect(secretsOf({ 'prometheus-headers': 'X-Scope-OrgID: 1' })).toEqual([]);
+    expect(listInputSecrets({ 'prometheus-headers': 'X-Scope-OrgID: 1' })).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { argo } from '../../../src/external/controllers/argo/argo.ts';
-import { devtron } from '../../../src/external/controllers/argo/devtron.ts';
-import { CONTROLLERS } from '../../../src/external/controllers/index.ts';
+import { argoRolloutsController } from '../../../src/external/controllers/argo/argo.ts';
+import { devtronController } from '../../../src/external/controllers/argo/devtron.ts';
+import { EXTERNAL_CONTROLLERS } from '../../../src/external/controllers/index.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
 
@@ -18,7 +18,7 @@ const replicaSet = (tag: string, readyReplicas: number) =>
 
 const bare = (status: object, spec: object = {}, ...more: readonly KubeObject[]) =>
   lookAt(
-    argo,
+    argoRolloutsController,
     object('Rollout', 'web', {
       spec: { selector: {}, template: template('new'), strategy: { canary: { steps } }, ...spec },
       status: { currentPodHash: 'new', ...status },
@@ -75,7 +75,7 @@ describe('Argo Rollouts', () => {
       }),
       { reason: { code: 'engine-failed', text: 'Argo Rollouts: Metric "m" assessed Error' } },
     ],
-  ])('%s', (_, seen, standing) => expect(argo.read(seen, NEW)).toMatchObject(standing));
+  ])('%s', (_, seen, standing) => expect(argoRolloutsController.read(seen, NEW)).toMatchObject(standing));
 
   test('an inconclusive analysis is left for the next step by `resume`', () => {
     const status = {
@@ -83,7 +83,9 @@ describe('Argo Rollouts', () => {
       pauseConditions: [{ reason: 'InconclusiveAnalysisRun' }],
       canary: { currentStepAnalysisRunStatus: { status: 'Inconclusive' } },
     };
-    expect(changesOf(argo.steer(snapshot(status), 'resume'))).toContain('status: /status/currentStepIndex=3');
+    expect(changesOf(argoRolloutsController.steer(snapshot(status), 'resume'))).toContain(
+      'status: /status/currentStepIndex=3',
+    );
   });
 
   const routed = (canary: object, trafficRouting: object = {}) => ({
@@ -97,7 +99,9 @@ describe('Argo Rollouts', () => {
     [{ istio: { virtualServices: [{ name: 'edge' }] } }],
     [{ nginx: { stableIngresses: ['edge'] } }],
     [{ alb: { ingresses: ['edge'] } }],
-  ])('finds the route of %j', (routing) => expect(argo.route(snapshot({}, routed({}, routing)))).toBe('edge'));
+  ])('finds the route of %j', (routing) =>
+    expect(argoRolloutsController.route(snapshot({}, routed({}, routing)))).toBe('edge'),
+  );
 
   test.each([
     ['ping', {}, { alb: {} }, ['a', 'b']],
@@ -106,7 +110,7 @@ describe('Argo Rollouts', () => {
     ['ping', { stableService: 's', canaryService: 'c' }, { istio: {} }, ['s', 'c']],
   ])('with `stablePingPong: %s`, %j and %j the Services are %j', (stablePingPong, fixed, routing, services) => {
     const pingPong = { pingService: 'a', pongService: 'b' };
-    const { stable, canary } = argo.arms(
+    const { stable, canary } = argoRolloutsController.arms(
       snapshot({ canary: { stablePingPong } }, routed({ pingPong, ...fixed }, routing)),
     );
     expect([stable.service, canary.service]).toEqual(services);
@@ -121,7 +125,9 @@ describe('Argo Rollouts', () => {
       { specRef: 'stable', weight: 30 },
     ];
     const status = { canary: { weights: { canary: { weight: 0 }, additional } } };
-    expect(argo.read(snapshot(status, routed({ steps: [{ experiment: { templates } }] })), NEW).weight).toBe(weight);
+    expect(
+      argoRolloutsController.read(snapshot(status, routed({ steps: [{ experiment: { templates } }] })), NEW).weight,
+    ).toBe(weight);
   });
 
   test.each([
@@ -130,7 +136,7 @@ describe('Argo Rollouts', () => {
     [undefined, { phase: 'rolled-back', weight: 0 }],
   ])('an abort whose weight has `verified: %s` is %j', (verified, standing) => {
     const status = { abort: true, canary: { weights: { canary: { weight: 0 }, verified } } };
-    expect(argo.read(snapshot(status, routed({})), NEW)).toMatchObject(standing);
+    expect(argoRolloutsController.read(snapshot(status, routed({})), NEW)).toMatchObject(standing);
   });
 
   test.each([
@@ -141,12 +147,21 @@ describe('Argo Rollouts', () => {
       const one = replicaSet(tag, 1);
       return { ...one, metadata: { ...one.metadata, creationTimestamp: `2026-01-0${day + 1}T00:00:00Z` } };
     });
-    const seen = lookAt(argo, snapshot({ abort: true }, { rollbackWindow: { revisions } }).object, ...sets);
-    expect([argo.read(seen, NEW).phase, argo.steer(seen, 'abort').ok]).toEqual([phase, canAbort]);
+    const seen = lookAt(
+      argoRolloutsController,
+      snapshot({ abort: true }, { rollbackWindow: { revisions } }).object,
+      ...sets,
+    );
+    expect([argoRolloutsController.read(seen, NEW).phase, argoRolloutsController.steer(seen, 'abort').ok]).toEqual([
+      phase,
+      canAbort,
+    ]);
   });
 
   test('an abort after a full promotion is refused, because it would be dropped', () =>
-    expect(changesOf(argo.steer(snapshot({ promoteFull: true }), 'abort'))).toMatch(/cannot be stopped/));
+    expect(changesOf(argoRolloutsController.steer(snapshot({ promoteFull: true }), 'abort'))).toMatch(
+      /cannot be stopped/,
+    ));
 
   test('a referenced Deployment with pods of its own gets no image', () => {
     const seen = snapshot(
@@ -154,15 +169,18 @@ describe('Argo Rollouts', () => {
       { workloadRef: { kind: 'Deployment', name: 'app' } },
       object('Deployment', 'app', { spec: { replicas: 2 } }),
     );
-    expect(argo.obstacles(seen)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
+    expect(argoRolloutsController.obstacles(seen)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
   });
 });
 
 describe("Devtron's fork", () => {
   test('is told from its origin by its status', () => {
     const ownerOf = (one: KubeObject) =>
-      CONTROLLERS.find((controller) => controller.kind.kind === one.kind && controller.owns(one));
-    expect([ownerOf(fork({}).object), ownerOf(snapshot({}).object)]).toEqual([devtron, argo]);
+      EXTERNAL_CONTROLLERS.find((controller) => controller.kind.kind === one.kind && controller.owns(one));
+    expect([ownerOf(fork({}).object), ownerOf(snapshot({}).object)]).toEqual([
+      devtronController,
+      argoRolloutsController,
+    ]);
   });
 
   test.each([
@@ -171,9 +189,9 @@ describe("Devtron's fork", () => {
     [{ blueGreen: { activeSelector: 'new' }, replicas: 2 }, { blueGreen: {} }, 'promoted'],
     [{ recreate: { currentRS: 'new' } }, { recreate: {} }, 'promoted'],
   ])('without a phase, %j of %j is %s', (status, strategy, phase) =>
-    expect(devtron.read(fork({ updatedReplicas: 1, availableReplicas: 1, ...status }, { strategy }), NEW).phase).toBe(
-      phase,
-    ),
+    expect(
+      devtronController.read(fork({ updatedReplicas: 1, availableReplicas: 1, ...status }, { strategy }), NEW).phase,
+    ).toBe(phase),
   );
 
   test('has its reason in the analysis run, of which only numbers are shown', () => {
@@ -181,7 +199,7 @@ describe("Devtron's fork", () => {
       { name: 'body', phase: 'Successful', measurements: [{ value: '{"key":"hunter2"}' }] },
       { name: 'success', phase: 'Failed', failed: 1, measurements: [{ value: '[0.5]' }] },
     ];
-    const standing = devtron.read(
+    const standing = devtronController.read(
       fork({ abort: true }, {}, object('AnalysisRun', 'run', { status: { metricResults } })),
       NEW,
     );
@@ -190,9 +208,9 @@ describe("Devtron's fork", () => {
   });
 
   test('is steered on the object itself, and cannot abort blue-green', () => {
-    expect(changesOf(devtron.steer(fork({}), 'abort'))).toEqual(['object: /status/abort=true']);
-    expect(changesOf(devtron.steer(fork({}), 'promote'))).toEqual(['object: /status/currentStepIndex=5']);
-    expect(changesOf(devtron.steer(fork({}, { strategy: { blueGreen: {} } }), 'abort'))).toMatch(
+    expect(changesOf(devtronController.steer(fork({}), 'abort'))).toEqual(['object: /status/abort=true']);
+    expect(changesOf(devtronController.steer(fork({}), 'promote'))).toEqual(['object: /status/currentStepIndex=5']);
+    expect(changesOf(devtronController.steer(fork({}, { strategy: { blueGreen: {} } }), 'abort'))).toMatch(
       /only with the canary/,
     );
   });

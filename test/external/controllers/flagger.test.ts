@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { flagger } from '../../../src/external/controllers/flagger/flagger.ts';
+import { flaggerController } from '../../../src/external/controllers/flagger/flagger.ts';
 import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
 
 const [BEFORE, LATER] = ['2026-01-01T10:00:00Z', '2026-01-01T11:00:00Z'];
@@ -27,7 +27,7 @@ const snapshot = (
   { spec = {}, status = {}, target = 'new', primary = 'old', ready = 1, turn = LATER, event = '', at = LATER } = {},
 ) =>
   lookAt(
-    flagger,
+    flaggerController,
     object('Canary', 'web', {
       spec: { targetRef: { kind: 'Deployment', name: 'web' }, analysis, ...spec },
       status: { phase, lastAppliedSpec: 'after', conditions: [{ type: 'Promoted', lastUpdateTime: turn }], ...status },
@@ -55,7 +55,7 @@ describe('Flagger', () => {
       snapshot('Failed', { primary: 'new', status: { canaryWeight: 100 } }),
       { phase: 'stuck', weight: 10_000 },
     ],
-  ])('%s', (_, seen, standing) => expect(flagger.read(seen, NEW)).toMatchObject(standing));
+  ])('%s', (_, seen, standing) => expect(flaggerController.read(seen, NEW)).toMatchObject(standing));
 
   test.each([
     ['Halt web.shop advancement request duration 1.2s > 500ms', 'metric-failed', 'request duration 1.2s > 500ms'],
@@ -75,7 +75,10 @@ describe('Flagger', () => {
       'canary deployment web.shop not ready: deadline',
     ],
   ])('gives its reason without addresses and answers: %s', (event, code, text) =>
-    expect(flagger.read(snapshot('Failed', { event }), NEW).reason).toMatchObject({ code, text: `Flagger: ${text}` }),
+    expect(flaggerController.read(snapshot('Failed', { event }), NEW).reason).toMatchObject({
+      code,
+      text: `Flagger: ${text}`,
+    }),
   );
 
   test.each([
@@ -87,7 +90,7 @@ describe('Flagger', () => {
       spec: { provider, analysis: { iterations: 3 } },
       status: { iterations: 4 },
     });
-    expect(flagger.read(seen, NEW)).toMatchObject({ phase: 'stepping', weight });
+    expect(flaggerController.read(seen, NEW)).toMatchObject({ phase: 'stepping', weight });
   });
 
   test.each([
@@ -98,12 +101,12 @@ describe('Flagger', () => {
     [{ stepWeights: [20, 20], stepWeight: 10 }, []],
     [{ maxWeight: 50, iterations: 3 }, []],
   ])('an analysis of %j, which may never advance, has the findings %j', (analysis, severities) => {
-    const findings = flagger.obstacles(snapshot('Succeeded', { spec: { provider: 'istio', analysis } }));
+    const findings = flaggerController.obstacles(snapshot('Succeeded', { spec: { provider: 'istio', analysis } }));
     expect(findings.map(({ severity }) => severity)).toEqual(severities);
   });
 
   test('an Event of an earlier release is no reason', () =>
-    expect(flagger.read(snapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain(
+    expect(flaggerController.read(snapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain(
       'no readable Event',
     ));
 
@@ -113,7 +116,7 @@ describe('Flagger', () => {
     [{ provider: 'kubernetes' }, '0/600'],
   ])('takes the steps of %j', (spec, steps) =>
     expect(
-      flagger
+      flaggerController
         .steps(snapshot('', { spec }))
         .map((one) => `${one.weight}/${one.intervalMs / 1000}`)
         .join(' '),
@@ -125,11 +128,11 @@ describe('Flagger', () => {
     ['Waiting', 'abort', /before its analysis/],
     ['WaitingPromotion', 'resume', /confirm-promotion webhook \(gate\)/],
   ] as const)('in %s it cannot %s, and says so', (phase, command, why) =>
-    expect(changesOf(flagger.steer(snapshot(phase), command))).toMatch(why),
+    expect(changesOf(flaggerController.steer(snapshot(phase), command))).toMatch(why),
   );
 
   test('an abort lifts a pause, after the count is set', () =>
-    expect(changesOf(flagger.steer(snapshot('Progressing', { spec: { suspend: true } }), 'abort'))).toEqual([
+    expect(changesOf(flaggerController.steer(snapshot('Progressing', { spec: { suspend: true } }), 'abort'))).toEqual([
       'status: /status/failedChecks=3',
       'object: /spec/suspend=false',
     ]));
@@ -138,6 +141,6 @@ describe('Flagger', () => {
     ['controller-not-ready', snapshot('Initializing')],
     ['flagger-failed-promotion', snapshot('Failed', { status: { canaryWeight: 100 } })],
   ])('no image is written while its target has all users (%s)', (rule, seen) =>
-    expect(flagger.obstacles(seen)).toMatchObject([{ severity: 'error', rule }]),
+    expect(flaggerController.obstacles(seen)).toMatchObject([{ severity: 'error', rule }]),
   );
 });

@@ -1,13 +1,13 @@
-import { isListRef, type KubeObject, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
+import { createObjectRef, isListRef, type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../src/ports/external-controller.ts';
-import { REVISION, type Revision } from '../../../src/rollout/model/external-note.ts';
+import { type FollowedRevision, REVISION_ANNOTATION } from '../../../src/rollout/model/external-note.ts';
 
 export const template = (tag: string, mark = tag): object => ({
-  metadata: { annotations: { [REVISION]: mark } },
+  metadata: { annotations: { [REVISION_ANNOTATION]: mark } },
   spec: { containers: [{ name: 'web', image: `web:${tag}` }] },
 });
 
-export const NEW: Revision = {
+export const NEW: FollowedRevision = {
   images: [{ container: 'web', image: 'web:new' }],
   mark: 'new',
   baseline: { hash: 'before', turn: '2026-01-01T10:00:00Z', tick: '2026-01-01T10:00:00Z' },
@@ -31,11 +31,11 @@ export const lookAt = (
   ...others: readonly KubeObject[]
 ): ControllerSnapshot => {
   const seen = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
-  const snapshot = { ref: objectRef(controller.kind, 'shop', 'web'), object: own, seen };
+  const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: own, seen };
   for (const ref of [controller.holder(snapshot), ...controller.reads(snapshot), ...controller.details(snapshot)]) {
     const ofKind = [own, ...others].filter(({ kind }) => kind === ref.kind);
-    if (isListRef(ref)) seen.lists.set(refKey(ref), ofKind);
-    else seen.objects.set(refKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
+    if (isListRef(ref)) seen.lists.set(toCacheKey(ref), ofKind);
+    else seen.objects.set(toCacheKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
   }
   return snapshot;
 };

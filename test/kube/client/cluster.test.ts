@@ -1,6 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
-import { DEPLOYMENT, listRef, objectRef, POD, type Request } from '../../../src/kube/objects/objects.ts';
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  POD,
+  type WriteRequest,
+} from '../../../src/kube/objects/objects.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
 
@@ -12,7 +18,7 @@ afterEach(async () => {
 });
 
 const { signal } = new AbortController();
-const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
+const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout', uid: 'u1' } };
 
 const serve = async (handle: Handle, changes: Parameters<typeof connected>[0] = {}) => {
@@ -33,13 +39,13 @@ const status = (code: number, message: string, details: unknown = {}) => ({
   details,
   code,
 });
-const patch: Request = {
+const patch: WriteRequest = {
   verb: 'patch',
   ref: REF,
   contentType: 'application/json-patch+json',
   body: [{ op: 'test', path: '/metadata/uid', value: 'u1' }],
 };
-const creation: Request = { verb: 'create', ref: REF, contentType: 'application/json', body: OBJECT };
+const creation: WriteRequest = { verb: 'create', ref: REF, contentType: 'application/json', body: OBJECT };
 
 describe('reads', () => {
   test('go to the path of the kind, with the credentials and our name', async () => {
@@ -55,7 +61,7 @@ describe('reads', () => {
   test('of names that are no names stay in their path', async () => {
     const { cluster, requests } = await serve((_request, response) => json(response, OBJECT));
 
-    await cluster.read(objectRef(POD, 'a/../b', 'x?y#z'), signal);
+    await cluster.read(createObjectRef(POD, 'a/../b', 'x?y#z'), signal);
 
     expect(requests[0]?.line).toBe('GET /api/v1/namespaces/a%2F..%2Fb/pods/x%3Fy%23z');
   });
@@ -67,7 +73,7 @@ describe('reads', () => {
       json(response, { items: [{ metadata: { name } }], metadata: isFirst ? { continue: 'n/xt' } : {} });
     });
 
-    const found = await cluster.list(listRef(POD, 'shop', 'app in (a,b)'), signal);
+    const found = await cluster.list(createListRef(POD, 'shop', 'app in (a,b)'), signal);
 
     expect(found).toEqual({
       kind: 'ok',
@@ -89,7 +95,10 @@ describe('reads', () => {
       }
     });
 
-    expect(await cluster.list(listRef(POD, 'shop'), signal)).toMatchObject({ kind: 'ok', value: [{ kind: 'Pod' }] });
+    expect(await cluster.list(createListRef(POD, 'shop'), signal)).toMatchObject({
+      kind: 'ok',
+      value: [{ kind: 'Pod' }],
+    });
   });
 
   test('are tried again after a 5xx and a broken connection', async () => {
@@ -178,7 +187,7 @@ describe('answers', () => {
   const REFUSED = 'the server rejected our request due to an error in our request';
   const CAUSE = { causes: [{ reason: 'FieldValueInvalid', field: 'spec.replicas', message: 'must be positive' }] };
 
-  test.each<[string, Request, number, string, unknown, object]>([
+  test.each<[string, WriteRequest, number, string, unknown, object]>([
     ['a 409', patch, 409, 'modified', {}, { kind: 'conflict' }],
     ['a 409 of a create', creation, 409, 'already exists', {}, { kind: 'conflict' }],
     ['a failed test, 422 with empty details,', patch, 422, REFUSED, {}, { kind: 'conflict' }],
@@ -254,7 +263,7 @@ describe('watches', () => {
     });
     const types: string[] = [];
 
-    for await (const event of cluster.watch(listRef(DEPLOYMENT, 'shop', 'a=b'), signal)) types.push(event.type);
+    for await (const event of cluster.watch(createListRef(DEPLOYMENT, 'shop', 'a=b'), signal)) types.push(event.type);
 
     expect(types).toEqual(['ADDED', 'MODIFIED']);
     expect(requests[0]?.line).toContain('/deployments?labelSelector=a%3Db&watch=1');
@@ -262,7 +271,7 @@ describe('watches', () => {
 
   test('of one name, as lists, say so to the server', async () => {
     const { cluster, requests } = await serve((_request, response) => json(response, { items: [] }));
-    const one = { ...listRef(DEPLOYMENT, 'shop'), fieldSelector: 'metadata.name=checkout' };
+    const one = { ...createListRef(DEPLOYMENT, 'shop'), fieldSelector: 'metadata.name=checkout' };
 
     for await (const _event of cluster.watch(one, signal));
     await cluster.list({ ...one, namespace: '' }, signal);
@@ -284,7 +293,7 @@ describe('watches', () => {
     const { cluster } = await serve(handle);
     const events: unknown[] = [];
 
-    for await (const event of cluster.watch(listRef(DEPLOYMENT, 'shop'), signal)) events.push(event);
+    for await (const event of cluster.watch(createListRef(DEPLOYMENT, 'shop'), signal)) events.push(event);
 
     expect(events).toEqual([]);
   });
@@ -296,7 +305,7 @@ describe('watches', () => {
     });
     let events = 0;
 
-    for await (const _event of cluster.watch(listRef(DEPLOYMENT, 'shop'), controller.signal)) {
+    for await (const _event of cluster.watch(createListRef(DEPLOYMENT, 'shop'), controller.signal)) {
       events += 1;
       controller.abort();
     }
@@ -340,7 +349,7 @@ describe('rights, discovery, logs and the service proxy', () => {
   test('logs are the last lines of a container', async () => {
     const { cluster, requests } = await serve((_request, response) => response.end('one\ntwo\n'));
 
-    const logs = await cluster.logs(objectRef(POD, 'shop', 'p-1'), 'app', 20, true, signal);
+    const logs = await cluster.logs(createObjectRef(POD, 'shop', 'p-1'), 'app', 20, true, signal);
 
     expect(logs).toEqual({ kind: 'ok', value: 'one\ntwo\n' });
     expect(requests[0]?.line).toBe(

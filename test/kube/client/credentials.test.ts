@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
-import { proxyFor } from '../../../src/adapters/http/proxy.ts';
-import { connect } from '../../../src/kube/client/cluster.ts';
-import { credentialReader } from '../../../src/kube/client/credentials.ts';
+import { findProxyForUrl } from '../../../src/adapters/http/proxy.ts';
+import { createClusterClient } from '../../../src/kube/client/cluster.ts';
+import { createCredentialReader } from '../../../src/kube/client/credentials.ts';
 import { startProxy } from '../../adapters/http/server.ts';
 import { OBJECT, REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
 import { connected, kubeconfigFor } from '../kubeconfig/fixtures.ts';
@@ -29,8 +29,8 @@ const serve = async (isValid?: (token: string) => boolean) => {
   return { ...server, tokens: () => server.requests.map(({ headers }) => headers.authorization) };
 };
 
-const messageOf = (options: Partial<Parameters<typeof connect>[0]>): string => {
-  const result = connect({
+const messageOf = (options: Partial<Parameters<typeof createClusterClient>[0]>): string => {
+  const result = createClusterClient({
     kubeconfig: null,
     context: null,
     environment: {},
@@ -96,7 +96,7 @@ describe('the kubeconfig', () => {
     );
   });
 
-  test.each<[string, Partial<Parameters<typeof connect>[0]>, string]>([
+  test.each<[string, Partial<Parameters<typeof createClusterClient>[0]>, string]>([
     [
       'an unknown context names the known ones',
       { kubeconfig: kubeconfigFor('https://a.example'), context: 'x' },
@@ -314,7 +314,7 @@ describe('the reader of a plugin', () => {
       installHint: '',
       needsPerson: false,
     } as const;
-    const read = credentialReader(own, {}, () => time.now);
+    const read = createCredentialReader(own, {}, () => time.now);
     return { read, time, calls: () => readFileSync(count, 'utf8').length };
   };
   const tokenOf = async (read: () => Promise<{ readonly token: string | null }>): Promise<string | null> =>
@@ -365,7 +365,10 @@ describe('a proxy for the API server', () => {
     const environment = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
     const kubeconfig = kubeconfigFor('http://k8s.example:8080', undefined, cluster);
 
-    const answer = await connected({ kubeconfig, proxyFor: (url) => proxyFor(url, environment) }).read(REF, signal);
+    const answer = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
+      REF,
+      signal,
+    );
 
     expect(answer.kind).toBe('ok');
     expect(proxy.tunnels).toEqual(['k8s.example:8080']);
@@ -377,7 +380,10 @@ describe('a proxy for the API server', () => {
     const environment = { HTTP_PROXY: 'http://127.0.0.1:1', NO_PROXY: '127.0.0.1' };
     const kubeconfig = kubeconfigFor(server.origin);
 
-    const answer = await connected({ kubeconfig, proxyFor: (url) => proxyFor(url, environment) }).read(REF, signal);
+    const answer = await connected({ kubeconfig, proxyFor: (url) => findProxyForUrl(url, environment) }).read(
+      REF,
+      signal,
+    );
 
     expect(answer.kind).toBe('ok');
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { withGuardedDeletes } from '../../../src/kube/client/deletes.ts';
-import { objectRef, type Request, SECRET } from '../../../src/kube/objects/objects.ts';
+import { createObjectRef, SECRET, type WriteRequest } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 
 test.each([
@@ -8,13 +8,13 @@ test.each([
   [{ preconditions: { uid: '' } }, 'invalid', 0],
   [{}, 'invalid', 0],
 ])('a delete with the options %j is %s', async (body, kind, count) => {
-  const sent: Request[] = [];
+  const sent: WriteRequest[] = [];
   const lines: string[] = [];
-  const send = async (request: Request) => ({ kind: 'ok', value: sent.push(request) });
+  const send = async (request: WriteRequest) => ({ kind: 'ok', value: sent.push(request) });
   const cluster = withGuardedDeletes({ send } as unknown as Cluster, (line) => lines.push(line));
   const request = {
     verb: 'delete',
-    ref: objectRef(SECRET, 'shop', 'db'),
+    ref: createObjectRef(SECRET, 'shop', 'db'),
     contentType: 'application/json',
     body,
   } as const;

@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { StateStore } from '../../../src/ports/state-store.ts';
-import type { Command } from '../../../src/rollout/model/command.ts';
+import type { RolloutCommand } from '../../../src/rollout/model/command.ts';
 import type { FakeCluster } from '../../fakes/cluster.ts';
 import { aRollout } from '../../fakes/rollout.ts';
 import { ours, setUp } from '../../rollout/state/store-fixture.ts';
@@ -10,7 +10,7 @@ const { signal } = new AbortController();
 export const COMMAND = 'canary-rollout.github.io/command';
 export const BY = `${COMMAND}-by`;
 export const ID = `${COMMAND}-id`;
-export const ABORT: Command = { name: 'abort', rolloutId: null, by: null, id: null, raw: 'abort' };
+export const ABORT: RolloutCommand = { name: 'abort', rolloutId: null, by: null, id: null, raw: 'abort' };
 
 /** A run with a saved state; every request is counted by its verb. */
 export const running = async (watching: (cluster: FakeCluster) => Cluster = (cluster) => cluster) => {
@@ -26,14 +26,14 @@ export const running = async (watching: (cluster: FakeCluster) => Cluster = (clu
 /** Listens until told to stop; what was heard so far. */
 export const listen = (store: StateStore, acknowledges = false) => {
   const over = new AbortController();
-  const heard: Command[] = [];
+  const heard: RolloutCommand[] = [];
   const done = (async () => {
     for await (const command of store.commands(over.signal)) {
       heard.push(command);
       if (acknowledges) await store.acknowledge(command, signal);
     }
   })();
-  const stop = async (): Promise<readonly Command[]> => {
+  const stop = async (): Promise<readonly RolloutCommand[]> => {
     over.abort();
     await done;
     return heard;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { credentialReader } from '../../../src/kube/client/credentials.ts';
+import { createCredentialReader } from '../../../src/kube/client/credentials.ts';
 
 test('a credential plugin that was ended is not waited for, whatever it has started', async () => {
   // What it starts keeps its output open, as a wrapper's program does that hangs. It ends with this test's process at last.
@@ -7,7 +7,7 @@ test('a credential plugin that was ended is not waited for, whatever it has star
   const script = `
     const child = require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(child)}], { stdio: 'inherit' });
     child.on('spawn', () => process.kill(process.pid, 'SIGTERM'));`;
-  const read = credentialReader(
+  const read = createCredentialReader(
     {
       kind: 'exec',
       apiVersion: 'client.authentication.k8s.io/v1',

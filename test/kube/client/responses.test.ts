@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { statusIn } from '../../../src/kube/client/responses.ts';
+import { parseKubeStatus } from '../../../src/kube/client/responses.ts';
 
 test.each([
   ['JSON', JSON.stringify({ env: [{ name: 'KEY', value: 'of "ours": \\' }], more: '"x'.repeat(300_000) })],
@@ -9,7 +9,7 @@ test.each([
   const details = { causes: [{ field: 'patch', message: said }] };
   const status = { kind: 'Status', apiVersion: 'v1', message: ` "" is invalid: patch: ${said}`, details };
 
-  expect(statusIn(JSON.stringify(status))).toEqual({
+  expect(parseKubeStatus(JSON.stringify(status))).toEqual({
     message: 'quantities must match',
     causes: [{ field: 'patch', message: 'quantities must match' }],
   });
@@ -18,5 +18,5 @@ test.each([
 test('the value of one field is quoted as the API server does', () => {
   const message = 'spec.replicas: Invalid value: "-1": must be positive';
 
-  expect(statusIn(JSON.stringify({ kind: 'Status', apiVersion: 'v1', message }))?.message).toBe(message);
+  expect(parseKubeStatus(JSON.stringify({ kind: 'Status', apiVersion: 'v1', message }))?.message).toBe(message);
 });

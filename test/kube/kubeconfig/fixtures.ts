@@ -1,4 +1,4 @@
-import { type ConnectedCluster, connect } from '../../../src/kube/client/cluster.ts';
+import { type ConnectedCluster, createClusterClient } from '../../../src/kube/client/cluster.ts';
 import type { ClusterOptions } from '../../../src/kube/client/sender.ts';
 
 /** JSON is YAML. */
@@ -17,7 +17,7 @@ export const kubeconfigFor = (server: string, user: object = { token: 't0k3n-s3c
 
 /** Connects, or fails the test. */
 export const connected = (changes: Partial<ClusterOptions>): ConnectedCluster => {
-  const result = connect({
+  const result = createClusterClient({
     kubeconfig: null,
     context: null,
     environment: {},

@@ -2,10 +2,10 @@ import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { kubeconfigSecrets } from '../../../src/config/secrets/kubeconfig-secrets.ts';
-import { secretsOf } from '../../../src/config/secrets/secrets.ts';
+import { listKubeconfigSecrets } from '../../../src/config/secrets/kubeconfig-secrets.ts';
+import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 import { loadKubeconfig } from '../../../src/kube/kubeconfig/load.ts';
-import { kubeconfigText } from '../../../src/kube/kubeconfig/text.ts';
+import { classifyKubeconfigInput } from '../../../src/kube/kubeconfig/text.ts';
 import { cases } from '../../many.ts';
 
 const SEEDED = { seed: 20_261_219, numRuns: 1_000 };
@@ -131,8 +131,8 @@ test('the masks cover what was given and what was made of it, wherever a credent
     fc.property(mangled, ({ given, credentials, how }) => {
       const input = given.trim();
       fc.pre(input !== '' && messageOf(input, 'input') === '');
-      const read = kubeconfigText(input);
-      const masks = secretsOf({ kubeconfig: input });
+      const read = classifyKubeconfigInput(input);
+      const masks = listInputSecrets({ kubeconfig: input });
       const shown = [input, read.kind === 'content' ? read.text : ''].flatMap((text) => text.split('\n'));
       const rests = shown.map((line) => masks.reduce((rest, mask) => rest.replaceAll(mask, ' '), line));
       const pieces = secretPieces(
@@ -157,7 +157,7 @@ test('what can be read is read as if it had been given as it was', () => {
         const given = CHANGES[how]?.(text, 0) ?? '';
 
         expect(messageOf(given, 'input')).toBe('');
-        expect(kubeconfigSecrets(given)).toEqual(expect.arrayContaining([...kubeconfigSecrets(text)].slice(1)));
+        expect(listKubeconfigSecrets(given)).toEqual(expect.arrayContaining([...listKubeconfigSecrets(text)].slice(1)));
       },
     ),
     { ...SEEDED, numRuns: cases(50, 300) },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { decodedText, kubeconfigText } from '../../../src/kube/kubeconfig/text.ts';
+import { classifyKubeconfigInput, decodeTextFile } from '../../../src/kube/kubeconfig/text.ts';
 
 const YAML = `apiVersion: v1
 kind: Config
@@ -49,7 +49,7 @@ describe('a kubeconfig as people and shells leave it is read back', () => {
     ['as base64 of UTF-16 with a byte-order mark', base64(utf16(`\uFEFF${YAML}`))],
     ['as base64 of a text with a byte-order mark', base64(`\uFEFF${YAML}`)],
   ])('%s', (_name, given) => {
-    expect(kubeconfigText(given)).toEqual({ kind: 'content', text: YAML });
+    expect(classifyKubeconfigInput(given)).toEqual({ kind: 'content', text: YAML });
   });
 
   test.each<[string, string]>([
@@ -59,13 +59,13 @@ describe('a kubeconfig as people and shells leave it is read back', () => {
     ['as a JSON string', JSON.stringify(JSON_TEXT)],
     ['as base64', base64(JSON_TEXT)],
   ])('JSON: %s', (_name, given) => {
-    expect(kubeconfigText(given)).toEqual({ kind: 'content', text: JSON_TEXT });
+    expect(classifyKubeconfigInput(given)).toEqual({ kind: 'content', text: JSON_TEXT });
   });
 
   test('a document whose first and last words are in quotes keeps them', () => {
     const text = '"apiVersion": v1\n"clusters": []\n"current-context": "main"';
 
-    expect(kubeconfigText(text)).toEqual({ kind: 'content', text });
+    expect(classifyKubeconfigInput(text)).toEqual({ kind: 'content', text });
   });
 });
 
@@ -81,7 +81,7 @@ describe('what cannot be read back says what was probably done to it, and quotes
     ['the end of base64', base64(YAML).slice(101), 'looks like base64'],
     ['anything that is too long', 'x/y.z/'.repeat(1_000), 'too long to be a path'],
   ])('%s', (_name, given, words) => {
-    expect(kubeconfigText(given)).toEqual({ kind: 'damaged', why: expect.stringContaining(words) });
+    expect(classifyKubeconfigInput(given)).toEqual({ kind: 'damaged', why: expect.stringContaining(words) });
   });
 });
 
@@ -100,20 +100,20 @@ describe('a path stays one', () => {
     '/a/config:/home/users:/kind:/clusters',
     'D:\\a\\_temp\\6f590200-2b3e-4c1a-9d5e-0123456789ab',
   ])('%s', (path) => {
-    expect(kubeconfigText(path)).toEqual({ kind: 'path', path });
+    expect(classifyKubeconfigInput(path)).toEqual({ kind: 'path', path });
   });
 
   test('in quotes too, which are taken off', () => {
-    expect(kubeconfigText("'~/.kube/config'")).toEqual({ kind: 'path', path: '~/.kube/config' });
+    expect(classifyKubeconfigInput("'~/.kube/config'")).toEqual({ kind: 'path', path: '~/.kube/config' });
   });
 });
 
 test('bytes are text in UTF-8 or UTF-16, or none', () => {
   const big = Buffer.from(utf16('users: 1')).swap16();
 
-  expect(decodedText(Buffer.from('\uFEFFusers: é'))).toBe('users: é');
-  expect(decodedText(big)).toBe('users: 1');
-  expect(decodedText(utf16('users: 1'))).toBe('users: 1');
-  expect(decodedText(Buffer.from([0x1f, 0x8b, 8, 1]))).toBeNull();
-  expect(decodedText(Buffer.alloc(0))).toBe('');
+  expect(decodeTextFile(Buffer.from('\uFEFFusers: é'))).toBe('users: é');
+  expect(decodeTextFile(big)).toBe('users: 1');
+  expect(decodeTextFile(utf16('users: 1'))).toBe('users: 1');
+  expect(decodeTextFile(Buffer.from([0x1f, 0x8b, 8, 1]))).toBeNull();
+  expect(decodeTextFile(Buffer.alloc(0))).toBe('');
 });

@@ -3,8 +3,8 @@ import type { RequestOptions } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { useCredential } from '../../../src/kube/client/credentials.ts';
-import { exchange, get } from '../../../src/kube/client/sender.ts';
+import { registerCredentialProvider } from '../../../src/kube/client/credentials.ts';
+import { buildGetCall, fetchApiResponse } from '../../../src/kube/client/sender.ts';
 import { loadKubeconfig } from '../../../src/kube/kubeconfig/load.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { REF, serveDeployment } from '../../rollout/state/one-deployment.ts';
@@ -177,9 +177,9 @@ test('a new client certificate of a plugin is used for new connections', async (
   const loaded = loadKubeconfig({ kubeconfig, context: null, environment: {}, proxyFor: () => null });
   if (!loaded.ok) throw new Error(loaded.problem.message);
   const given = { cert: 'first', key: 'first' };
-  useCredential(loaded.value, async () => ({ token: null, expiresAt: null, ...given }));
+  registerCredentialProvider(loaded.value, async () => ({ token: null, expiresAt: null, ...given }));
   const certificate = async (): Promise<unknown> => {
-    await exchange(loaded.value, get('/'), 'test', signal);
+    await fetchApiResponse(loaded.value, buildGetCall('/'), 'test', signal);
     const options: RequestOptions = {};
     await loaded.value.config.applyToHTTPSOptions(options);
     return typeof options.agent === 'object' && 'options' in options.agent ? options.agent.options : null;

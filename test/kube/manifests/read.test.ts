@@ -2,16 +2,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { boundAliasGrowth } from '../../../src/kube/manifests/alias-bound.ts';
-import { type ReadOptions, type Refusal, readManifest } from '../../../src/kube/manifests/read.ts';
+import { estimateMaxAliasExpansion } from '../../../src/kube/manifests/alias-bound.ts';
+import { type ManifestParseError, type ReadOptions, readManifestDocuments } from '../../../src/kube/manifests/read.ts';
 
 const readValues = (text: string, options?: ReadOptions): readonly unknown[] =>
-  [...readManifest(text, options)]
+  [...readManifestDocuments(text, options)]
     .map((document) => (document.ok ? document.value.value : document.problem))
     .filter((value) => value !== null);
 
-const findRefusal = (text: string, options?: ReadOptions): Refusal | undefined =>
-  [...readManifest(text, options)].flatMap((document) => (document.ok ? [] : [document.problem]))[0];
+const findRefusal = (text: string, options?: ReadOptions): ManifestParseError | undefined =>
+  [...readManifestDocuments(text, options)].flatMap((document) => (document.ok ? [] : [document.problem]))[0];
 
 describe('scalars', () => {
   test.each([
@@ -139,7 +139,7 @@ describe('syntax', () => {
   );
 
   test('locates keys and values in the file, also after rewritten tokens', () => {
-    const [, document] = readManifest('a: 1\r\n---\r\na: |\r\n  x\r\nb: ["\\\'",\r\n-, z]\r\nc:\r\n  d: 1');
+    const [, document] = readManifestDocuments('a: 1\r\n---\r\na: |\r\n  x\r\nb: ["\\\'",\r\n-, z]\r\nc:\r\n  d: 1');
     if (document?.ok !== true) throw new Error('the second document is not read');
     const { locate } = document.value;
 
@@ -259,7 +259,7 @@ describe('properties', () => {
         const copies = JSON.stringify(readValues(input)).split('"x"').length - 1;
 
         expect(copies).toBeGreaterThanOrEqual(3);
-        expect(copies).toBeLessThanOrEqual(3 * boundAliasGrowth(input));
+        expect(copies).toBeLessThanOrEqual(3 * estimateMaxAliasExpansion(input));
       }),
     );
   });

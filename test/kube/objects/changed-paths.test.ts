@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { changedPaths } from '../../../src/kube/objects/changed-paths.ts';
+import { listChangedPaths } from '../../../src/kube/objects/changed-paths.ts';
 
 const cases: readonly (readonly [what: string, before: unknown, after: unknown, paths: readonly string[]])[] = [
   ['equal values', { a: [1, { b: 2 }] }, { a: [1, { b: 2 }] }, []],
@@ -26,6 +26,6 @@ const cases: readonly (readonly [what: string, before: unknown, after: unknown, 
 
 describe('the places in which two values differ', () => {
   test.each(cases)('%s', (_what, before, after, paths) => {
-    expect(changedPaths(before, after, 't')).toEqual(paths);
+    expect(listChangedPaths(before, after, 't')).toEqual(paths);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { checkJobCreation, checkJobRef } from '../../../src/kube/objects/check-job.ts';
-import { jobOutcome } from '../../../src/kube/objects/job-outcome.ts';
+import { buildCheckJobCreateRequest, buildCheckJobRef } from '../../../src/kube/objects/check-job.ts';
+import { getJobOutcome } from '../../../src/kube/objects/job-outcome.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import type { Json } from '../../../src/util/units.ts';
@@ -9,7 +9,7 @@ const target = { namespace: 'shop', deployment: 'checkout', rolloutId: 'r1', ann
 
 const specOf = (spec: Json, values = {}): unknown => {
   const check = { file: 'k8s/a.yaml', withinMs: 60_000, at: 'start', manifest: { spec } } as const;
-  return (checkJobCreation(check, { target, step: 0, values, stateUid: 'u' }).body as { spec: unknown }).spec;
+  return (buildCheckJobCreateRequest(check, { target, step: 0, values, stateUid: 'u' }).body as { spec: unknown }).spec;
 };
 
 test('a Job that was exported from a cluster is tried once, ends by itself and stays until it is read', () => {
@@ -30,7 +30,7 @@ test('its own tries and a shorter deadline are kept, and a value stays within it
 
 test('each file and step has a name of its own that can be a label, however long the Deployment is called', () => {
   const long = { ...target, deployment: 'a.b'.repeat(60) };
-  const names = ['a/a', 'a/b'].flatMap((file) => [-1, 0].map((step) => checkJobRef(long, file, step).name));
+  const names = ['a/a', 'a/b'].flatMap((file) => [-1, 0].map((step) => buildCheckJobRef(long, file, step).name));
 
   expect(new Set(names.filter((name) => /^[a-z0-9-]{1,63}$/.test(name))).size).toBe(4);
 });
@@ -79,5 +79,5 @@ test.each<[string, string, KubeObject, KubeObject, string | null]>([
     'InvalidImageName',
   ],
 ])('a Job %s is %s', (_name, state, given, its, why) => {
-  expect(jobOutcome(given, [its])).toEqual({ kind: 'job', state, why });
+  expect(getJobOutcome(given, [its])).toEqual({ kind: 'job', state, why });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { pathOf } from '../../../src/kube/objects/field-managers.ts';
-import { ownerOf, ownerText, settleTime } from '../../../src/kube/objects/owner.ts';
+import { toManagedFieldPath } from '../../../src/kube/objects/field-managers.ts';
+import { describeManagingTool, findManagingTool, getSelfHealWaitMs } from '../../../src/kube/objects/owner.ts';
 import {
   ARGO_DEPLOYMENT,
   aDeployment,
@@ -18,10 +18,10 @@ import {
 const IMAGE_PATH = ['f:spec', 'f:template', 'f:spec', 'f:containers', 'k:{"name":"app"}', 'f:image'];
 const CONFIG_SYNC = { annotations: { 'configmanagement.gke.io/managed': 'enabled' } };
 type Marked = Parameters<typeof aDeployment>[0];
-const owner = (metadata: Marked) => ownerOf(aDeployment(metadata), [IMAGE_PATH]);
+const owner = (metadata: Marked) => findManagingTool(aDeployment(metadata), [IMAGE_PATH]);
 const text = (metadata: Marked): string | null => {
   const found = owner(metadata);
-  return found === null ? null : ownerText(found);
+  return found === null ? null : describeManagingTool(found);
 };
 
 describe('who owns a Deployment', () => {
@@ -120,15 +120,17 @@ describe('who owns a route', () => {
   test('is who owns the list of rules', () => {
     const route = aRoute({ managedFields: [managed('kustomize-controller', RULES)] });
 
-    expect(ownerOf(route, [pathOf('spec.rules[0].backendRefs[checkout].weight')])?.tool).toBe('kustomization');
-    expect(ownerOf(route, [pathOf('spec.timeouts')])).toBeNull();
+    expect(findManagingTool(route, [toManagedFieldPath('spec.rules[0].backendRefs[checkout].weight')])?.tool).toBe(
+      'kustomization',
+    );
+    expect(findManagingTool(route, [toManagedFieldPath('spec.timeouts')])).toBeNull();
   });
 
   test('decides how long a new entry must stand: only Argo CD looks soon enough to be waited for', () => {
     const of = (tool: 'argo-cd' | 'kustomization') => ({ tool, name: null, namespace: null, set: null });
 
-    expect(settleTime([])).toBe(0);
-    expect(settleTime([of('kustomization')])).toBe(0);
-    expect(settleTime([of('kustomization'), of('argo-cd')])).toBe(15_000);
+    expect(getSelfHealWaitMs([])).toBe(0);
+    expect(getSelfHealWaitMs([of('kustomization')])).toBe(0);
+    expect(getSelfHealWaitMs([of('kustomization'), of('argo-cd')])).toBe(15_000);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { cannotStart } from '../../../src/kube/objects/pod-start.ts';
+import { findPermanentStartFailure } from '../../../src/kube/objects/pod-start.ts';
 
 const pod = (reason: string, message = '', more: object = {}): KubeObject => ({
   apiVersion: 'v1',
@@ -25,7 +25,9 @@ test.each([
   ['ErrImagePull', 'failed to authorize: 401 Unauthorized', 'cannot be pulled'],
   ['InvalidImageName', 'invalid reference format', 'is not a valid image name'],
 ])('%s: %s cannot heal', (reason, message, words) => {
-  expect(cannotStart([READY, pod(reason, message, { image: 'r/web:9' })])).toContain(`container web: r/web:9 ${words}`);
+  expect(findPermanentStartFailure([READY, pod(reason, message, { image: 'r/web:9' })])).toContain(
+    `container web: r/web:9 ${words}`,
+  );
 });
 
 test.each([
@@ -35,22 +37,24 @@ test.each([
   ['ContainerCreating', ''],
   ['CreateContainerConfigError', 'secret "web" not found'],
 ])('%s: %s may heal', (reason, message) => {
-  expect(cannotStart([pod(reason, message)])).toBeNull();
+  expect(findPermanentStartFailure([pod(reason, message)])).toBeNull();
 });
 
 test('a crash loop is given a few restarts, and goes on while another pod is ready', () => {
   const crash = (restartCount: number): KubeObject =>
     pod('CrashLoopBackOff', 'back-off', { restartCount, lastState: { terminated: { exitCode: 137 } } });
 
-  expect(cannotStart([crash(3)])).toBeNull();
-  expect(cannotStart([crash(4), READY])).toBeNull();
-  expect(cannotStart([crash(4)])).toBe('container web: CrashLoopBackOff: exited 5 times, last exit code 137');
+  expect(findPermanentStartFailure([crash(3)])).toBeNull();
+  expect(findPermanentStartFailure([crash(4), READY])).toBeNull();
+  expect(findPermanentStartFailure([crash(4)])).toBe(
+    'container web: CrashLoopBackOff: exited 5 times, last exit code 137',
+  );
 });
 
 test('pods that are on their way out say nothing', () => {
   const leaving = pod('InvalidImageName');
 
   expect(
-    cannotStart([{ ...leaving, metadata: { name: 'web-1', deletionTimestamp: '2026-01-01T00:00:00Z' } }]),
+    findPermanentStartFailure([{ ...leaving, metadata: { name: 'web-1', deletionTimestamp: '2026-01-01T00:00:00Z' } }]),
   ).toBeNull();
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { servicePath } from '../../../src/kube/client/paths.ts';
+import { buildServiceProxyPath } from '../../../src/kube/client/paths.ts';
 import type { Permission } from '../../../src/kube/objects/objects.ts';
 import {
-  conditional,
+  BASE_PERMISSIONS,
+  buildServiceProxyPermission,
+  formatRoleYaml,
   mergePermissions,
-  OWN_PERMISSIONS,
-  roleYaml,
-  serviceProxyPermission,
+  toConditionalPermission,
 } from '../../../src/kube/objects/rbac.ts';
 
 const routes: readonly Permission[] = [
@@ -34,8 +34,8 @@ describe('rights', () => {
   });
 
   test('that a rollout can do without are in the Role, and not among those it must have', () => {
-    const [configMaps] = mergePermissions(OWN_PERMISSIONS);
-    const role = parse(roleYaml(OWN_PERMISSIONS, 'shop'));
+    const [configMaps] = mergePermissions(BASE_PERMISSIONS);
+    const role = parse(formatRoleYaml(BASE_PERMISSIONS, 'shop'));
 
     expect(configMaps).toMatchObject({ verbs: ['get', 'create', 'patch', 'delete'], optional: ['watch'] });
     expect(role.rules).toContainEqual({ apiGroups: [''], resources: ['configmaps'], verbs: ['watch'] });
@@ -43,8 +43,11 @@ describe('rights', () => {
 
   test('are listed as required, conditional, then optional, each verb once and the last two with a reason', () => {
     const quotas: Permission = { group: '', resource: 'quotas', verbs: [], optional: ['get', 'list'], why: 'look' };
-    const possible = conditional({ ...quotas, optional: ['list'] }, 'if there is one');
-    const rules = roleYaml([quotas, possible, ...routes, ...routes.map((one) => conditional(one, 'no'))], 'shop')
+    const possible = toConditionalPermission({ ...quotas, optional: ['list'] }, 'if there is one');
+    const rules = formatRoleYaml(
+      [quotas, possible, ...routes, ...routes.map((one) => toConditionalPermission(one, 'no'))],
+      'shop',
+    )
       .split('\n')
       .flatMap((line) => /resources: (.*)/.exec(line)?.[1] ?? []);
 
@@ -56,7 +59,7 @@ describe('rights', () => {
   });
 
   test('that one part needs are not optional any more', () => {
-    const [first] = OWN_PERMISSIONS;
+    const [first] = BASE_PERMISSIONS;
     const needed: Permission = { group: '', resource: 'configmaps', verbs: ['watch'], why: 'follow them' };
 
     const merged = first === undefined ? [] : mergePermissions([first, needed]);
@@ -74,7 +77,7 @@ describe('rights', () => {
       namespace: 'monitoring',
     };
 
-    const role = parse(roleYaml([...OWN_PERMISSIONS, ...routes, proxy], 'shop'));
+    const role = parse(formatRoleYaml([...BASE_PERMISSIONS, ...routes, proxy], 'shop'));
 
     expect(role).toMatchObject({ kind: 'Role', metadata: { name: 'canary-rollout', namespace: 'shop' } });
     expect(role.rules).toContainEqual({
@@ -92,11 +95,13 @@ test('each Service behind the proxy has its own rule, named with scheme and port
     { namespace: 'shop', name: 'thanos', port: 'web', scheme: 'https' as const },
   ];
   const { rules } = parse(
-    roleYaml(
-      services.map((one) => serviceProxyPermission(one, 'query')),
+    formatRoleYaml(
+      services.map((one) => buildServiceProxyPermission(one, 'query')),
       'shop',
     ),
   );
 
-  expect(rules).toMatchObject(services.map((one) => ({ resourceNames: [servicePath(one, '/').split('/')[6]] })));
+  expect(rules).toMatchObject(
+    services.map((one) => ({ resourceNames: [buildServiceProxyPath(one, '/').split('/')[6]] })),
+  );
 });

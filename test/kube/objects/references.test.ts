@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { referencesOf } from '../../../src/kube/objects/references.ts';
-import { writtenPaths } from '../../../src/kube/objects/written-paths.ts';
+import { listRequiredConfigReferences } from '../../../src/kube/objects/references.ts';
+import { listPathsDifferingFromManifest } from '../../../src/kube/objects/written-paths.ts';
 
 describe('the ConfigMaps and Secrets that a pod template names', () => {
   test('are those of environment, volumes and projected volumes, of init containers too, each once', () => {
@@ -29,7 +29,9 @@ describe('the ConfigMaps and Secrets that a pod template names', () => {
       },
     };
 
-    expect(referencesOf(template).map(({ kind, name, keys }) => [kind, name, keys.join()].join(' '))).toEqual([
+    expect(
+      listRequiredConfigReferences(template).map(({ kind, name, keys }) => [kind, name, keys.join()].join(' ')),
+    ).toEqual([
       'Secret keys ',
       'ConfigMap config level,mode',
       'Secret token value',
@@ -39,19 +41,19 @@ describe('the ConfigMaps and Secrets that a pod template names', () => {
       'ConfigMap one ',
       'Secret two ',
     ]);
-    expect(referencesOf(template)[1]?.where).toBe('containers[app].env[LEVEL]');
+    expect(listRequiredConfigReferences(template)[1]?.where).toBe('containers[app].env[LEVEL]');
   });
 
   test('are not those that are optional', () => {
     const env = [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'config', key: 'level', optional: true } } }];
     const volumes = [{ name: 'tls', secret: { secretName: 'tls', optional: true } }];
 
-    expect(referencesOf({ spec: { containers: [{ name: 'app', env }], volumes } })).toEqual([]);
+    expect(listRequiredConfigReferences({ spec: { containers: [{ name: 'app', env }], volumes } })).toEqual([]);
   });
 
   test('are none in what is no template', () => {
     for (const hostile of [null, 'x', [], { spec: { containers: 'x', volumes: [null, 7] } }])
-      expect(referencesOf(hostile)).toEqual([]);
+      expect(listRequiredConfigReferences(hostile)).toEqual([]);
   });
 });
 
@@ -63,17 +65,25 @@ describe('what differs from what is written', () => {
       ports: [{ port: 80, protocol: 'TCP' }],
     };
 
-    expect(writtenPaths(live, { rollingUpdate: { maxSurge: 1 }, ports: [{ port: 80 }], other: null }, 'spec')).toEqual(
-      [],
-    );
-    expect(writtenPaths(undefined, {}, 'spec')).toEqual([]);
+    expect(
+      listPathsDifferingFromManifest(
+        live,
+        { rollingUpdate: { maxSurge: 1 }, ports: [{ port: 80 }], other: null },
+        'spec',
+      ),
+    ).toEqual([]);
+    expect(listPathsDifferingFromManifest(undefined, {}, 'spec')).toEqual([]);
   });
 
   test('is what is written otherwise, and what is written and not there', () => {
     const live = { rollingUpdate: { maxSurge: 1 }, ports: [{ port: 80 }] };
 
     expect(
-      writtenPaths(live, { rollingUpdate: { maxSurge: 2 }, ports: [{ port: 80 }, { port: 81 }], paused: true }, 'spec'),
+      listPathsDifferingFromManifest(
+        live,
+        { rollingUpdate: { maxSurge: 2 }, ports: [{ port: 80 }, { port: 81 }], paused: true },
+        'spec',
+      ),
     ).toEqual(['spec.paused', 'spec.ports', 'spec.rollingUpdate.maxSurge']);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { withoutRestartMarkers, withRestartMarkersOf } from '../../../src/kube/objects/restarts.ts';
+import { withLiveRestartMarkers, withoutRestartMarkers } from '../../../src/kube/objects/restarts.ts';
 
 const HASH = 'da39a3ee5e6b4b0d3255bfef95601890afd80709';
 const LEVEL = { name: 'LEVEL', value: 'info' };
@@ -23,7 +23,7 @@ describe('restart markers', () => {
   });
 
   test.each(RESTARTS)('of %s are copied to the manifest, which gives the live template', (_name, restarted) => {
-    expect(withRestartMarkersOf(template(null, null), restarted)).toStrictEqual(restarted);
+    expect(withLiveRestartMarkers(template(null, null), restarted)).toStrictEqual(restarted);
   });
 
   test("do not include the user's own annotations and variables", () => {
@@ -34,7 +34,7 @@ describe('restart markers', () => {
     ]);
 
     expect(withoutRestartMarkers(own)).toStrictEqual(own);
-    expect(withRestartMarkersOf(template(null, null), own)).toStrictEqual(template(null, null));
+    expect(withLiveRestartMarkers(template(null, null), own)).toStrictEqual(template(null, null));
   });
 
   test('keep their position in env', () => {
@@ -44,6 +44,6 @@ describe('restart markers', () => {
       { name: 'STAKATER_B_SECRET', value: HASH },
     ]);
 
-    expect(withRestartMarkersOf(template(null, [LEVEL]), live)).toStrictEqual(live);
+    expect(withLiveRestartMarkers(template(null, [LEVEL]), live)).toStrictEqual(live);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hostForService, serviceOfHost } from '../../../src/kube/objects/service-host.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../src/kube/objects/service-host.ts';
 
 describe('the Service that a host stands for', () => {
   test.each([
@@ -9,7 +9,7 @@ describe('the Service that a host stands for', () => {
     ['checkout.cart.svc.cluster.local', 'checkout', 'cart'],
     ['checkout.cart.svc.k8s.example', 'checkout', 'cart'],
   ])('%s is %s in %s', (host, name, namespace) => {
-    expect(serviceOfHost(host, 'shop')).toEqual({ name, namespace });
+    expect(parseServiceHost(host, 'shop')).toEqual({ name, namespace });
   });
 
   test.each([
@@ -24,11 +24,11 @@ describe('the Service that a host stands for', () => {
     'checkout.shop\n',
     `checkout.shop.svc.${'a'.repeat(300)}`,
   ])('%j is none', (host) => {
-    expect(serviceOfHost(host, 'shop')).toBeNull();
+    expect(parseServiceHost(host, 'shop')).toBeNull();
   });
 });
 
 test('the host of another Service has the same form', () => {
-  expect(hostForService('checkout', 'checkout-canary')).toBe('checkout-canary');
-  expect(hostForService('checkout.shop.svc.cluster.local', 'a')).toBe('a.shop.svc.cluster.local');
+  expect(replaceServiceInHost('checkout', 'checkout-canary')).toBe('checkout-canary');
+  expect(replaceServiceInHost('checkout.shop.svc.cluster.local', 'a')).toBe('a.shop.svc.cluster.local');
 });

@@ -1,7 +1,7 @@
 import { createClouds, oidcVariables } from '../../../sandbox/clouds.ts';
-import { createHttp } from '../../../src/adapters/http/http.ts';
+import { createHttpClient } from '../../../src/adapters/http/http.ts';
 import { createAuthenticators } from '../../../src/providers/auth/index.ts';
-import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
+import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { metricSourceConformance } from '../../conformance/metric-source.ts';
 import { cases } from '../../many.ts';
@@ -18,7 +18,7 @@ for (const text of LOGINS.slice(0, cases(1, LOGINS.length)))
       if (own === null) answerByScript(script, newest())(request, response);
       else response.writeHead(own[0]).end(own[1]);
     });
-    const http = createHttp({ environment: {} });
+    const http = createHttpClient({ environment: {} });
     const { logIn } = createAuthenticators({
       http,
       clock: Date,
@@ -28,7 +28,7 @@ for (const text of LOGINS.slice(0, cases(1, LOGINS.length)))
     });
     const login = loginOf(`${text} endpoint=${origin}`, origin);
     const loggedIn = logIn(login);
-    const source = createPrometheus({
+    const source = createPrometheusProvider({
       spec: { address: { kind: 'url', url: origin }, headers: [], ca: null, login },
       http,
       logIn: () => loggedIn,

@@ -1,7 +1,7 @@
 import { createVerify, generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { CLIENT, jwtOf, PROVIDER, ROLE } from '../../../sandbox/clouds.ts';
-import { claimsOf } from '../../../src/util/jwt.ts';
+import { readJwtClaims } from '../../../src/util/jwt.ts';
 import { jobWith, LOGINS, OIDC } from './job.ts';
 
 const formOf = (body = ''): Record<string, string> => Object.fromEntries(new URLSearchParams(body));
@@ -129,7 +129,10 @@ describe('after google-github-actions/auth', () => {
     const { assertion = '' } = formOf(requests[0]?.body);
     const [head, claims, signature = ''] = assertion.split('.');
     expect(createVerify('RSA-SHA256').update(`${head}.${claims}`).verify(publicKey, signature, 'base64url')).toBe(true);
-    expect(claimsOf(assertion)).toMatchObject({ iss: 'a@b.test', scope: expect.stringMatching(/monitoring\.read$/) });
+    expect(readJwtClaims(assertion)).toMatchObject({
+      iss: 'a@b.test',
+      scope: expect.stringMatching(/monitoring\.read$/),
+    });
   });
 });
 

@@ -7,8 +7,8 @@ import {
   PROVIDER,
   ROLE,
 } from '../../../sandbox/clouds.ts';
-import { readSpec } from '../../../src/config/read.ts';
-import type { Http, HttpAnswer, HttpOptions } from '../../../src/ports/http.ts';
+import { parseConfigToSpec } from '../../../src/config/read.ts';
+import type { Http, HttpOptions, HttpResult } from '../../../src/ports/http.ts';
 import { createAuthenticators } from '../../../src/providers/auth/index.ts';
 import type { AuthSpec } from '../../../src/rollout/model/auth-spec.ts';
 import { fakeClock } from '../../fakes/clock.ts';
@@ -26,7 +26,7 @@ export const OPTIONS: HttpOptions = { headers: [], ca: null, timeoutMs: 10_000, 
 
 /** The login, or what is said against it. */
 export const read = (inputs: Texts, file?: string): AuthSpec | string => {
-  const found = readSpec(
+  const found = parseConfigToSpec(
     {
       inputs: { deployment: 'a', image: 'a:1', ...inputs },
       unknownInputs: [],
@@ -54,7 +54,7 @@ export const jobWith = (text: string, environment: Texts = OIDC, files: Texts = 
   const requests: CloudRequest[] = [];
   const masked: string[] = [];
   const faults: { answer?: (request: CloudRequest) => CloudAnswer | Promise<never> | null } = {};
-  const answer = async (url: string, sent: string, options: HttpOptions): Promise<HttpAnswer> => {
+  const answer = async (url: string, sent: string, options: HttpOptions): Promise<HttpResult> => {
     const headers = Object.fromEntries(options.headers.map(([name, value]) => [name.toLowerCase(), value]));
     const request = { url: new URL(url), headers, body: sent };
     requests.push(request);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { signed } from '../../../src/providers/auth/sigv4.ts';
+import { signAwsRequest } from '../../../src/providers/auth/sigv4.ts';
 
 const KEYS = { id: 'ID', secret: 'secret', session: 'a/b+c==' };
 const NOW = Date.parse('2026-03-01T10:00:00Z');
@@ -10,7 +10,7 @@ test.each([
   ['POST', '{"a":"ü"}', '20301cc3544bad85b1a16212321532f5101f0660221f7ede24ff16047608ad51'],
 ])('a %s has the signature that botocore gives it, and is sent as it was signed', (method, body, signature) => {
   const url = `https://store.test/logs-*/a%20b?${new URLSearchParams({ time: '1', query: 'sum (a+b)*2' })}`;
-  const sent = signed(
+  const sent = signAwsRequest(
     { method, url, body, headers: [['X-Amz-Target', 'A.B']] },
     KEYS,
     { region: 'eu-west-1', service: 'aps' },

@@ -1,22 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import type { QueryAnswer } from '../../../src/providers/prometheus/response.ts';
-import { sampleArrivals } from '../../../src/providers/prometheus/sample.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
+import type { PrometheusQueryResult } from '../../../src/providers/prometheus/response.ts';
+import { sampleExpressionCounters } from '../../../src/providers/prometheus/sample.ts';
 
 const { signal } = new AbortController();
 const span = { from: 0, to: 10_000, signal };
-const common = { arm: 'canary', replicaLabels: [], pods: listRef(POD, 'shop', 'app=checkout') } as const;
+const common = { arm: 'canary', replicaLabels: [], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
 const measured = (query: string) => ({ ...common, metric: 'p99', kind: 'measured', counters: true, query }) as const;
 
 /** A store that has one series, of `x_count`, and remembers what it was asked. */
 const aStore = (fails = false) => {
   const asked: string[] = [];
   const series = [{ labels: { __name__: 'x_count', pod: 'a' }, points: [[1_000, 5] as const] }];
-  const refused: QueryAnswer = {
+  const refused: PrometheusQueryResult = {
     ok: false,
     problem: { code: 'metrics-unreachable', message: 'no', retryAfterMs: null },
   };
-  const ask = async (query: string): Promise<QueryAnswer> => {
+  const ask = async (query: string): Promise<PrometheusQueryResult> => {
     asked.push(query);
     return fails ? refused : { ok: true, value: { type: 'matrix', series } };
   };
@@ -29,7 +29,7 @@ describe('what a measured query counts', () => {
   test('is told as raw points of its counters, whatever the query makes of them', async () => {
     const { asked, ask } = aStore();
 
-    expect(await sampleArrivals(ask, measured(query), span)).toEqual({
+    expect(await sampleExpressionCounters(ask, measured(query), span)).toEqual({
       metric: 'p99',
       arm: 'canary',
       kind: 'counters',
@@ -40,7 +40,7 @@ describe('what a measured query counts', () => {
   });
 
   test('is not known where the store refuses a part of it', async () => {
-    expect(await sampleArrivals(aStore(true).ask, measured(query), span)).toMatchObject({ kind: 'no-data' });
+    expect(await sampleExpressionCounters(aStore(true).ask, measured(query), span)).toMatchObject({ kind: 'no-data' });
   });
 
   test.each([
@@ -50,7 +50,7 @@ describe('what a measured query counts', () => {
   ])('is nothing where it reads %s', async (_, other) => {
     const { asked, ask } = aStore();
 
-    expect(await sampleArrivals(ask, measured(other), span)).toMatchObject({ kind: 'no-data' });
+    expect(await sampleExpressionCounters(ask, measured(other), span)).toMatchObject({ kind: 'no-data' });
     expect(asked).toEqual([]);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createSources } from '../../../src/providers/index.ts';
+import { createMetricsProvider } from '../../../src/providers/index.ts';
 import { counted, NOW, podNamed, podsOf, podWorld, signal } from '../pods.ts';
 
 const APP = { kind: 'port', port: '9102', path: '/metrics' } as const;
@@ -8,7 +8,7 @@ const SELECTORS = { requests: 'r', failures: 'r{code=~"5.."}' };
 const canaryOf = async (stable: string, canary: string, selectors = SELECTORS) => {
   const world = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
   world.pages.set('s-1', stable).set('c-1', canary);
-  const source = createSources({ prometheus: null, scrape: APP, scrapeRouter: null }, world);
+  const source = createMetricsProvider({ prometheus: null, scrape: APP, scrapeRouter: null }, world);
   const queries = [counted(selectors), counted({ ...selectors, arm: 'canary', pods: podsOf('canary') })];
   return (await source?.sample(queries, NOW, NOW, signal))?.at(-1);
 };

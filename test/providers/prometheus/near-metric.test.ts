@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import { explain } from '../../../src/providers/prometheus/findings.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
+import { explainEmptySelector } from '../../../src/providers/prometheus/findings.ts';
 import type { RunQuery } from '../../../src/providers/prometheus/response.ts';
 
 const QUERY = {
   arm: 'stable',
   replicaLabels: [],
-  pods: listRef(POD, 'shop', 'app=checkout'),
+  pods: createListRef(POD, 'shop', 'app=checkout'),
   metric: 'errors',
   kind: 'measured',
   query: '',
@@ -27,7 +27,12 @@ const storeWith =
   };
 
 const adviceOn = async (metric: string, store: RunQuery): Promise<string> => {
-  const missing = await explain(store, QUERY, { text: metric, metric, labels: [] }, AbortSignal.timeout(1_000));
+  const missing = await explainEmptySelector(
+    store,
+    QUERY,
+    { text: metric, metric, labels: [] },
+    AbortSignal.timeout(1_000),
+  );
   return missing.advice;
 };
 

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { readAnswer } from '../../../src/providers/prometheus/response.ts';
+import { parsePrometheusResponse } from '../../../src/providers/prometheus/response.ts';
 
 const DATA = { resultType: 'vector', result: [{ metric: {}, value: [10, '1'] }] };
 
-const read = (more: object) => readAnswer(200, JSON.stringify({ status: 'success', data: DATA, ...more }), null);
+const read = (more: object) =>
+  parsePrometheusResponse(200, JSON.stringify({ status: 'success', data: DATA, ...more }), null);
 
 const messageOf = (more: object): string | null => {
   const answer = read(more);

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { createHttp } from '../../../src/adapters/http/http.ts';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
+import { createHttpClient } from '../../../src/adapters/http/http.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
+import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { metricSourceConformance } from '../../conformance/metric-source.ts';
 import { naming } from '../findings.ts';
@@ -17,13 +17,13 @@ afterEach(async () => {
 
 metricSourceConformance('prometheus by URL', async (script) => {
   const server = await startServer(answerByScript(script, SECRET));
-  const source = createPrometheus({
+  const source = createPrometheusProvider({
     spec: {
       address: { kind: 'url', url: `${server.origin}/some/prefix/` },
       headers: [['Authorization', `Bearer ${SECRET}`]],
       ca: null,
     },
-    http: createHttp({ environment: {} }),
+    http: createHttpClient({ environment: {} }),
     cluster: noProxy,
     timeoutMs: 1_500,
   });
@@ -37,9 +37,9 @@ const storeOf = async (answers: Readonly<Record<string, string>>) => {
     response.end(answers[query] ?? vector());
   });
   closing.push(server.close);
-  const source = createPrometheus({
+  const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: server.origin }, headers: [], ca: null },
-    http: createHttp({ environment: {} }),
+    http: createHttpClient({ environment: {} }),
     cluster: noProxy,
   });
   const queries = () =>
@@ -53,7 +53,7 @@ const storeOf = async (answers: Readonly<Record<string, string>>) => {
 };
 
 const { signal } = new AbortController();
-const common = { arm: 'stable', replicaLabels: ['replica'], pods: listRef(POD, 'shop', 'app=checkout') } as const;
+const common = { arm: 'stable', replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
 const counted = { ...common, metric: 'errors', kind: 'counted', requests: 'r{a="b"}', failures: 'f' } as const;
 const measured = { ...common, metric: 'p99', kind: 'measured', query: 'sum(rate(x{a="b"}[1m]))' } as const;
 
@@ -152,7 +152,7 @@ describe('counted queries', () => {
 
 describe('parameters in the address', () => {
   const asked: string[] = [];
-  const source = createPrometheus({
+  const source = createPrometheusProvider({
     spec: {
       address: {
         kind: 'url',
@@ -302,7 +302,7 @@ describe('a check that finds no data', () => {
 describe('a store behind a Service', () => {
   const through = (answer: Awaited<ReturnType<Cluster['proxy']>>, behind: { readonly path?: string } = {}) => {
     const asked: string[] = [];
-    const source = createPrometheus({
+    const source = createPrometheusProvider({
       spec: {
         address: { kind: 'service', namespace: 'monitoring', name: 'prometheus', port: '9090', ...behind },
         headers: [],
@@ -356,7 +356,7 @@ describe('a store behind a Service', () => {
 test('a tick has at most six queries under way', async () => {
   let running = 0;
   let most = 0;
-  const source = createPrometheus({
+  const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async () => {

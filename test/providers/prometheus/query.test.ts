@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { createHttp } from '../../../src/adapters/http/http.ts';
+import { createHttpClient } from '../../../src/adapters/http/http.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import { createQueryRunner } from '../../../src/providers/prometheus/query.ts';
+import { createPrometheusQueryRunner } from '../../../src/providers/prometheus/query.ts';
 import type { PrometheusSpec } from '../../../src/rollout/model/providers-spec.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { vector } from './server.ts';
@@ -20,9 +20,9 @@ const asking = async (status: number, body: string, spec: Partial<PrometheusSpec
   const server = await startServer((_request, response) => response.writeHead(status).end(body));
   closing.push(server.close);
   const address = { kind: 'url', url: `${server.origin}${behind}` } as const;
-  const ask = createQueryRunner({
+  const ask = createPrometheusQueryRunner({
     spec: { address, headers: [], ca: null, ...spec },
-    http: createHttp({ environment: {} }),
+    http: createHttpClient({ environment: {} }),
     cluster: noProxy,
   });
   return { ask, asked: () => server.requests.map(({ line }) => line.replace('GET ', '')) };
@@ -99,7 +99,7 @@ test.each([
   ['http://prometheus.istio-system:9090', 'service://istio-system/prometheus:9090'],
   ['https://mimir.mimir.svc.cluster.local/prometheus', 'service://mimir/https:mimir:443/prometheus'],
 ])('a name that only pods can resolve gets the form for a runner: %s', async (url, form) => {
-  const ask = createQueryRunner({
+  const ask = createPrometheusQueryRunner({
     spec: { address: { kind: 'url', url }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'getaddrinfo ENOTFOUND prometheus' }) },
     cluster: noProxy,
@@ -109,7 +109,7 @@ test.each([
 });
 
 test('nothing behind localhost says whose machine that is', async () => {
-  const ask = createQueryRunner({
+  const ask = createPrometheusQueryRunner({
     spec: { address: { kind: 'url', url: 'http://localhost:9090' }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'connect ECONNREFUSED 127.0.0.1:9090' }) },
     cluster: noProxy,
@@ -122,7 +122,7 @@ test('nothing behind localhost says whose machine that is', async () => {
 
 test('a Service gets the headers, and TLS where it wants it', async () => {
   const calls: unknown[] = [];
-  const ask = createQueryRunner({
+  const ask = createPrometheusQueryRunner({
     spec: {
       address: {
         kind: 'service',

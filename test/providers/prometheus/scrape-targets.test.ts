@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { append } from '../../../sandbox/prometheus/samples.ts';
-import { targetSelectors } from '../../../src/promql/scrape-targets.ts';
+import { buildScrapeTargetSelectors } from '../../../src/promql/scrape-targets.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
 import { measured, NOW, signal } from '../pods.ts';
 import { samplesOf, storeWith } from '../stores.ts';
 
 const QUERY = 'sum(rate(errors_total{pod=~"{{pods}}", kind="fatal"}[{{window}}])) or vector(0)';
 const bind = (text: string): string => text.replaceAll('{{pods}}', 'c-.*').replaceAll('{{window}}', '4m');
-const BOUND = { ...measured, query: bind(QUERY), targets: targetSelectors(QUERY).map(bind) } as BoundQuery;
+const BOUND = { ...measured, query: bind(QUERY), targets: buildScrapeTargetSelectors(QUERY).map(bind) } as BoundQuery;
 
 describe('a query whose selector has no series', () => {
   test.each([

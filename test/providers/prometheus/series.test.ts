@@ -1,11 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
+import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
 import { matrix, vector } from './server.ts';
 
 const { signal } = new AbortController();
-const common = { arm: 'stable', replicaLabels: ['replica', 'prometheus_replica'], pods: listRef(POD, 'shop') } as const;
+const common = {
+  arm: 'stable',
+  replicaLabels: ['replica', 'prometheus_replica'],
+  pods: createListRef(POD, 'shop'),
+} as const;
 const counted: BoundQuery = { ...common, metric: 'errors', kind: 'counted', requests: 'r{a="b"}', failures: 'f' };
 const latency: BoundQuery = { ...common, metric: 'slow', kind: 'latency', histogram: 'd_bucket{a="b"}' };
 const measured: BoundQuery = { ...common, metric: 'queue', kind: 'measured', query: 'length' };
@@ -18,7 +22,7 @@ interface Asked {
 /** A source over a store that answers 200 with what `answer` gives. */
 const sourceOver = (answer: (asked: Asked) => string | null) => {
   const asked: Asked[] = [];
-  const source = createPrometheus({
+  const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async (url) => {

@@ -3,9 +3,9 @@ import type { Exposed } from '../../../sandbox/counters.ts';
 import { evaluate } from '../../../sandbox/prometheus/promql.ts';
 import { answering, createReplicas, type ReplicaOptions, record } from '../../../sandbox/prometheus/replicas.ts';
 import { randomStream } from '../../../sandbox/random.ts';
-import { type Cursors, fallen, takeIncrements } from '../../../src/analysis/increments.ts';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import { createPrometheus } from '../../../src/providers/prometheus/index.ts';
+import { type Cursors, extractCounterIncrements, findCounterDrops } from '../../../src/analysis/increments.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
+import { createPrometheusProvider } from '../../../src/providers/prometheus/index.ts';
 import type { BoundQuery, Series } from '../../../src/rollout/model/sample.ts';
 import { matrix } from './server.ts';
 
@@ -21,7 +21,7 @@ const query: BoundQuery = {
   requests: 'requests_total',
   failures: 'failures_total',
   replicaLabels: ['prometheus_replica'],
-  pods: listRef(POD, 'shop'),
+  pods: createListRef(POD, 'shop'),
 };
 
 /** Counters of two pods that only rise, some tenths of a second at a time. */
@@ -55,7 +55,7 @@ const sourceOver = (steps: ReturnType<typeof countersUntil>, options: ReplicaOpt
       if ((at - BEGIN - replica.skewMs) % SCRAPE_MS === 0) record(replica, exposed, at);
     }
   }
-  return createPrometheus({
+  return createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async (url) => {
@@ -92,8 +92,12 @@ const countBy = async (source: ReturnType<typeof sourceOver>, from: number, to: 
     for (const side of ['requests', 'failures'] as const) {
       const series: readonly Series[] = sample[side];
       const scope = { scope: side, podScope: 'stable', since: from };
-      kept[side].falls += fallen(kept[side].cursors, series, scope).length;
-      const taken = takeIncrements(kept[side].cursors, series, { ...scope, scrapeMs: SCRAPE_MS, falls: new Map() });
+      kept[side].falls += findCounterDrops(kept[side].cursors, series, scope).length;
+      const taken = extractCounterIncrements(kept[side].cursors, series, {
+        ...scope,
+        scrapeMs: SCRAPE_MS,
+        falls: new Map(),
+      });
       kept[side].cursors = taken.cursors;
       kept[side].total += taken.increments.reduce((total, { amount }) => total + amount, 0);
     }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createRouterScrape, createScrape } from '../../../src/providers/scrape/index.ts';
+import { createAppPodScraper, createRouterPodScraper } from '../../../src/providers/scrape/index.ts';
 import { naming } from '../findings.ts';
 import { counted, latency, measured, NOW, type Page, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
 
@@ -12,7 +12,7 @@ const worldOf = (pages: Readonly<Record<string, Page>>) => {
 };
 
 const checkOf = (pages: Readonly<Record<string, Page>>, queries = [counted()]) =>
-  createScrape({ ...worldOf(pages), spec: SPEC }).check(queries, signal);
+  createAppPodScraper({ ...worldOf(pages), spec: SPEC }).check(queries, signal);
 
 describe('a check', () => {
   test('of pods that have what is asked for finds nothing, and that they may be read each second', async () => {
@@ -51,7 +51,7 @@ describe('a check', () => {
   });
 
   test('of a histogram looks for its series', async () => {
-    const source = createScrape({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
+    const source = createAppPodScraper({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
 
     expect((await source.check([latency()], signal)).findings).toMatchObject([
       { rule: 'query-no-data', message: naming('`histogram`'), where: 'metric "slow"' },
@@ -59,7 +59,7 @@ describe('a check', () => {
   });
 
   test('of a selector that is wrong, and of an expression, says why', async () => {
-    const source = createScrape({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
+    const source = createAppPodScraper({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
     const { findings } = await source.check([counted({ failures: 'rate(r[1m])' }), measured], signal);
 
     expect(findings).toMatchObject([
@@ -104,13 +104,13 @@ describe('a check', () => {
     const world = worldOf({ 's-1': requestsTotal(1) });
     world.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
 
-    expect((await createScrape({ ...world, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
+    expect((await createAppPodScraper({ ...world, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
       { rule: 'scrape-forbidden', message: naming('pods: no'), advice: naming('`list` on `pods`') },
     ]);
   });
 
   test('of pods that do not say where their metrics are is an error that says what was looked for', async () => {
-    const source = createScrape({ ...worldOf({ 's-1': requestsTotal(1) }), spec: { kind: 'auto' } });
+    const source = createAppPodScraper({ ...worldOf({ 's-1': requestsTotal(1) }), spec: { kind: 'auto' } });
 
     expect((await source.check([counted()], signal)).findings).toMatchObject([
       { severity: 'error', code: 'metrics-unreachable', message: expect.stringContaining('prometheus.io/port') },
@@ -160,7 +160,7 @@ describe("the router's pods", () => {
 
   test('are those behind its Service, read once for both arms, which the selectors tell apart', async () => {
     const world = worldWith({ app: 'nginx' });
-    const source = createRouterScrape({ ...world, spec: ROUTER });
+    const source = createRouterPodScraper({ ...world, spec: ROUTER });
     const queries = [
       counted({ requests: requestsOf('checkout') }),
       counted({ requests: requestsOf('checkout-canary'), arm: 'canary' }),
@@ -178,7 +178,7 @@ describe("the router's pods", () => {
   test('begin with zero for a version that had no request when they were read before', async () => {
     const world = worldWith({ app: 'nginx' });
     world.pages.set('nginx-1', series('checkout', 10));
-    const source = createRouterScrape({ ...world, spec: ROUTER });
+    const source = createRouterPodScraper({ ...world, spec: ROUTER });
     const canary = counted({ requests: requestsOf('checkout-canary'), arm: 'canary' });
     const before = await source.sample([canary], NOW, NOW, signal);
     world.at(NOW + 1_000);
@@ -198,7 +198,10 @@ describe("the router's pods", () => {
     ['no selector', undefined],
     ['an empty selector', {}],
   ])('of a Service with %s cannot be found', async (_name, selector) => {
-    const { findings } = await createRouterScrape({ ...worldWith(selector), spec: ROUTER }).check([counted()], signal);
+    const { findings } = await createRouterPodScraper({ ...worldWith(selector), spec: ROUTER }).check(
+      [counted()],
+      signal,
+    );
 
     expect(findings).toMatchObject([
       { rule: 'scrape-unreachable', message: naming('ingress/nginx', 'selector'), where: 'scrape-router' },
@@ -206,7 +209,7 @@ describe("the router's pods", () => {
   });
 
   test('of a Service that does not exist cannot be found', async () => {
-    const source = createRouterScrape({ ...worldWith({ app: 'nginx' }), spec: { ...ROUTER, service: 'ngnix' } });
+    const source = createRouterPodScraper({ ...worldWith({ app: 'nginx' }), spec: { ...ROUTER, service: 'ngnix' } });
 
     expect((await source.check([counted()], signal)).findings).toMatchObject([
       { code: 'metrics-unreachable', message: expect.stringContaining('"ngnix" not found') },

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Sandbox, startSandbox } from '../../../sandbox/index.ts';
 import { shopObjects } from '../../../sandbox/shop.ts';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
 import type { Http } from '../../../src/ports/http.ts';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import { connected } from '../../kube/kubeconfig/fixtures.ts';
 import { counted } from '../pods.ts';
 
@@ -11,7 +11,7 @@ const held = {} as { sandbox: Sandbox };
 const { signal } = new AbortController();
 const far: Pick<Http, 'get'> = { get: async () => ({ kind: 'unreachable', message: 'no route to host' }) };
 const QUERY = counted({
-  pods: listRef(POD, 'shop', 'app=checkout'),
+  pods: createListRef(POD, 'shop', 'app=checkout'),
   requests: 'http_requests_total{namespace="shop", pod=~"checkout-.*"}',
   failures: 'http_requests_total{namespace="shop", pod=~"checkout-.*", code=~"5.."}',
 });
@@ -29,7 +29,7 @@ afterEach(() => held.sandbox.stop());
 const sourceWith = (kubeconfig: string) => {
   const cluster = connected({ kubeconfig });
   const spec = { kind: 'port', port: '9102', path: '/metrics' } as const;
-  return createScrape({ spec, cluster, http: far, clock: { now: Date.now } });
+  return createAppPodScraper({ spec, cluster, http: far, clock: { now: Date.now } });
 };
 
 describe('pods behind an API server', () => {

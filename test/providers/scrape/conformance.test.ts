@@ -1,7 +1,7 @@
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
-import { createSources } from '../../../src/providers/index.ts';
-import { createRouterScrape, createScrape } from '../../../src/providers/scrape/index.ts';
-import type { Arm } from '../../../src/util/units.ts';
+import { createMetricsProvider } from '../../../src/providers/index.ts';
+import { createAppPodScraper, createRouterPodScraper } from '../../../src/providers/scrape/index.ts';
+import type { VersionRole } from '../../../src/util/units.ts';
 import { type ScrapeSubject, type Shown, scrapeSourceConformance } from '../../conformance/scrape-source.ts';
 import { counted, latency, measured, NOW, type PodWorld, podNamed, podsOf, podWorld } from '../pods.ts';
 
@@ -15,7 +15,7 @@ const SERVICE = {
 };
 
 /** Histogram and counter of one version, with labels of its own. */
-const textOf = (shown: Shown[Arm], labels: string): string =>
+const textOf = (shown: Shown[VersionRole], labels: string): string =>
   Object.entries(shown)
     .flatMap(([code, count]) => [
       `requests_total{${labels}code="${code}"} ${count}\n`,
@@ -28,10 +28,10 @@ const subjectOf = (
   world: PodWorld,
   source: MetricsProvider,
   pods: Readonly<Record<string, (shown: Shown) => string>>,
-  own: (arm: Arm) => string,
+  own: (arm: VersionRole) => string,
 ): ScrapeSubject => {
   let now = NOW;
-  const of = (arm: Arm) => ({ arm, pods: podsOf(arm) });
+  const of = (arm: VersionRole) => ({ arm, pods: podsOf(arm) });
   return {
     source,
     counted: (arm) =>
@@ -67,24 +67,24 @@ const APP_PODS = {
 };
 
 const routerWorld = (): PodWorld => podWorld([SERVICE, podNamed('web-1', { namespace: 'ingress', app: 'web' })]);
-const ofArm = (arm: Arm): string => `service="${arm}",`;
+const ofArm = (arm: VersionRole): string => `service="${arm}",`;
 const ROUTER_PODS = {
   'web-1': ({ stable, canary }: Shown) => `${textOf(stable, ofArm('stable'))}${textOf(canary, ofArm('canary'))}`,
 };
 
 scrapeSourceConformance("the app's pods", () => {
   const world = appWorld();
-  return subjectOf(world, createScrape({ ...world, spec: APP }), APP_PODS, () => '');
+  return subjectOf(world, createAppPodScraper({ ...world, spec: APP }), APP_PODS, () => '');
 });
 
 scrapeSourceConformance("the router's pods", () => {
   const world = routerWorld();
-  return subjectOf(world, createRouterScrape({ ...world, spec: ROUTER }), ROUTER_PODS, ofArm);
+  return subjectOf(world, createRouterPodScraper({ ...world, spec: ROUTER }), ROUTER_PODS, ofArm);
 });
 
 scrapeSourceConformance('one of several sources', () => {
   const world = appWorld();
-  const source = createSources({ prometheus: null, scrape: APP, scrapeRouter: null }, world);
+  const source = createMetricsProvider({ prometheus: null, scrape: APP, scrapeRouter: null }, world);
   if (source === null) throw new Error('a source was named');
   return subjectOf(world, source, APP_PODS, () => '');
 });

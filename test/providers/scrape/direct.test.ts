@@ -1,10 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { scrapesIn } from '../../../src/analysis/direct-scrape.ts';
+import { countScrapesPerPod } from '../../../src/analysis/direct-scrape.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
-import { agree } from '../../../src/providers/scrape/direct/agreement.ts';
-import { choose, createJoining, placesOf } from '../../../src/providers/scrape/direct/index.ts';
-import type { Told } from '../../../src/providers/scrape/direct/twins.ts';
+import { doesScrapeMatchPrometheus } from '../../../src/providers/scrape/direct/agreement.ts';
+import {
+  chooseDirectScrapeMetrics,
+  createSampleMerger,
+  findMetricsEndpointCandidates,
+} from '../../../src/providers/scrape/direct/index.ts';
+import type { CounterSample } from '../../../src/providers/scrape/direct/twins.ts';
 import type { Series } from '../../../src/rollout/model/sample.ts';
 import { counted, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
 
@@ -14,7 +18,7 @@ const series = (labels: object, values: Readonly<Record<number, number>> = { 0: 
   pod: 's-1',
   points: Object.entries(values).map(([second, value]) => [Number(second) * 1_000, value]),
 });
-const told = (...requests: readonly Series[]): Told => ({
+const told = (...requests: readonly Series[]): CounterSample => ({
   metric: 'errors',
   arm: 'stable',
   kind: 'counters',
@@ -38,7 +42,7 @@ describe('where pods have their metrics', () => {
     spec: { selector: { app: 'stable' }, ports: [{ name: 'web', port: 80, targetPort: 'http' }] },
   };
   const first = async (objects: readonly KubeObject[], annotations = {}): Promise<string | undefined> =>
-    (await placesOf(podNamed('s-1', { annotations }), podWorld(objects).cluster, signal)).map(
+    (await findMetricsEndpointCandidates(podNamed('s-1', { annotations }), podWorld(objects).cluster, signal)).map(
       ({ by, endpoint: { scheme, port, path } }) => `${scheme}:${port}${path} ${by}`,
     )[0];
 
@@ -74,12 +78,12 @@ describe('where pods have their metrics', () => {
 
 describe('store and pods', () => {
   test('agree where pods write their own names, and the store honours these', () => {
-    expect(agree(counted(), told(series(JOB)), told(series({ exported_pod: 's-1' })))).toBe(true);
+    expect(doesScrapeMatchPrometheus(counted(), told(series(JOB)), told(series({ exported_pod: 's-1' })))).toBe(true);
   });
 
   test('agree where the store only adds and renames labels', () => {
     expect(
-      agree(
+      doesScrapeMatchPrometheus(
         counted(),
         told(series({ ...JOB, endpoint: 'web', exported_endpoint: '/a' })),
         told(series({ endpoint: '/a' })),
@@ -93,13 +97,17 @@ describe('store and pods', () => {
     ['scrapes twice', [series(JOB), series({ job: 'again' })], [series({})]],
     ['has counted more', [series(JOB, { 0: 101 })], [series({})]],
   ])('do not where the store %s', (_, stored, read) =>
-    expect(agree(counted(), told(...stored), told(...read))).toBe(false),
+    expect(doesScrapeMatchPrometheus(counted(), told(...stored), told(...read))).toBe(false),
   );
 
   test('do not where only the store has the label that tells failures', () => {
-    expect(agree(counted({ failures: 'x{class="5xx"}' }), told(series({ class: '2xx' })), told(series({})))).toBe(
-      false,
-    );
+    expect(
+      doesScrapeMatchPrometheus(
+        counted({ failures: 'x{class="5xx"}' }),
+        told(series({ class: '2xx' })),
+        told(series({})),
+      ),
+    ).toBe(false);
   });
 
   test.each([
@@ -116,14 +124,14 @@ describe('store and pods', () => {
       check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
     };
 
-    expect((await choose(store, [counted()], world, signal)).metrics).toEqual(metrics);
+    expect((await chooseDirectScrapeMetrics(store, [counted()], world, signal)).metrics).toEqual(metrics);
     expect(world.asked.filter((what) => what.startsWith('direct'))).toEqual([]);
   });
 });
 
 describe('a counter of both', () => {
   test('has the time before the first reading from the store', () => {
-    expect(createJoining()(told(series(JOB, { 0: 1, 15: 5 })), told(series({}, { 20: 7 })), 0)).toEqual(
+    expect(createSampleMerger()(told(series(JOB, { 0: 1, 15: 5 })), told(series({}, { 20: 7 })), 0)).toEqual(
       told(series(JOB, { 0: 1, 15: 5, 20: 7 })),
     );
   });
@@ -133,7 +141,7 @@ describe('a counter of both', () => {
     ["does not fall because the store's clock is ahead", { 22: 6, 37: 9 }, { 20: 7, 37: 9 }],
     ['falls when its pod began anew', { 45: 2 }, { 20: 7, 45: 2 }],
   ])('%s, under its first id', (_, stored, joined) => {
-    const join = createJoining();
+    const join = createSampleMerger();
     join({ metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' }, told(series({}, { 20: 7 })), 0);
 
     expect(join(told(series(JOB, stored)), undefined, 0)).toEqual(told(series({}, joined)));
@@ -150,6 +158,6 @@ describe('a counter of both', () => {
         counts: {},
       }));
 
-    expect([14, 15].flatMap((length) => scrapesIn(seconds(length), 15_000).map(Math.floor))).toEqual([0, 1]);
+    expect([14, 15].flatMap((length) => countScrapesPerPod(seconds(length), 15_000).map(Math.floor))).toEqual([0, 1]);
   });
 });

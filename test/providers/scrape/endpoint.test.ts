@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { endpointOf, hasEnded } from '../../../src/providers/scrape/read-pod.ts';
+import { hasPodTerminated, resolvePodMetricsEndpoint } from '../../../src/providers/scrape/read-pod.ts';
 import { podNamed } from '../pods.ts';
 
 const PORT = { kind: 'port', port: '9102', path: '/metrics' } as const;
@@ -7,7 +7,7 @@ const AUTO = { kind: 'auto' } as const;
 
 describe('where a pod is read', () => {
   test('is the port that the user named, in the container that has it', () => {
-    expect(endpointOf(podNamed('s-1'), PORT)).toEqual({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), PORT)).toEqual({
       ok: true,
       value: {
         id: 'uid-s-1',
@@ -23,7 +23,7 @@ describe('where a pod is read', () => {
   });
 
   test('may be a port that no container declares: then it is of the first one', () => {
-    expect(endpointOf(podNamed('s-1'), { ...PORT, port: '15020' })).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT, port: '15020' })).toMatchObject({
       value: { port: 15_020, container: 'proxy' },
     });
   });
@@ -33,15 +33,17 @@ describe('where a pod is read', () => {
     const setup = { name: 'setup', ports: [{ name: 'never', containerPort: 1 }] };
     const pod = podNamed('s-1', { spec: { containers: [{ name: 'app' }], initContainers: [setup, sidecar] } });
 
-    expect(endpointOf(pod, { ...PORT, port: 'stats' })).toMatchObject({ value: { port: 15_090, container: 'mesh' } });
-    expect(endpointOf(pod, { ...PORT, port: 'never' })).toEqual({
+    expect(resolvePodMetricsEndpoint(pod, { ...PORT, port: 'stats' })).toMatchObject({
+      value: { port: 15_090, container: 'mesh' },
+    });
+    expect(resolvePodMetricsEndpoint(pod, { ...PORT, port: 'never' })).toEqual({
       ok: false,
       problem: 'Pod s-1 has no container port named "never"; its ports are stats.',
     });
   });
 
   test('says which ports there are when none has the name', () => {
-    expect(endpointOf(podNamed('s-1'), { ...PORT, port: 'metric' })).toEqual({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), { ...PORT, port: 'metric' })).toEqual({
       ok: false,
       problem: 'Pod s-1 has no container port named "metric"; its ports are http, metrics.',
     });
@@ -55,7 +57,7 @@ describe('where a pod is read', () => {
       'prometheus.io/scheme': 'https',
     };
 
-    expect(endpointOf(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
       value: { port: 8443, path: '/stats/prometheus?usedonly', scheme: 'https' },
     });
   });
@@ -64,13 +66,13 @@ describe('where a pod is read', () => {
     const spec = { containers: [{ name: 'app', ports: [{ containerPort: 9000 }] }] };
     const annotations = { 'prometheus.io/scrape': 'true' };
 
-    expect(endpointOf(podNamed('s-1', { annotations, spec }), AUTO)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations, spec }), AUTO)).toMatchObject({
       value: { port: 9000, path: '/metrics', scheme: 'http' },
     });
   });
 
   test('without annotations is a problem that says what was looked for', () => {
-    expect(endpointOf(podNamed('s-1'), AUTO)).toEqual({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1'), AUTO)).toEqual({
       ok: false,
       problem:
         'Pod s-1 does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.',
@@ -91,7 +93,7 @@ describe('where a pod is read', () => {
       Object.entries(said).map(([name, value]) => [`prometheus.io/${name}`, value]),
     );
 
-    expect(endpointOf(podNamed('s-1', { annotations }), AUTO)).toEqual({ ok: false, problem });
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO)).toEqual({ ok: false, problem });
   });
 
   test.each([
@@ -110,7 +112,7 @@ describe('where a pod is read', () => {
   ])('is never below %j, which could leave the pod', (path) => {
     const annotations = { 'prometheus.io/port': '80', 'prometheus.io/path': path };
 
-    expect(endpointOf(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
+    expect(resolvePodMetricsEndpoint(podNamed('s-1', { annotations }), AUTO)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('is not a valid metrics path'),
     });
@@ -119,13 +121,13 @@ describe('where a pod is read', () => {
   test.each(['127.0.0.1', '0.0.0.0', '::1', '224.0.0.1', 'localhost', '', '10.0.0.1/24'])(
     'is not asked directly at %j, which is no address of a pod',
     (ip) => {
-      expect(endpointOf(podNamed('s-1', { ip }), PORT)).toMatchObject({ ok: true, value: { ip: null } });
+      expect(resolvePodMetricsEndpoint(podNamed('s-1', { ip }), PORT)).toMatchObject({ ok: true, value: { ip: null } });
     },
   );
 
   test('is nowhere when its processes have ended', () => {
     const phases = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'];
 
-    expect(phases.filter((phase) => hasEnded(podNamed('s-1', { phase })))).toEqual(['Succeeded', 'Failed']);
+    expect(phases.filter((phase) => hasPodTerminated(podNamed('s-1', { phase })))).toEqual(['Succeeded', 'Failed']);
   });
 });

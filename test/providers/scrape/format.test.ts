@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { MOST_SERIES, parseExposition } from '../../../src/providers/exposition.ts';
+import { MAX_EXPOSITION_SERIES, parsePrometheusExposition } from '../../../src/providers/exposition.ts';
 import { anyCharacters } from '../../any-characters.ts';
 
 const SEEDED = { seed: 20_261_121, numRuns: 500 };
 
 const parsed = (text: string) => {
-  const result = parseExposition(text);
+  const result = parsePrometheusExposition(text);
   return result.ok
     ? result.value.map(({ name, labels, value }) => [name, Object.fromEntries(labels), value])
     : result.problem;
@@ -109,14 +109,14 @@ something_weird{problem="division by zero"} +Inf -3982045
   });
 
   test('has a limit of series', () => {
-    const lines = Array.from({ length: MOST_SERIES }, (_, index) => `a{b="${index}"} 1`).join('\n');
+    const lines = Array.from({ length: MAX_EXPOSITION_SERIES }, (_, index) => `a{b="${index}"} 1`).join('\n');
 
-    expect(parsed(lines)).toHaveLength(MOST_SERIES);
+    expect(parsed(lines)).toHaveLength(MAX_EXPOSITION_SERIES);
     expect(parsed(`${lines}\na 1`)).toBe('it has more than 20000 series');
   });
 
   test('keeps labels apart from what every object has', () => {
-    const result = parseExposition('a{__proto__="x",constructor="y"} 1');
+    const result = parsePrometheusExposition('a{__proto__="x",constructor="y"} 1');
 
     expect(result.ok && [...(result.value[0]?.labels ?? [])]).toEqual([
       ['__proto__', 'x'],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { HttpAnswer } from '../../../src/ports/http.ts';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import type { HttpResult } from '../../../src/ports/http.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import { counted, NOW, podNamed, podsOf, podWorld, requestsTotal, signal } from '../pods.ts';
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
@@ -9,7 +9,7 @@ const many = (count: number, page: string, app = 'stable') => {
   const names = Array.from({ length: count }, (_, index) => `s-${app}-${String(index).padStart(2, '0')}`);
   const world = podWorld(names.map((name) => podNamed(name, { app })));
   for (const name of names) world.pages.set(name, page);
-  return { world, names, source: createScrape({ ...world, spec: SPEC }) };
+  return { world, names, source: createAppPodScraper({ ...world, spec: SPEC }) };
 };
 
 const readIn = (asked: readonly string[]): readonly string[] =>
@@ -105,7 +105,7 @@ describe('rounds', () => {
     const world = podWorld([...stable, podNamed('s-canary', { app: 'canary' })]);
     for (const { metadata } of stable) world.pages.set(metadata.name, page);
     world.pages.set('s-canary', requestsTotal(1));
-    const source = createScrape({ ...world, spec: SPEC });
+    const source = createAppPodScraper({ ...world, spec: SPEC });
     const canary = counted({ arm: 'canary', pods: podsOf('canary') });
     const kinds: string[] = [];
 
@@ -130,12 +130,12 @@ describe('rounds', () => {
 
   test('pay for answers that are too large, which are not asked for twice', async () => {
     const { world, names } = many(3, requestsTotal(1));
-    const tooLarge: HttpAnswer = {
+    const tooLarge: HttpResult = {
       kind: 'unreachable',
       message: 'the answer is larger than 2 MiB',
       cause: 'too-large',
     };
-    const source = createScrape({ ...world, spec: SPEC });
+    const source = createAppPodScraper({ ...world, spec: SPEC });
     world.near.set('10.1.2.3:9102', { kind: 'answer', status: 200, body: requestsTotal(1), retryAfterMs: null });
     await source.sample([counted()], NOW, NOW, signal);
     world.near.set('10.1.2.3:9102', tooLarge);
@@ -163,7 +163,7 @@ describe('rounds', () => {
           held.push(() => resolve({ kind: 'ok', value: { status: 200, body: requestsTotal(held.length) } }));
         }),
     };
-    const late = createScrape({ ...world, cluster: slow, spec: SPEC });
+    const late = createAppPodScraper({ ...world, cluster: slow, spec: SPEC });
     const first = late.sample([counted()], NOW, NOW, signal);
     await new Promise((resolve) => setImmediate(resolve));
     world.at(NOW + 1_000);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import {
   counted,
   latency,
@@ -18,7 +18,7 @@ const SPEC = { kind: 'port', port: 'metrics', path: '/metrics' } as const;
 const sourceOf = (pages: Readonly<Record<string, Page>>) => {
   const world = podWorld(Object.keys(pages).map((name) => podNamed(name)));
   for (const [name, page] of Object.entries(pages)) world.pages.set(name, page);
-  return { world, source: createScrape({ ...world, spec: SPEC }) };
+  return { world, source: createAppPodScraper({ ...world, spec: SPEC }) };
 };
 
 const idOf = (labels: Readonly<Record<string, string>>): string => JSON.stringify(Object.entries(labels).sort());
@@ -46,7 +46,7 @@ describe('counters', () => {
   test('of each arm are read from its own pods', async () => {
     const world = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
     world.pages.set('s-1', requestsTotal(1)).set('c-1', requestsTotal(2));
-    const source = createScrape({ ...world, spec: SPEC });
+    const source = createAppPodScraper({ ...world, spec: SPEC });
     const requests = 'http_requests_total';
 
     const samples = await source.sample(

@@ -1,9 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { finding } from '../../../src/findings/finding.ts';
+import { createFinding } from '../../../src/findings/finding.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
-import { sourceOfSeveral } from '../../../src/providers/combined.ts';
-import { createSources, METRICS_PROVIDERS, sourceNotices, sourcePermissions } from '../../../src/providers/index.ts';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import { combineMetricsProviders } from '../../../src/providers/combined.ts';
+import {
+  createMetricsProvider,
+  listMetricsProviderNotices,
+  listMetricsProviderPermissions,
+  METRICS_PROVIDERS,
+} from '../../../src/providers/index.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import type { SourcesSpec } from '../../../src/rollout/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../src/rollout/model/sample.ts';
 import { naming } from '../findings.ts';
@@ -38,7 +43,7 @@ const storeOf = (has: readonly string[]): MetricsProvider & { readonly asked: As
       note('check', queries);
       const missing = queries.filter(({ metric, kind }) => kind !== 'measured' && !has.includes(metric));
       const findings = missing.map(({ metric }) =>
-        finding('query-no-data', `metric "${metric}"`, 'The store has none.'),
+        createFinding('query-no-data', `metric "${metric}"`, 'The store has none.'),
       );
       return { findings, scrapeIntervalMs: 15_000, paceMs: 5_000 };
     },
@@ -72,7 +77,7 @@ describe('several sources', () => {
   const setUp = (has: readonly string[] = ['mesh', 'app']) => {
     const world = worldWith();
     const store = storeOf(has);
-    const source = sourceOfSeveral([createScrape({ ...world, spec: APP })], store, world.clock);
+    const source = combineMetricsProviders([createAppPodScraper({ ...world, spec: APP })], store, world.clock);
     return { world, store, source };
   };
 
@@ -112,7 +117,7 @@ describe('several sources', () => {
     ['beside a store that has it no better', storeOf([])],
   ])('read pods as often where `allow` accepts that failures have no series yet, %s', async (_, store) => {
     const world = worldWith();
-    const source = sourceOfSeveral([createScrape({ ...world, spec: APP })], store, world.clock);
+    const source = combineMetricsProviders([createAppPodScraper({ ...world, spec: APP })], store, world.clock);
     const query = counted({ ...ofPods, failures: 'http_requests_total{error="timeout"}' });
 
     const check = await source.check([query], signal);
@@ -197,7 +202,7 @@ describe('several sources', () => {
 
   test('without a store have no history, and no expressions', async () => {
     const world = worldWith();
-    const source = sourceOfSeveral([createScrape({ ...world, spec: APP })], null, world.clock);
+    const source = combineMetricsProviders([createAppPodScraper({ ...world, spec: APP })], null, world.clock);
 
     expect(await source.history([ofPods, measured], NOW - 900_000, NOW, signal)).toMatchObject([{ kind: 'no-data' }]);
     expect(await source.sample([measured], NOW, NOW, signal)).toMatchObject([{ code: 'metric-invalid' }]);
@@ -223,7 +228,7 @@ describe('several sources', () => {
       requests: 'istio_requests_total',
       failures: 'istio_failures_total',
     });
-    const source = createSources({ prometheus: null, scrape: APP, scrapeRouter: ROUTER }, world);
+    const source = createMetricsProvider({ prometheus: null, scrape: APP, scrapeRouter: ROUTER }, world);
     const check = await source?.check([ofPods, ofRouter], signal);
 
     const samples = await source?.sample([ofPods, ofRouter], NOW, NOW, signal);
@@ -248,13 +253,13 @@ describe('sources by their inputs', () => {
   });
 
   test('are none where none is named', () => {
-    expect(createSources(sources({}), worldWith())).toBeNull();
-    expect(sourcePermissions(sources({}))).toEqual([]);
-    expect(sourceNotices(sources({ prometheus: STORE }), 'shop')).toEqual([]);
+    expect(createMetricsProvider(sources({}), worldWith())).toBeNull();
+    expect(listMetricsProviderPermissions(sources({}))).toEqual([]);
+    expect(listMetricsProviderNotices(sources({ prometheus: STORE }), 'shop')).toEqual([]);
   });
 
   test('need the rights of those that are named, each in its namespace', () => {
-    const rights = sourcePermissions(sources({ prometheus: STORE, scrape: APP, scrapeRouter: ROUTER }));
+    const rights = listMetricsProviderPermissions(sources({ prometheus: STORE, scrape: APP, scrapeRouter: ROUTER }));
 
     expect(
       rights.map(({ resource, verbs, optional, namespace }) => ({ resource, verbs, optional, namespace })),
@@ -270,7 +275,7 @@ describe('sources by their inputs', () => {
   });
 
   test('that read pods have the plan say how far their right reaches', () => {
-    const notices = sourceNotices(sources({ scrape: APP, scrapeRouter: ROUTER }), 'shop');
+    const notices = listMetricsProviderNotices(sources({ scrape: APP, scrapeRouter: ROUTER }), 'shop');
 
     expect(notices).toMatchObject([
       { rule: 'scrape-proxy-permission', severity: 'warning', where: 'scrape', message: naming('shop') },

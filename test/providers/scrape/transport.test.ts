@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import type { HttpAnswer } from '../../../src/ports/http.ts';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import type { HttpResult } from '../../../src/ports/http.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import { counted, NOW, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const DIRECT = 'direct http://10.1.2.3:9102/metrics';
 const PROXY = 'proxy http:s-1:9102/metrics';
 
-const answer = (body: string, status = 200): HttpAnswer => ({ kind: 'answer', status, body, retryAfterMs: null });
+const answer = (body: string, status = 200): HttpResult => ({ kind: 'answer', status, body, retryAfterMs: null });
 const started = (at: number): string => `${requestsTotal(1)}process_start_time_seconds ${at}\n`;
 
 /** What is asked for in two rounds. */
-const askedOf = async (near: HttpAnswer | null, far: string | null, ip = '10.1.2.3') => {
+const askedOf = async (near: HttpResult | null, far: string | null, ip = '10.1.2.3') => {
   const world = podWorld([podNamed('s-1', { ip })]);
   if (near !== null) world.near.set('10.1.2.3:9102', near);
   if (far !== null) world.pages.set('s-1', far);
-  const source = createScrape({ ...world, spec: SPEC });
+  const source = createAppPodScraper({ ...world, spec: SPEC });
   const first = await source.sample([counted()], NOW, NOW, signal);
   world.at(NOW + 1_000);
   const second = await source.sample([counted()], NOW, NOW, signal);
@@ -41,7 +41,7 @@ describe('the way to a pod', () => {
     expect(await askedOf(null, started(5))).toEqual({ asked: [DIRECT, PROXY, PROXY], kinds: ['counters', 'counters'] });
   });
 
-  test.each<[string, HttpAnswer]>([
+  test.each<[string, HttpResult]>([
     ['another process', answer(started(6))],
     ['another app', answer('go_goroutines 1\nother_total 2\n')],
     ['a portal', answer('<html>log in</html>')],
@@ -67,7 +67,7 @@ describe('the way to a pod', () => {
     const world = podWorld([podNamed('s-1'), podNamed('s-2', { ip: '10.1.2.4' })]);
     world.near.set('10.1.2.3:9102', answer(started(5)));
     world.pages.set('s-1', started(5)).set('s-2', requestsTotal(7));
-    const source = createScrape({ ...world, spec: SPEC });
+    const source = createAppPodScraper({ ...world, spec: SPEC });
 
     const [sample] = await source.sample([counted()], NOW, NOW, signal);
 
@@ -80,7 +80,7 @@ describe('the way to a pod', () => {
     const world = podWorld(names.map((name) => podNamed(name)));
     for (const name of names) world.pages.set(name, started(5));
 
-    await createScrape({ ...world, spec: SPEC }).sample([counted()], NOW, NOW, signal);
+    await createAppPodScraper({ ...world, spec: SPEC }).sample([counted()], NOW, NOW, signal);
 
     expect(world.asked.filter((one) => one.startsWith('direct'))).toHaveLength(1);
   });
@@ -91,7 +91,7 @@ describe('the way to a pod', () => {
 
   test('brackets an address of IPv6', async () => {
     const world = podWorld([podNamed('s-1', { ip: 'fd00::12' })]);
-    await createScrape({ ...world, spec: SPEC }).sample([counted()], NOW, NOW, signal);
+    await createAppPodScraper({ ...world, spec: SPEC }).sample([counted()], NOW, NOW, signal);
 
     expect(world.asked).toContain('direct http://[fd00::12]:9102/metrics');
   });
@@ -100,13 +100,13 @@ describe('the way to a pod', () => {
     const world = podWorld([podNamed('s-1')]);
     const options: unknown[] = [];
     const http = {
-      get: async (_url: string, given: object): Promise<HttpAnswer> => {
+      get: async (_url: string, given: object): Promise<HttpResult> => {
         options.push(given);
         return answer(started(5));
       },
     };
 
-    await createScrape({ ...world, http, spec: SPEC }).sample([counted()], NOW, NOW, signal);
+    await createAppPodScraper({ ...world, http, spec: SPEC }).sample([counted()], NOW, NOW, signal);
 
     expect(options).toEqual([
       {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { STORE_KEY, storeInputs } from '../../../sandbox/stores/usages.ts';
-import { secretsOf } from '../../../src/config/secrets/secrets.ts';
-import { sourcePermissions } from '../../../src/providers/index.ts';
+import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
+import { listMetricsProviderPermissions } from '../../../src/providers/index.ts';
 import { readInputs, specOf } from '../../conformance/count-store-subject.ts';
 
 type Inputs = Readonly<Record<string, string>>;
@@ -77,7 +77,7 @@ describe('the inputs of a store', () => {
   });
 
   test('have their keys masked', () => {
-    expect(secretsOf(given('loki', { 'store-url': 'https://me:hunter2@logs.example' }))).toEqual(
+    expect(listInputSecrets(given('loki', { 'store-url': 'https://me:hunter2@logs.example' }))).toEqual(
       expect.arrayContaining([STORE_KEY, 'hunter2']),
     );
   });
@@ -89,7 +89,7 @@ describe('the inputs of a store', () => {
       given('loki', { 'store-url': 'service://logs/loki:3100', 'store-headers': '' }),
     ];
     const rights = all.map((inputs) =>
-      sourcePermissions(specOf({ ...inputs, scrape: 'off' }).sources).map(({ resource }) => resource),
+      listMetricsProviderPermissions(specOf({ ...inputs, scrape: 'off' }).sources).map(({ resource }) => resource),
     );
 
     expect(rights).toEqual([[], ['targetgroupbindings'], ['services/proxy']]);

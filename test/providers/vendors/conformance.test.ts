@@ -1,11 +1,11 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { VENDORS } from '../../../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../../../src/providers/vendors/index.ts';
 import { SHAPES } from '../../conformance/count-store.ts';
 import { type Behind, openStore, type Recording, requestText, standIn } from '../../conformance/count-store-subject.ts';
 
-for (const { name } of VENDORS)
+for (const { name } of METRICS_VENDORS)
   describe(`store ${name}, before its stand-in,`, () => {
     for (const { says, trouble, run } of SHAPES) test(says, () => run(openStore(standIn(name, trouble))));
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { ALB_UNANSWERED, STORE_KEY, usageOf } from '../../../sandbox/stores/usages.ts';
-import { VENDORS } from '../../../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../../../src/providers/vendors/index.ts';
 import { CANARY, openStore, readInputs, STABLE, standIn } from '../../conformance/count-store-subject.ts';
 
 type Inputs = Readonly<Record<string, string>>;
@@ -17,7 +17,9 @@ const examplesOf = (name: string): readonly Inputs[] => {
   });
 };
 
-const EXAMPLES = VENDORS.flatMap(({ name }) => examplesOf(name).map((inputs, index) => ({ name, index, inputs })));
+const EXAMPLES = METRICS_VENDORS.flatMap(({ name }) =>
+  examplesOf(name).map((inputs, index) => ({ name, index, inputs })),
+);
 
 test.each(EXAMPLES)('example $index of $name is accepted without a warning', ({ inputs }) => {
   expect(readInputs(inputs)).toMatchObject({ spec: {}, warnings: [] });
@@ -51,7 +53,7 @@ test.each(EXAMPLES)('example $index of $name counts the failures in its mock', a
   ]);
 });
 
-test.each(VENDORS)('the page of $name shows the queries that whole releases are tested with', ({ name }) => {
+test.each(METRICS_VENDORS)('the page of $name shows the queries that whole releases are tested with', ({ name }) => {
   const { requests, failures, query } = usageOf(name);
 
   expect(parse(examplesOf(name)[0]?.['metrics'] ?? '')).toMatchObject([

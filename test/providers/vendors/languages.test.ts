@@ -1,19 +1,23 @@
 import { describe, expect, test } from 'vitest';
-import { VENDORS } from '../../../src/providers/vendors/index.ts';
-import { bindIn, placeholdersOf, placeholderWarning } from '../../../src/rollout/model/query-language.ts';
+import { METRICS_VENDORS } from '../../../src/providers/vendors/index.ts';
+import {
+  bindProviderQuery,
+  findPlaceholderWarning,
+  findQueryPlaceholders,
+} from '../../../src/rollout/model/query-language.ts';
 
 const VALUES = { deployment: 'web.eu-canary', pods: '(web-1a-|web-2b-)[a-z0-9]{2}' };
 const PODS = `(${VALUES.pods})`;
 
 const bound = (name: string, text: string, values = VALUES): string => {
-  const { language } = VENDORS.find((store) => store.name === name) ?? expect.fail(name);
-  const result = bindIn(language, text, values);
+  const { language } = METRICS_VENDORS.find((store) => store.name === name) ?? expect.fail(name);
+  const result = bindProviderQuery(language, text, values);
   return result.ok ? result.value : `refused: ${result.problem}`;
 };
 
 const warningsOf = (name: string, text: string): readonly string[] => {
-  const { language } = VENDORS.find((store) => store.name === name) ?? expect.fail(name);
-  return placeholdersOf(language, text).flatMap((use) => placeholderWarning(language, text, use) ?? []);
+  const { language } = METRICS_VENDORS.find((store) => store.name === name) ?? expect.fail(name);
+  return findQueryPlaceholders(language, text).flatMap((use) => findPlaceholderWarning(language, text, use) ?? []);
 };
 
 describe('a placeholder', () => {
@@ -55,7 +59,7 @@ describe('a placeholder', () => {
     expect(bound(name, text)).not.toContain('refused');
   });
 
-  test.each(VENDORS)('takes no value that could end a text of $name', ({ name }) => {
+  test.each(METRICS_VENDORS)('takes no value that could end a text of $name', ({ name }) => {
     for (const deployment of ['a"', "a'", 'a\\', 'a\nb', 'a}', 'a b'])
       expect(bound(name, 'a:"{{deployment}}"', { ...VALUES, deployment })).toContain(
         'would change the structure of the query',

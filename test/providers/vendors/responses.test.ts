@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Reply } from '../../../sandbox/stores/index.ts';
 import { usageOf } from '../../../sandbox/stores/usages.ts';
-import { VENDORS } from '../../../src/providers/vendors/index.ts';
+import { METRICS_VENDORS } from '../../../src/providers/vendors/index.ts';
 import { type Behind, CANARY, type Opened, openStore, STABLE, standIn } from '../../conformance/count-store-subject.ts';
 
 type Body = Record<string, unknown>;
@@ -124,7 +124,7 @@ describe('a response with status 200', () => {
   });
 });
 
-test.each(VENDORS)('status 206 of $name is an error', async ({ name }) => {
+test.each(METRICS_VENDORS)('status 206 of $name is an error', async ({ name }) => {
   const store = await opened(name, {}, (reply) => ({ ...reply, status: 206 }));
 
   expect(await outcomeOf(store)).toEqual([UNREACHABLE, UNREACHABLE]);

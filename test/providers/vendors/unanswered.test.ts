@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { HANGS } from '../../../sandbox/app/scenario.ts';
 import { ALB_UNANSWERED } from '../../../sandbox/stores/usages.ts';
-import { unansweredIn } from '../../../src/providers/vendors/cloudwatch.ts';
+import { countUnansweredRequests } from '../../../src/providers/vendors/cloudwatch.ts';
 import { CANARY, type Opened, openStore, standIn } from '../../conformance/count-store-subject.ts';
 
 const MINUTE = 60_000;
 
 /** Minutes of `[requests, responses]` at 100 ms. */
 const countsOf = (...minutes: (readonly [number, number])[]): readonly number[] =>
-  unansweredIn(
+  countUnansweredRequests(
     minutes.map(([requests, responses]) => ({ requests, responses, latencyMs: responses > 0 ? 100 : 0 })),
     MINUTE,
   ).map(({ count }) => count);

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
-import { createEndpoints } from '../../../src/providers/web/index.ts';
-import type { Endpoint } from '../../../src/rollout/model/endpoint.ts';
+import { createEndpointMetricsProvider } from '../../../src/providers/web/index.ts';
+import type { MetricEndpoint } from '../../../src/rollout/model/endpoint.ts';
 import { oneNumberConformance } from '../../conformance/metric-source.ts';
 import { type Scripted, type StartMetricSource, TO } from '../../conformance/metric-source-subject.ts';
 import { SECRET, served } from './served.ts';
@@ -31,11 +31,11 @@ const answer = (scripted: Scripted, echo: string, response: ServerResponse): voi
 };
 
 const subject =
-  (endpoint: Endpoint, measured: string, echo: string): StartMetricSource =>
+  (endpoint: MetricEndpoint, measured: string, echo: string): StartMetricSource =>
   async (script) => {
     const { options, close } = await served((response) => answer(script(measured), echo, response), 1_500);
     return {
-      source: createEndpoints(options),
+      source: createEndpointMetricsProvider(options),
       secret: SECRET,
       endpoint,
       measured,

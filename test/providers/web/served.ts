@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
-import { createHttp } from '../../../src/adapters/http/http.ts';
-import { connect } from '../../../src/kube/client/cluster.ts';
+import { createHttpClient } from '../../../src/adapters/http/http.ts';
+import { createClusterClient } from '../../../src/kube/client/cluster.ts';
 import type { EndpointOptions } from '../../../src/providers/web/index.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { TO } from '../../conformance/metric-source-subject.ts';
@@ -18,11 +18,17 @@ export const served = async (answer: (response: ServerResponse) => void, timeout
     contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
     'current-context': 'a',
   });
-  const cluster = connect({ kubeconfig, context: null, environment: {}, userAgent: 'test', proxyFor: () => null });
+  const cluster = createClusterClient({
+    kubeconfig,
+    context: null,
+    environment: {},
+    userAgent: 'test',
+    proxyFor: () => null,
+  });
   if (!cluster.ok) throw new Error(cluster.problem.message);
   const options: EndpointOptions = {
     web: { url: `${server.origin}/ours`, headers: [['X-Key', SECRET]], ca: null },
-    http: createHttp({ environment: {} }),
+    http: createHttpClient({ environment: {} }),
     cluster: cluster.value,
     clock: { now: () => TO },
     timeoutMs,

@@ -1,14 +1,14 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { listRef, POD } from '../../../src/kube/objects/objects.ts';
-import { createEndpoints } from '../../../src/providers/web/index.ts';
-import { bindText, bindUrl } from '../../../src/rollout/model/endpoint-placeholders.ts';
+import { createListRef, POD } from '../../../src/kube/objects/objects.ts';
+import { createEndpointMetricsProvider } from '../../../src/providers/web/index.ts';
+import { bindEndpointQuery, bindUrlPlaceholders } from '../../../src/rollout/model/endpoint-placeholders.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
-import { numbersAt, parseJsonPath } from '../../../src/util/json-path.ts';
+import { parseJsonPath, readNumbersAtPath } from '../../../src/util/json-path.ts';
 import { TO } from '../../conformance/metric-source-subject.ts';
 import { SECRET, served } from './served.ts';
 
 const { signal } = new AbortController();
-const COMMON = { metric: 'a', arm: 'stable', replicaLabels: [], pods: listRef(POD, 'shop') } as const;
+const COMMON = { metric: 'a', arm: 'stable', replicaLabels: [], pods: createListRef(POD, 'shop') } as const;
 const counted = (url = '/stats'): BoundQuery => ({
   ...COMMON,
   kind: 'counted',
@@ -24,7 +24,7 @@ const answering = async (...answers: readonly (object | number)[]) => {
     response.writeHead(typeof answer === 'number' ? answer : 200).end(JSON.stringify(answer));
   });
   onTestFinished(server.close);
-  const source = createEndpoints(server.options);
+  const source = createEndpointMetricsProvider(server.options);
   return {
     ...server,
     sample: (queries: readonly BoundQuery[], at = TO) => source.sample(queries, 0, at, signal),
@@ -66,13 +66,15 @@ test.each<[string, readonly number[] | null]>([
   ['$.list[*].n', null],
   ['$.a / $.b', null],
 ])('the path %s gives %o', (text, numbers) => {
-  const path = parseJsonPath(bindText({ kind: 'web' }, text, { deployment: 'b.c' }));
+  const path = parseJsonPath(bindEndpointQuery({ kind: 'web' }, text, { deployment: 'b.c' }));
 
-  expect(path.ok ? numbersAt(CONTENT, path.value) : null).toEqual(numbers);
+  expect(path.ok ? readNumbersAtPath(CONTENT, path.value) : null).toEqual(numbers);
 });
 
 test('the pattern of pods is one parameter, and matches whole names', () => {
-  expect([...new URLSearchParams(bindUrl('p={{pods}}', { pods: 'a-.+|b&c' }))]).toEqual([['p', '^(a-.+|b&c)$']]);
+  expect([...new URLSearchParams(bindUrlPlaceholders('p={{pods}}', { pods: 'a-.+|b&c' }))]).toEqual([
+    ['p', '^(a-.+|b&c)$'],
+  ]);
 });
 
 describe('a web endpoint', () => {

@@ -1,22 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import { arrivalsDue, foldArrivals, readsArrivals } from '../../../src/rollout/machine/arrivals.ts';
-import { isDrained } from '../../../src/rollout/machine/drain.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
+import {
+  getDrainQueryDueTime,
+  recordDrainCounters,
+  shouldReadDrainCounters,
+} from '../../../src/rollout/machine/arrivals.ts';
+import { describeDrainWait } from '../../../src/rollout/machine/drain.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../../src/rollout/model/sample.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
 import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
 
 const LEFT = 100_000;
 
 /** All traffic left the canary at `LEFT`, and nothing but a query judges. */
 const draining = (change: Parameters<typeof aPlan>[0] = {}): Rollout => {
-  const rollout = startRollout(aPlan({ metrics: [LATENCY], ...change }), 0);
+  const rollout = createInitialRollout(aPlan({ metrics: [LATENCY], ...change }), 0);
   return {
     ...rollout,
     phase: 'promoting',
     stage: { ...rollout.stage, name: 'drain', since: LEFT + 1_000, verifiedAt: LEFT },
-    traffic: { ...rollout.traffic, wanted: weightOnly(0) },
+    traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(0) },
   };
 };
 
@@ -29,10 +33,11 @@ const counter = (id: string, ...values: readonly number[]): Series => ({
 
 const after = (rollout: Rollout, requests: readonly Series[]): Rollout => {
   const sample: Sample = { metric: 'p99', arm: 'canary', kind: 'counters', requests, failures: [] };
-  return foldArrivals(rollout, ['p99'], [sample], LEFT + 4_000);
+  return recordDrainCounters(rollout, ['p99'], [sample], LEFT + 4_000);
 };
 
-const isEmpty = (...series: readonly Series[]): boolean => isDrained(after(draining(), series), LEFT + 4_000) === null;
+const isEmpty = (...series: readonly Series[]): boolean =>
+  describeDrainWait(after(draining(), series), LEFT + 4_000) === null;
 
 const BUSY = [0, 50, 100, 150, 200, 250];
 
@@ -53,19 +58,19 @@ describe('the path of a canary that only queries judge', () => {
   });
 
   test('is left alone for the whole time where the store does not answer', () => {
-    const rollout = foldArrivals(
+    const rollout = recordDrainCounters(
       draining(),
       ['p99'],
       [{ metric: 'p99', arm: 'canary', kind: 'no-data', why: 'empty' }],
       LEFT,
     );
 
-    expect(isDrained(rollout, LEFT + 29_999)).toBe('the canary to drain');
-    expect(isDrained(rollout, LEFT + 30_000)).toBeNull();
+    expect(describeDrainWait(rollout, LEFT + 29_999)).toBe('the canary to drain');
+    expect(describeDrainWait(rollout, LEFT + 30_000)).toBeNull();
   });
 
   test('is asked about when there can be two scrapes of it', () => {
-    expect(arrivalsDue(draining())).toBe(LEFT + 2_000);
+    expect(getDrainQueryDueTime(draining())).toBe(LEFT + 2_000);
   });
 
   test('is empty after one quiet scrape where these come every 15s', () => {
@@ -77,16 +82,15 @@ describe('the path of a canary that only queries judge', () => {
       points: values.map((value, index) => [LEFT - 70_000 + index * 15_000, value]),
     });
 
-    expect(arrivalsDue(throttle)).toBe(LEFT + 15_000);
-    expect([slow(...BUSY), slow(...BUSY, 250)].map((one) => isDrained(after(throttle, [one]), LEFT + 21_000))).toEqual([
-      'the canary to drain',
-      null,
-    ]);
+    expect(getDrainQueryDueTime(throttle)).toBe(LEFT + 15_000);
+    expect(
+      [slow(...BUSY), slow(...BUSY, 250)].map((one) => describeDrainWait(after(throttle, [one]), LEFT + 21_000)),
+    ).toEqual(['the canary to drain', null]);
   });
 
   test('is not asked about where a counted metric tells, or where pods are the weight', () => {
     expect(
-      [{}, { metrics: [LATENCY, ERRORS] }, { abilities: PODS }].map((one) => readsArrivals(draining(one))),
+      [{}, { metrics: [LATENCY, ERRORS] }, { abilities: PODS }].map((one) => shouldReadDrainCounters(draining(one))),
     ).toEqual([true, false, false]);
   });
 });

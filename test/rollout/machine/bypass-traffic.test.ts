@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import {
-  allOfPlan,
-  allTrafficOf,
-  foldOutside,
-  outsideFrom,
-  outsideMetrics,
-  outsideOf,
+  findBypassTraffic,
+  formatAllTrafficPhrase,
+  formatPlanAllTrafficPhrase,
+  getBypassQueryRangeStart,
+  listBypassMetrics,
+  recordBypassTraffic,
 } from '../../../src/rollout/machine/bypass-traffic.ts';
-import { newStage } from '../../../src/rollout/machine/stage.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
+import { createStageState } from '../../../src/rollout/machine/stage.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Sample } from '../../../src/rollout/model/sample.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
 import type { Ms } from '../../../src/util/units.ts';
 import { aPlan, LATENCY, PODS } from '../plan.ts';
 
@@ -21,10 +21,14 @@ const EMPTY = SINCE + 30_000;
 
 /** Stable is updated while the route leads nobody to it. */
 const updating = (change: Partial<Rollout> = {}): Rollout => ({
-  ...startRollout(aPlan(), 0),
+  ...createInitialRollout(aPlan(), 0),
   phase: 'promoting',
-  stage: newStage('stable-ready', SINCE),
-  traffic: { ...startRollout(aPlan(), 0).traffic, wanted: weightOnly(10_000), verified: weightOnly(10_000) },
+  stage: createStageState('stable-ready', SINCE),
+  traffic: {
+    ...createInitialRollout(aPlan(), 0).traffic,
+    wanted: toWeightOnlyTraffic(10_000),
+    verified: toWeightOnlyTraffic(10_000),
+  },
   ...change,
 });
 
@@ -47,10 +51,10 @@ describe('what still reaches stable when the canary has everything', () => {
   test('is the increase of all its pods since the path should be empty', () => {
     const samples = counted(rising(SINCE, EMPTY + 20_000, 3), rising(EMPTY, EMPTY + 20_000, 1));
 
-    const after = foldOutside(updating(), samples, EMPTY + 21_000);
+    const after = recordBypassTraffic(updating(), samples, EMPTY + 21_000);
 
     expect(after.outside).toEqual({ requests: 80, ms: 20_000 });
-    expect(outsideOf(after)).toEqual({ perSecond: 4, at: 10_000 });
+    expect(findBypassTraffic(after)).toEqual({ perSecond: 4, at: 10_000 });
   });
 
   test('does not count what a counter shows that began anew', () => {
@@ -61,7 +65,7 @@ describe('what still reaches stable when the canary has everything', () => {
       [EMPTY + 15_000, 8],
     ]);
 
-    expect(foldOutside(updating(), samples, EMPTY + 16_000).outside).toEqual({ requests: 15, ms: 15_000 });
+    expect(recordBypassTraffic(updating(), samples, EMPTY + 16_000).outside).toEqual({ requests: 15, ms: 15_000 });
   });
 
   test('is nothing when a handful of requests had begun before', () => {
@@ -70,28 +74,28 @@ describe('what still reaches stable when the canary has everything', () => {
       [EMPTY + 5_000, 504],
     ]);
 
-    expect(outsideOf(foldOutside(updating(), samples, EMPTY + 6_000))).toBeNull();
+    expect(findBypassTraffic(recordBypassTraffic(updating(), samples, EMPTY + 6_000))).toBeNull();
   });
 
   test('is not known before anything could be counted, and not asked for where traffic is shared', () => {
-    expect(foldOutside(updating(), counted(rising(SINCE, EMPTY, 3)), EMPTY).outside).toBeNull();
-    expect(foldOutside(updating(), [], EMPTY + 9_000).outside).toBeNull();
-    expect(outsideMetrics(updating())).toEqual(['errors']);
-    const shared = { ...updating().traffic, wanted: weightOnly(5_000), verified: weightOnly(5_000) };
-    expect(outsideMetrics(updating({ traffic: shared }))).toEqual([]);
-    expect(outsideMetrics(updating({ plan: aPlan({ metrics: [LATENCY] }) }))).toEqual([]);
-    expect(outsideMetrics(updating({ undoes: true }))).toEqual([]);
+    expect(recordBypassTraffic(updating(), counted(rising(SINCE, EMPTY, 3)), EMPTY).outside).toBeNull();
+    expect(recordBypassTraffic(updating(), [], EMPTY + 9_000).outside).toBeNull();
+    expect(listBypassMetrics(updating())).toEqual(['errors']);
+    const shared = { ...updating().traffic, wanted: toWeightOnlyTraffic(5_000), verified: toWeightOnlyTraffic(5_000) };
+    expect(listBypassMetrics(updating({ traffic: shared }))).toEqual([]);
+    expect(listBypassMetrics(updating({ plan: aPlan({ metrics: [LATENCY] }) }))).toEqual([]);
+    expect(listBypassMetrics(updating({ undoes: true }))).toEqual([]);
   });
 
   test('is asked for from when the path should be empty, and no further back than five minutes', () => {
-    expect(outsideFrom(updating(), EMPTY + 10_000)).toBe(EMPTY);
-    expect(outsideFrom(updating(), EMPTY + 400_000)).toBe(EMPTY + 100_000);
+    expect(getBypassQueryRangeStart(updating(), EMPTY + 10_000)).toBe(EMPTY);
+    expect(getBypassQueryRangeStart(updating(), EMPTY + 400_000)).toBe(EMPTY + 100_000);
   });
 });
 
 describe('at a weight that was held', () => {
   const at = (observedShare: number, canary: number, stable: number): Rollout => ({
-    ...startRollout(aPlan({ promoteAt: 'last-step' }), 0),
+    ...createInitialRollout(aPlan({ promoteAt: 'last-step' }), 0),
     steps: [
       {
         weight: 5_000,
@@ -121,20 +125,20 @@ describe('at a weight that was held', () => {
   });
 
   test('it is what stable had beyond the part that the weight leaves it', () => {
-    expect(outsideOf(at(4_000, 1_200, 1_800))).toEqual({ perSecond: expect.closeTo(20, 5), at: 5_000 });
+    expect(findBypassTraffic(at(4_000, 1_200, 1_800))).toEqual({ perSecond: expect.closeTo(20, 5), at: 5_000 });
   });
 
   test('it is counted over the whole step, also where the weight took long to be confirmed', () => {
     const rollout = at(4_000, 1_200, 1_800);
     const steps = rollout.steps.map((step) => ({ ...step, verifiedAt: 20_000 }));
 
-    expect(outsideOf({ ...rollout, steps })?.perSecond).toBeCloseTo(20, 5);
+    expect(findBypassTraffic({ ...rollout, steps })?.perSecond).toBeCloseTo(20, 5);
   });
 
   test('a share within chance is no such thing, and neither is one of pods', () => {
-    expect(outsideOf(at(4_850, 1_455, 1_545))).toBeNull();
+    expect(findBypassTraffic(at(4_850, 1_455, 1_545))).toBeNull();
     const pods = at(4_000, 1_200, 1_800);
-    expect(outsideOf({ ...pods, plan: { ...pods.plan, abilities: PODS } })).toBeNull();
+    expect(findBypassTraffic({ ...pods, plan: { ...pods.plan, abilities: PODS } })).toBeNull();
   });
 });
 
@@ -149,19 +153,23 @@ describe('"all traffic" is said', () => {
   const target = { ...plan.target, routes: [{ ...route, name: 'checkout' }] };
 
   test('when no other way to stable is known, and none was measured', () => {
-    expect(allOfPlan(plan)).toBe('all traffic');
-    expect(allTrafficOf(startRollout(plan, 0))).toBe('all traffic');
+    expect(formatPlanAllTrafficPhrase(plan)).toBe('all traffic');
+    expect(formatAllTrafficPhrase(createInitialRollout(plan, 0))).toBe('all traffic');
   });
 
   test('of the route, when another way was found or measured', () => {
-    expect(allOfPlan({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic on the route');
-    const measured = { ...startRollout(aPlan({ target }), 0), outside: { requests: 80, ms: 20_000 } };
-    expect(allTrafficOf(measured)).toBe('all traffic on the route');
+    expect(formatPlanAllTrafficPhrase({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic on the route');
+    const measured = { ...createInitialRollout(aPlan({ target }), 0), outside: { requests: 80, ms: 20_000 } };
+    expect(formatAllTrafficPhrase(measured)).toBe('all traffic on the route');
   });
 
   test('of the routes, or of the Service, where it is these', () => {
     const both = { ...target, routes: [...target.routes, { ...route, name: 'admin' }] };
-    expect(allOfPlan({ target: both, beside: ['Service shop/other'] })).toBe('all traffic on the routes');
-    expect(allOfPlan({ target: plan.target, beside: ['Service shop/other'] })).toBe('all traffic on the Service');
+    expect(formatPlanAllTrafficPhrase({ target: both, beside: ['Service shop/other'] })).toBe(
+      'all traffic on the routes',
+    );
+    expect(formatPlanAllTrafficPhrase({ target: plan.target, beside: ['Service shop/other'] })).toBe(
+      'all traffic on the Service',
+    );
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
+import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { Sample, Series } from '../../../src/rollout/model/sample.ts';
-import type { Arm } from '../../../src/util/units.ts';
+import type { VersionRole } from '../../../src/util/units.ts';
 import { baking, inStep, metricOf, START } from '../folding.ts';
 import { ERRORS } from '../plan.ts';
 
@@ -15,7 +15,7 @@ const totals = (counts: readonly number[]): readonly Series[] => {
   return [{ id: '[]', pod: null, points }];
 };
 
-const sampleOf = (arm: Arm, failures: readonly number[]): Sample => ({
+const sampleOf = (arm: VersionRole, failures: readonly number[]): Sample => ({
   metric: 'errors',
   arm,
   kind: 'counters',
@@ -32,6 +32,6 @@ describe('the bucket in which a rollout begins', () => {
     const rollout = inStep(baking({ metrics: [{ ...ERRORS, store }] }), 0);
     const samples = [sampleOf('canary', failures), sampleOf('stable', [0, 0, 0])];
 
-    expect(metricOf(foldSamples(rollout, ['errors'], samples, START + 100_000)).verdict.kind).toBe(verdict);
+    expect(metricOf(recordMetricSamples(rollout, ['errors'], samples, START + 100_000)).verdict.kind).toBe(verdict);
   });
 });

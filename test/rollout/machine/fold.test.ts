@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
+import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
 import { SLOW } from '../bench.ts';
 import { seen } from '../counting.ts';
 import {
@@ -63,7 +63,7 @@ describe('both versions are judged over the same time', () => {
     if (ahead.kind !== 'counters' || behind.kind !== 'counters') throw new Error('counters are counters');
     const canary = { ...ahead, requests: behind.requests };
     const samples = [canary, counters('stable', [4, 940], START + 10_000)];
-    const late = foldSamples(first, ['errors'], samples, START + 10_000);
+    const late = recordMetricSamples(first, ['errors'], samples, START + 10_000);
     const then = fold(late, 15, { canary: [4, 90], stable: [6, 1_410] });
 
     expect(evidenceOf(late).subject).toEqual({ requests: 30, failures: 1 });
@@ -128,7 +128,7 @@ describe('where one version gets no traffic by plan', () => {
   ];
   const all = (rollout: Rollout): Rollout => ({
     ...inStep(rollout, 1),
-    traffic: { ...rollout.traffic, wanted: weightOnly(10_000) },
+    traffic: { ...rollout.traffic, wanted: toWeightOnlyTraffic(10_000) },
   });
 
   test('the canary is held to what stable showed before', () => {
@@ -192,7 +192,7 @@ describe('a judgement that only reports', () => {
 
   test('counts for thresholds too', () => {
     const measured = baking({ metrics: [{ ...LATENCY, dryRun: true }] });
-    const slow = foldSamples(
+    const slow = recordMetricSamples(
       measured,
       ['p99'],
       [{ metric: 'p99', arm: 'canary', kind: 'value', value: 0.8, at: START }],
@@ -234,7 +234,12 @@ describe('a latency', () => {
     }));
   const why = (bounds: readonly number[], bound: number | null = 0.5): string | null =>
     metricOf(
-      foldSamples(baking({ ...plan, metrics: [{ ...SLOW, bound }] }), ['latency'], answer(bounds), START + 1_000),
+      recordMetricSamples(
+        baking({ ...plan, metrics: [{ ...SLOW, bound }] }),
+        ['latency'],
+        answer(bounds),
+        START + 1_000,
+      ),
     ).noDataWhy;
 
   test('has no data where its histogram lost the user’s bound, and has where it lost another', () => {
@@ -250,7 +255,7 @@ describe('a latency', () => {
       metric: 'latency',
     }));
 
-    expect(metricOf(foldSamples(baking(plan), ['latency'], samples, START + 1_000)).noDataWhy).toBe(
+    expect(metricOf(recordMetricSamples(baking(plan), ['latency'], samples, START + 1_000)).noDataWhy).toBe(
       'no histogram buckets from the canary',
     );
   });
@@ -262,7 +267,7 @@ test('names of pods are as long as names of pods can be', () => {
     ['canary', 'stable'].map((arm) => counters(arm as 'canary', [seconds, seconds * 9], START + seconds * 1_000, long)),
   );
   const after = ticks.reduce(
-    (rollout, samples, index) => foldSamples(rollout, ['errors'], samples, START + index * 5_000),
+    (rollout, samples, index) => recordMetricSamples(rollout, ['errors'], samples, START + index * 5_000),
     baking(),
   );
 
@@ -280,7 +285,7 @@ test.each([
   let rollout = baking();
   for (const [tick, value] of shown) {
     const at = START + tick * 5_000;
-    rollout = foldSamples(rollout, ['errors'], answer(at, value), at + 10);
+    rollout = recordMetricSamples(rollout, ['errors'], answer(at, value), at + 10);
     rollout = { ...rollout, observation: { ...LOOK, ...lives, at: at + 100 } };
   }
 

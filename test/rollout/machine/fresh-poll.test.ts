@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { transition } from '../../../src/rollout/machine/decide.ts';
-import { freshObservation } from '../../../src/rollout/machine/phases/rule.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
+import { findFreshObservation } from '../../../src/rollout/machine/phases/rule.ts';
 import type { Effect, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
@@ -26,10 +26,12 @@ describe('a look', () => {
 
     const after = states.map(([rollout, { id }]) => {
       const now = rollout.observation?.at ?? 0;
-      return transition(rollout, { kind: 'written', now, effect: id, outcome: { kind: 'done', notes: [] } });
+      return applyRolloutEvent(rollout, { kind: 'written', now, effect: id, outcome: { kind: 'done', notes: [] } });
     });
 
     expect(states.length).toBeGreaterThan(10);
-    expect(after.filter((rollout) => freshObservation(rollout) !== null).map(({ stage }) => stage.name)).toEqual([]);
+    expect(after.filter((rollout) => findFreshObservation(rollout) !== null).map(({ stage }) => stage.name)).toEqual(
+      [],
+    );
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { transition } from '../../../src/rollout/machine/decide.ts';
-import { reopen } from '../../../src/rollout/machine/reopen.ts';
-import type { ArmStatus, Rollout } from '../../../src/rollout/model/rollout.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
+import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
+import type { Rollout, VersionStatus } from '../../../src/rollout/model/rollout.ts';
 import { aPlan } from '../plan.ts';
 import { isPolling, observe, whenever } from './observing.ts';
 
@@ -10,14 +10,14 @@ import { isPolling, observe, whenever } from './observing.ts';
 const inPlace: typeof whenever = (isIt, trouble) => whenever(isIt, trouble, aPlan({ promoteAt: 'last-step' }));
 const updating = inPlace((rollout) => rollout.stage.name === 'stable-ready' && isPolling(rollout));
 
-const armOf = (arm: ArmStatus | null | undefined, change: Partial<ArmStatus>): ArmStatus => {
+const armOf = (arm: VersionStatus | null | undefined, change: Partial<VersionStatus>): VersionStatus => {
   if (arm == null) throw new Error('there is no such arm');
   return { ...arm, ...change };
 };
 
 const wokenAt = (rollout: Rollout, now: number): Rollout => {
   const wake = rollout.open.find(({ kind }) => kind === 'wake');
-  return transition(rollout, { kind: 'woke', effect: wake?.id ?? -1, now });
+  return applyRolloutEvent(rollout, { kind: 'woke', effect: wake?.id ?? -1, now });
 };
 
 const where = ({ phase, stage, traffic }: Rollout) => [phase, stage.name, traffic.wanted.canary];
@@ -76,17 +76,25 @@ describe('a canary that should have everything after an update in place', () => 
   });
 
   test('goes on so after a runner that died, and a cancel changes nothing', () => {
-    expect(where(reopen(waiting, null, waiting.stage.since + 60_000))).toEqual(['promoting', 'keep-capacity', 6_660]);
-    const cancelled = transition(waiting, { kind: 'cancel-requested', now: waiting.stage.since, wayBackSent: false });
+    expect(where(reopenSavedRollout(waiting, null, waiting.stage.since + 60_000))).toEqual([
+      'promoting',
+      'keep-capacity',
+      6_660,
+    ]);
+    const cancelled = applyRolloutEvent(waiting, {
+      kind: 'cancel-requested',
+      now: waiting.stage.since,
+      wayBackSent: false,
+    });
     expect(where(cancelled)).toEqual(where(waiting));
   });
 
   test('is promoted when a person asks for it, judged from 80% on', () => {
     const halted = inPlace(({ phase }) => phase === 'halted', { stableErrors: 0.4 });
     expect(where(halted)).toEqual(['halted', 'keep-canary', 10_000]);
-    const opened = reopen(halted, null, halted.finishedAt ?? 0);
+    const opened = reopenSavedRollout(halted, null, halted.finishedAt ?? 0);
 
-    const after = transition(opened, {
+    const after = applyRolloutEvent(opened, {
       kind: 'commanded',
       now: (halted.finishedAt ?? 0) + 1_000,
       command: { name: 'promote', rolloutId: null, by: 'octocat', id: null, raw: 'promote' },
@@ -99,5 +107,9 @@ describe('a canary that should have everything after an update in place', () => 
 test('a runner that died while the updated stable is judged looks at stable first', () => {
   const judging = inPlace(({ stage }) => stage.name === 'return-some');
 
-  expect(where(reopen(judging, null, judging.stage.since + 60_000))).toEqual(['promoting', 'stable-ready', 5_000]);
+  expect(where(reopenSavedRollout(judging, null, judging.stage.since + 60_000))).toEqual([
+    'promoting',
+    'stable-ready',
+    5_000,
+  ]);
 });

@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { DEFAULT_WEIGHTS, type Facts, makePlan, shortestDuration } from '../../../src/rollout/machine/make-plan.ts';
+import {
+  buildRolloutPlan,
+  DEFAULT_WEIGHTS,
+  estimateMinRolloutDuration,
+  type PlanInputs,
+} from '../../../src/rollout/machine/make-plan.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
 import type { Spec } from '../../../src/rollout/model/spec.ts';
 import { aSpec as anySpec } from '../../fakes/spec.ts';
@@ -16,7 +21,7 @@ const aSpec = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
     ...change,
   });
 
-const facts = (change: Partial<Facts> = {}): Facts => {
+const facts = (change: Partial<PlanInputs> = {}): PlanInputs => {
   const { target, run, abilities, stableTemplate, fromImages, uids, original } = aPlan();
   return {
     target,
@@ -40,8 +45,8 @@ const facts = (change: Partial<Facts> = {}): Facts => {
   };
 };
 
-const planned = (spec: Spec, known: Facts): Plan => {
-  const made = makePlan(spec, { ...known, metrics: spec.metrics.filter((one) => one.kind !== 'preset') });
+const planned = (spec: Spec, known: PlanInputs): Plan => {
+  const made = buildRolloutPlan(spec, { ...known, metrics: spec.metrics.filter((one) => one.kind !== 'preset') });
   if (!made.ok) throw new Error(made.problem.message);
   return made.value.plan;
 };
@@ -110,14 +115,14 @@ describe('a plan for requests', () => {
   });
 
   test('does not warn of usual scrapes that come a moment late', () => {
-    expect(makePlan(aSpec([500]), facts({ scrapeIntervalMs: 15_003 }))).toMatchObject({
+    expect(buildRolloutPlan(aSpec([500]), facts({ scrapeIntervalMs: 15_003 }))).toMatchObject({
       ok: true,
       value: { findings: [] },
     });
   });
 
   test('warns of a slow scrape', () => {
-    const made = makePlan(aSpec([500]), facts({ scrapeIntervalMs: 60_000 }));
+    const made = buildRolloutPlan(aSpec([500]), facts({ scrapeIntervalMs: 60_000 }));
 
     expect(made.ok && made.value.findings.map(({ severity, where }) => [severity, where])).toEqual([
       ['warning', 'metrics'],
@@ -127,12 +132,12 @@ describe('a plan for requests', () => {
   test('tells the shortest time that it takes', () => {
     const plan = planned(aSpec([500, 1_000]), facts());
 
-    expect(shortestDuration(plan)).toBe(120_000 + 2_000 + 60_000);
+    expect(estimateMinRolloutDuration(plan)).toBe(120_000 + 2_000 + 60_000);
   });
 });
 
 describe('a plan for pods', () => {
-  const pods = (stableReplicas: number): Facts => facts({ abilities: PODS, stableReplicas });
+  const pods = (stableReplicas: number): PlanInputs => facts({ abilities: PODS, stableReplicas });
 
   test('ends at half, by default', () => {
     const { steps } = planned(aSpec(DEFAULT_WEIGHTS), pods(20));
@@ -146,7 +151,7 @@ describe('a plan for pods', () => {
   });
 
   test('merges steps that ask for as many pods, and says so', () => {
-    const made = makePlan(aSpec([2_000, 2_500, 5_000]), pods(3));
+    const made = buildRolloutPlan(aSpec([2_000, 2_500, 5_000]), pods(3));
 
     expect(made.ok && made.value.plan.steps.map(({ asked, weight }) => [asked, weight])).toEqual([
       [2_500, 2_500],
@@ -156,7 +161,7 @@ describe('a plan for pods', () => {
   });
 
   test('refuses all traffic', () => {
-    const all = makePlan(aSpec([5_000, 10_000]), pods(3));
+    const all = buildRolloutPlan(aSpec([5_000, 10_000]), pods(3));
 
     expect(all.ok ? null : all.problem.message).toMatch(/100% is not possible/);
   });

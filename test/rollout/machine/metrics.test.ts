@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import { observedShare } from '../../../src/rollout/machine/step-gate.ts';
+import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import { computeObservedShare } from '../../../src/rollout/machine/step-gate.ts';
 import type { MetricState, Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../../src/rollout/model/sample.ts';
 import { seen } from '../counting.ts';
@@ -12,7 +12,7 @@ const START = 100_000;
 const PODS = ['a', 'b', 'c'];
 
 const verified = (): Rollout => {
-  const rollout = startRollout(aPlan(), START);
+  const rollout = createInitialRollout(aPlan(), START);
   return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
 };
 
@@ -30,7 +30,7 @@ const counters = (arm: 'stable' | 'canary', totals: readonly number[]): Sample =
 
 const fold = (rollout: Rollout, totals: readonly number[]): MetricState => {
   const samples = [counters('canary', totals), counters('stable', totals)];
-  const [metric] = foldSamples(rollout, ['errors'], samples, START + totals.length * 1_000).metrics;
+  const [metric] = recordMetricSamples(rollout, ['errors'], samples, START + totals.length * 1_000).metrics;
   if (metric === undefined) throw new Error('the plan has no metric');
   return metric;
 };
@@ -41,18 +41,18 @@ test('three pods that are scraped four times were seen by four scrapes, not by t
 
 test('an arm that was counted a scrape longer seems to have no more of the traffic', () => {
   const samples = [counters('canary', [0, 10, 20, 30, 40, 50]), counters('stable', [0, 10, 20, 30, 40, 50, 60])];
-  const rollout = foldSamples(verified(), ['errors'], samples, START + 8_000);
+  const rollout = recordMetricSamples(verified(), ['errors'], samples, START + 8_000);
 
   expect(rollout.metrics[0]?.share).toEqual({ canary: 150, stable: 180 });
-  expect(observedShare(rollout)?.share).toBe(5_000);
+  expect(computeObservedShare(rollout)?.share).toBe(5_000);
 });
 
 test('a canary that was scraped again before stable was does not seem to have all of the traffic', () => {
   const samples = [counters('canary', [0, 50]), counters('stable', [900])];
-  const rollout = foldSamples(verified(), ['errors'], samples, START + 2_000);
+  const rollout = recordMetricSamples(verified(), ['errors'], samples, START + 2_000);
 
   expect(rollout.metrics[0]?.share).toEqual({ canary: 150, stable: 0 });
-  expect(observedShare(rollout)).toBeNull();
+  expect(computeObservedShare(rollout)).toBeNull();
 });
 
 test('scrapes without a request count until one sees a request again', () => {
@@ -86,7 +86,7 @@ describe('the share of an arm whose counters went down by themselves', () => {
     seconds(0, until).reduce((rollout, second) => {
       const now = START + second * 1_000;
       const samples = [one('canary', second, scrapes, (at) => at * 10), one('stable', second, scrapes, stableAt)];
-      return foldSamples(lookedAt(rollout, now - 500), ['errors'], samples, now);
+      return recordMetricSamples(lookedAt(rollout, now - 500), ['errors'], samples, now);
     }, verified());
   const anew = (second: number): number => (second < 5 ? 5_000 + second * 10 : (second - 5) * 10);
   const shares = (rollout: Rollout): readonly (number | undefined)[] =>

@@ -1,4 +1,4 @@
-import { transition } from '../../../src/rollout/machine/decide.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
 import type { Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
@@ -23,5 +23,5 @@ export const observe = (rollout: Rollout, change: Partial<Observation>): Rollout
   const effect = rollout.open.find((one) => one.kind === 'observe');
   if (effect === undefined || rollout.observation === null) throw new Error('no poll is open');
   const observation = { ...rollout.observation, at: effect.since, asked: effect.want, ...change };
-  return transition(rollout, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
+  return applyRolloutEvent(rollout, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
 };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
+import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../../src/rollout/model/sample.ts';
 import { seen } from '../counting.ts';
@@ -27,7 +27,7 @@ const verdictBeside = (others: readonly Series[]): string => {
     failures: [counted('a', 50)],
   };
   const stable = { ...counters('stable', [0, 0], START), requests: [counted('s', 2_000)], failures: [] } as Sample;
-  return metricOf(foldSamples(rollout, ['errors'], [canary, stable], NOW)).verdict.explanation;
+  return metricOf(recordMetricSamples(rollout, ['errors'], [canary, stable], NOW)).verdict.explanation;
 };
 
 test('one pod is blamed only beside others that were counted, not beside those that have just started', () => {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { transition } from '../../../src/rollout/machine/decide.ts';
-import { drainWasSeen, isDrained } from '../../../src/rollout/machine/drain.ts';
-import { reopen } from '../../../src/rollout/machine/reopen.ts';
-import { badVerdict, bakeWaits } from '../../../src/rollout/machine/step-gate.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
+import { describeDrainWait, isDrainConfirmed } from '../../../src/rollout/machine/drain.ts';
+import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
+import { findMetricFailure, listReasonsStepMustWait } from '../../../src/rollout/machine/step-gate.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
-import type { Event, MetricState, Rollout, StageName } from '../../../src/rollout/model/rollout.ts';
+import type { MetricState, Rollout, RolloutEvent, StageName } from '../../../src/rollout/model/rollout.ts';
 import { aPlan, ERRORS, LATENCY, PODS } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM, START, type Trouble } from '../world.ts';
@@ -53,17 +53,17 @@ describe('the share that was seen', () => {
     ['of one in very many is not nothing', 500, 1, 10_000_000, null],
     ['of few requests has a wide tolerance', 500, 2, 8, null],
   ])('%s', (_, weight, canary, stable, code) => {
-    expect(badVerdict(seen(weight, canary, stable), START)?.code ?? null).toBe(code);
+    expect(findMetricFailure(seen(weight, canary, stable), START)?.code ?? null).toBe(code);
   });
 
   test('is not held against pods', () => {
-    expect(badVerdict(seen(5_000, 9_000, 1_000, { abilities: PODS }), START)).toBeNull();
+    expect(findMetricFailure(seen(5_000, 9_000, 1_000, { abilities: PODS }), START)).toBeNull();
   });
 
   test('is judged only when the interval is over', () => {
     const rollout = seen(5_000, 9_000, 1_000);
 
-    expect(badVerdict({ ...rollout, stage: { ...rollout.stage, heldMs: 29_999 } }, START)).toBeNull();
+    expect(findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: 29_999 } }, START)).toBeNull();
   });
 });
 
@@ -83,14 +83,14 @@ describe('the drain', () => {
     ['waits out its time without data', { ...empty, noDataSince: START }, 29_999, 'the canary to drain'],
     ['is over when its time is', { ...empty, noDataSince: START }, 30_000, null],
   ])('%s', (_, metric, after, waitingFor) => {
-    expect(isDrained(draining(metric), START + after)).toBe(waitingFor);
+    expect(describeDrainWait(draining(metric), START + after)).toBe(waitingFor);
   });
 
   test('is over after one such scrape of 15s', () => {
     const rollout = draining({ ...empty, quietScrapes: 1 });
     const timings = { ...rollout.plan.timings, counterMs: 15_000 };
 
-    expect(isDrained({ ...rollout, plan: { ...rollout.plan, timings } }, START + 100)).toBeNull();
+    expect(describeDrainWait({ ...rollout, plan: { ...rollout.plan, timings } }, START + 100)).toBeNull();
   });
 
   test('is not over while the store has not found each of the pods that had users', () => {
@@ -99,7 +99,7 @@ describe('the drain', () => {
       const rollout = draining({ ...empty, cursors });
       const { observation } = rollout;
       const canary = observation?.canary == null ? null : { ...observation.canary, ready };
-      return isDrained({ ...rollout, observation: observation && { ...observation, canary } }, START + 100);
+      return describeDrainWait({ ...rollout, observation: observation && { ...observation, canary } }, START + 100);
     };
 
     expect(waits(2, ['checkout-canary-a'])).toBe('the canary to drain');
@@ -109,7 +109,7 @@ describe('the drain', () => {
   });
 
   test('was seen only when it did not take all its time', () => {
-    expect([100, 30_000].map((after) => drainWasSeen(draining(empty), START + after))).toEqual([true, false]);
+    expect([100, 30_000].map((after) => isDrainConfirmed(draining(empty), START + after))).toEqual([true, false]);
   });
 });
 
@@ -154,7 +154,7 @@ describe('missing evidence', () => {
   test('of a metric in dry run holds nothing', () => {
     const rollout = lastOf('bake', { metrics: [{ ...ERRORS, dryRun: true }] }, { dataFrom: 3_600_000 });
 
-    expect(bakeWaits(rollout)).toEqual([]);
+    expect(listReasonsStepMustWait(rollout)).toEqual([]);
   });
 });
 
@@ -202,17 +202,24 @@ describe('a rollout that is opened again', () => {
   const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
 
   test('goes back before the point of no return', () => {
-    expect(reopen(lastOf('bake'), why, START)).toMatchObject({ phase: 'rolling-back', stage: { name: 'way-back' } });
+    expect(reopenSavedRollout(lastOf('bake'), why, START)).toMatchObject({
+      phase: 'rolling-back',
+      stage: { name: 'way-back' },
+    });
   });
 
   test('counts as committed when it died at the commit', () => {
     const atCommit = { ...lastOf('commit'), committedAt: null };
 
-    expect(reopen(atCommit, why, START)).toMatchObject({ phase: 'promoting', committedAt: START, open: [] });
+    expect(reopenSavedRollout(atCommit, why, START)).toMatchObject({
+      phase: 'promoting',
+      committedAt: START,
+      open: [],
+    });
   });
 
   test('goes on after it', () => {
-    expect(reopen(lastOf('stable-ready'), why, START)).toMatchObject({
+    expect(reopenSavedRollout(lastOf('stable-ready'), why, START)).toMatchObject({
       phase: 'promoting',
       stage: { name: 'stable-ready', write: { kind: 'none' } },
       reason: null,
@@ -222,15 +229,15 @@ describe('a rollout that is opened again', () => {
   test('stays as it ended', () => {
     const { rollout } = walk(aPlan(), CALM);
 
-    expect(reopen(rollout, why, START)).toBe(rollout);
+    expect(reopenSavedRollout(rollout, why, START)).toBe(rollout);
   });
 });
 
 describe('a cancel', () => {
-  const cancel = (now: number): Event => ({ kind: 'cancel-requested', now, wayBackSent: false });
+  const cancel = (now: number): RolloutEvent => ({ kind: 'cancel-requested', now, wayBackSent: false });
 
   test('during the return of traffic keeps the canary serving', () => {
-    const after = transition(lastOf('return-some'), cancel(START + 100_000));
+    const after = applyRolloutEvent(lastOf('return-some'), cancel(START + 100_000));
 
     expect(after).toMatchObject({ stage: { name: 'keep-canary' }, reason: { code: 'cancelled' } });
     expect(after.traffic.wanted.canary).toBe(10_000);
@@ -242,7 +249,7 @@ describe('a cancel', () => {
     if (observation?.canary == null) throw new Error('no canary was seen');
     const dead: Rollout = { ...rollout, observation: { ...observation, canary: { ...observation.canary, ready: 0 } } };
 
-    const after = transition(dead, cancel(START + 100_000));
+    const after = applyRolloutEvent(dead, cancel(START + 100_000));
 
     expect([after.stage.name, after.traffic.wanted.canary]).toEqual(['return-all', 0]);
   });
@@ -254,21 +261,21 @@ describe('a cancel', () => {
     const { canary, stable } = observation;
     const dead = { ...observation, canary: { ...canary, ready: 0 }, stable: { ...stable, ready: 0 } };
 
-    const after = transition({ ...rollout, observation: dead }, cancel(START + 100_000));
+    const after = applyRolloutEvent({ ...rollout, observation: dead }, cancel(START + 100_000));
 
     expect([after.phase, after.traffic.wanted.canary]).toEqual(['halted', 8_000]);
   });
 
   test('changes nothing while a kept canary is given its traffic', () => {
-    const keeping = transition(lastOf('return-some'), cancel(START + 100_000));
+    const keeping = applyRolloutEvent(lastOf('return-some'), cancel(START + 100_000));
 
-    expect(transition(keeping, cancel(START + 100_001)).phase).toBe('promoting');
+    expect(applyRolloutEvent(keeping, cancel(START + 100_001)).phase).toBe('promoting');
   });
 
   test('that comes twice rolls back once', () => {
-    const back = transition(lastOf('bake'), cancel(START + 20_000));
+    const back = applyRolloutEvent(lastOf('bake'), cancel(START + 20_000));
 
-    expect(transition(back, cancel(START + 20_001)).stage.since).toBe(back.stage.since);
+    expect(applyRolloutEvent(back, cancel(START + 20_001)).stage.since).toBe(back.stage.since);
   });
 });
 
@@ -283,10 +290,10 @@ describe('an answer to a write of an earlier stage', () => {
     });
     if (writing === null) throw new Error('nothing was written');
     const now = START + 100_000;
-    const keeping = transition(writing, { kind: 'cancel-requested', now, wayBackSent: false });
+    const keeping = applyRolloutEvent(writing, { kind: 'cancel-requested', now, wayBackSent: false });
     const old = keeping.open.find((effect) => effect.kind === 'write' && effect.superseded);
 
-    const after = transition(keeping, {
+    const after = applyRolloutEvent(keeping, {
       kind: 'written',
       now,
       effect: old?.id ?? 0,
@@ -311,8 +318,8 @@ test('a way back that a late write undid goes again', () => {
   const look = back.open.find(({ kind }) => kind === 'observe')?.id ?? 0;
   const observation = { ...last, at: now, asked: back.traffic.wanted, asWanted: false };
 
-  const seenUndone = transition(back, { kind: 'observed', now, effect: look, observation });
-  const woken = transition(seenUndone, {
+  const seenUndone = applyRolloutEvent(back, { kind: 'observed', now, effect: look, observation });
+  const woken = applyRolloutEvent(seenUndone, {
     kind: 'woke',
     now: seenUndone.stage.retryAt,
     effect: seenUndone.open.find(({ kind }) => kind === 'wake')?.id ?? 0,
@@ -323,13 +330,17 @@ test('a way back that a late write undid goes again', () => {
 });
 
 test('a lost lock ends everything at once', () => {
-  const after = transition(lastOf('bake'), { kind: 'lock-lost', now: START + 20_000, how: 'run 9 took the lock' });
+  const after = applyRolloutEvent(lastOf('bake'), {
+    kind: 'lock-lost',
+    now: START + 20_000,
+    how: 'run 9 took the lock',
+  });
 
   expect(after).toMatchObject({ phase: 'halted', open: [], reason: { code: 'lock-lost' } });
 });
 
 describe('fewer ready canary pods', () => {
-  const lost = (rollout: Rollout, now: number): Rollout => transition(rollout, { kind: 'pods-lost', now });
+  const lost = (rollout: Rollout, now: number): Rollout => applyRolloutEvent(rollout, { kind: 'pods-lost', now });
   const looks = ({ open }: Rollout): readonly number[] =>
     open.flatMap(({ kind, id }) => (kind === 'observe' ? [id] : []));
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { NONE_UNSHARED } from '../../../src/analysis/metric-state.ts';
-import { foldSamples } from '../../../src/rollout/machine/metrics.ts';
-import { reopen } from '../../../src/rollout/machine/reopen.ts';
+import { NO_PENDING_SHARE } from '../../../src/analysis/metric-state.ts';
+import { recordMetricSamples } from '../../../src/rollout/machine/metrics.ts';
+import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
-import { deserialise, LARGEST_STATE_BYTES, serialise } from '../../../src/rollout/state/saved-rollout.ts';
-import type { Arm } from '../../../src/util/units.ts';
+import { deserialiseRollout, MAX_STATE_BYTES, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
+import type { VersionRole } from '../../../src/util/units.ts';
 import { baking, evidenceOf, fold, inStep, metricOf, START } from '../folding.ts';
 import { ERRORS, JUDGEMENT } from '../plan.ts';
 import { BOUNDS, HOLDER, readBack } from '../state/store-fixture.ts';
@@ -31,12 +31,12 @@ describe('evidence', () => {
       cursors: {},
       lives: {},
       doubts: [],
-      unshared: NONE_UNSHARED,
+      unshared: NO_PENDING_SHARE,
     });
   });
 
   test('goes on where it was, and counts nothing twice', () => {
-    const reopened = reopen(readBack(running()), null, START + 60_000);
+    const reopened = reopenSavedRollout(readBack(running()), null, START + 60_000);
     const again = { ...reopened, stage: { ...reopened.stage, name: 'bake' } } as const;
     const first = fold(again, 61, { canary: [9, 400], stable: [9, 8_000] });
     const next = fold(first, 66, { canary: [10, 430], stable: [12, 8_570] });
@@ -47,13 +47,16 @@ describe('evidence', () => {
   });
 
   test('takes in what was counted while nobody looked, whatever is done first when it goes on', () => {
-    const counts = (arm: Arm, points: readonly (readonly [seconds: number, failures: number, requests: number])[]) => {
+    const counts = (
+      arm: VersionRole,
+      points: readonly (readonly [seconds: number, failures: number, requests: number])[],
+    ) => {
       const over = (of: 1 | 2) => points.map((point) => [START + point[0] * 1_000, point[of]] as const);
       const series = (of: 1 | 2) => [{ id: arm, pod: `${arm}-1`, points: over(of) }];
       return { metric: 'errors', arm, kind: 'counters', failures: series(1), requests: series(2) } as const;
     };
     const left = inStep(running(), 0);
-    const reopened = reopen(readBack(left), null, START + 60_000);
+    const reopened = reopenSavedRollout(readBack(left), null, START + 60_000);
     const samples = [
       counts('canary', [
         [10, 2, 130],
@@ -66,7 +69,7 @@ describe('evidence', () => {
         [59, 3, 9_000],
       ]),
     ];
-    const after = foldSamples(reopened, ['errors'], samples, START + 61_000);
+    const after = recordMetricSamples(reopened, ['errors'], samples, START + 61_000);
 
     expect(reopened.stage.name).toBe('scale');
     expect(evidenceOf(after).subject).toEqual({ requests: 100 + 30 + 160, failures: 2 + 0 + 88 });
@@ -109,13 +112,13 @@ describe('evidence', () => {
 
     expect(evidenceOf(run).starts).toHaveLength(49);
     expect(readBack(run).metrics.map(({ streams }) => streams)).toEqual(run.metrics.map(({ streams }) => streams));
-    expect(Buffer.byteLength(serialise(run, HOLDER))).toBeLessThan(LARGEST_STATE_BYTES);
+    expect(Buffer.byteLength(serialiseRollout(run, HOLDER))).toBeLessThan(MAX_STATE_BYTES);
   });
 });
 
 /** The saved state with one value changed by hand, by the words that lead to it. */
 const withChange = (path: string, value: unknown): string => {
-  const state: unknown = JSON.parse(serialise(running(), HOLDER));
+  const state: unknown = JSON.parse(serialiseRollout(running(), HOLDER));
   const words = path.split('.');
   const last = words.pop() ?? '';
   const holder = words.reduce((at, word) => (at as Record<string, unknown>)[word], state);
@@ -137,7 +140,7 @@ describe('a state is refused that has', () => {
     ['more logarithms than steps can bring', `${STREAM}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
     ['evidence about nobody', 'metrics.0.subject', 'router'],
   ])('%s', (_, path, value) => {
-    expect(deserialise(withChange(path, value), BOUNDS)).toMatchObject({
+    expect(deserialiseRollout(withChange(path, value), BOUNDS)).toMatchObject({
       kind: 'unreadable',
       why: expect.stringContaining('is invalid'),
     });
@@ -153,7 +156,7 @@ test('a state whose evidence is shorter than it should be is judged all the same
     subject: { requests: 3, failures: 9 },
     reference: NOTHING,
   });
-  const saved = deserialise(text, BOUNDS);
+  const saved = deserialiseRollout(text, BOUNDS);
   if (saved.kind === 'unreadable') throw new Error(saved.why);
   const after = fold(fold(saved.rollout, 70, { canary: [0, 0], stable: [0, 0] }), 75, {
     canary: [1, 90],

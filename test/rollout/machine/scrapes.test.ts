@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { foldPoints, pointsDue, valueDue } from '../../../src/rollout/machine/scrapes.ts';
+import {
+  getMeasurementDueTime,
+  getScrapeTimeQueryDueTime,
+  recordScrapeTimes,
+} from '../../../src/rollout/machine/scrapes.ts';
 import type { MetricState, Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Series } from '../../../src/rollout/model/sample.ts';
 import type { MeasuredSpec } from '../../../src/rollout/model/spec.ts';
-import type { Arm } from '../../../src/util/units.ts';
+import type { VersionRole } from '../../../src/util/units.ts';
 import { baking, inStep, LOOK, metricOf, START } from '../folding.ts';
 import { aPlan, LATENCY } from '../plan.ts';
 
@@ -30,17 +34,21 @@ const seriesOf = (scraped: Scraped): readonly Series[] =>
     points: seconds.map((second) => [START + second * 1_000, 7] as const),
   }));
 
-const told = (rollout: Rollout, second: number, answer: Partial<Readonly<Record<Arm, Scraped>>>): MetricState => {
+const told = (
+  rollout: Rollout,
+  second: number,
+  answer: Partial<Readonly<Record<VersionRole, Scraped>>>,
+): MetricState => {
   const samples = (['canary', 'stable'] as const).map(
     (arm) => ({ metric: 'p99', arm, kind: 'counters', requests: seriesOf(answer[arm] ?? {}), failures: [] }) as const,
   );
-  return metricOf(foldPoints(rollout, ['p99'], samples, START + second * 1_000));
+  return metricOf(recordScrapeTimes(rollout, ['p99'], samples, START + second * 1_000));
 };
 
 const secondsOf = (at: number): number => (at - START) / 1_000;
 const asked = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState): readonly [value: number, points: number] => [
-  secondsOf(valueDue(rollout, spec, metric, START)),
-  secondsOf(pointsDue(rollout, spec, metric, START)),
+  secondsOf(getMeasurementDueTime(rollout, spec, metric, START)),
+  secondsOf(getScrapeTimeQueryDueTime(rollout, spec, metric, START)),
 ];
 
 describe('a query about a new weight', () => {

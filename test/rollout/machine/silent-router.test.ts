@@ -1,15 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import type { Capabilities } from '../../../src/rollout/model/traffic.ts';
+import type { RouterCapabilities } from '../../../src/rollout/model/traffic.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
 
 // A router whose objects say nothing of who reads them, and that keeps no entry without traffic.
 
-const capabilitiesOf = (change: Partial<Capabilities>): Capabilities => ({ ...aPlan({}).abilities, ...change });
+const capabilitiesOf = (change: Partial<RouterCapabilities>): RouterCapabilities => ({
+  ...aPlan({}).abilities,
+  ...change,
+});
 
 /** How long each stage of this name lasted, in a rollout that goes well. */
-const durations = (name: string, change: Partial<Capabilities>): readonly number[] => {
+const durations = (name: string, change: Partial<RouterCapabilities>): readonly number[] => {
   const since = new Map<number, number>();
   walk(aPlan({ abilities: capabilitiesOf(change) }), CALM, {
     each: ({ after, event }) => {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { transition } from '../../../src/rollout/machine/decide.ts';
-import { silentMetric } from '../../../src/rollout/machine/phases/promoting.ts';
-import { reopen } from '../../../src/rollout/machine/reopen.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
+import { describeMissingStableData } from '../../../src/rollout/machine/phases/promoting.ts';
+import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
-import type { ArmStatus, Effect, Observation, Rollout } from '../../../src/rollout/model/rollout.ts';
+import type { Effect, Observation, Rollout, VersionStatus } from '../../../src/rollout/model/rollout.ts';
 import { AUTOSCALED, aPlan, PAIR } from '../plan.ts';
 import { walk } from '../walk.ts';
 import { CALM } from '../world.ts';
@@ -11,7 +11,7 @@ import { isPolling, observe, whenever } from './observing.ts';
 
 const isPoll = ({ kind }: Effect): boolean => kind === 'observe';
 
-const stableOf = ({ observation }: Rollout): ArmStatus => {
+const stableOf = ({ observation }: Rollout): VersionStatus => {
   if (observation?.stable == null) throw new Error('no stable');
   return observation.stable;
 };
@@ -24,7 +24,7 @@ test('putting the route back is tried again when the API server refuses it for a
   );
   const effect = restoring.open.find(({ kind }) => kind === 'write')?.id ?? -1;
   const refused = (code: 'refused-by-cluster' | 'lock-lost') =>
-    transition(restoring, {
+    applyRolloutEvent(restoring, {
       kind: 'written',
       effect,
       now: restoring.stage.since + 20,
@@ -91,7 +91,7 @@ describe('when the router misses a Service behind the route', () => {
   const found = (stable: number, ofCanary: number): { doubting: Rollout; after: Rollout } => {
     const blind = canary === null ? null : { ...canary, endpoints: null };
     const doubted = observe(baking, { verification, canary: blind });
-    const doubting = transition(doubted, {
+    const doubting = applyRolloutEvent(doubted, {
       kind: 'woke',
       effect: doubted.open.find(({ kind }) => kind === 'wake')?.id ?? -1,
       now: doubted.lookedAt + 200,
@@ -132,7 +132,7 @@ test('a held weight gets the canary pods that a stable scaled up meanwhile asks 
   const baking = whenever(({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPoll));
   const next = observe(baking, { stable: { ...stableOf(baking), replicas: 12, ready: 12 } });
 
-  const saved = transition(next, {
+  const saved = applyRolloutEvent(next, {
     kind: 'saved',
     effect: next.open.find(({ kind }) => kind === 'save')?.id ?? -1,
     now: next.stage.since + 10,
@@ -149,7 +149,7 @@ test('a held weight gets the canary pods that a stable scaled up meanwhile asks 
 test('a resume past the point of no return looks at stable before it sends traffic there', () => {
   const returning = whenever((rollout) => rollout.stage.name === 'return-all');
 
-  const resumed = transition(reopen(returning, null, returning.stage.since + 60_000), {
+  const resumed = applyRolloutEvent(reopenSavedRollout(returning, null, returning.stage.since + 60_000), {
     kind: 'started',
     now: returning.stage.since + 60_000,
   });
@@ -161,7 +161,7 @@ test('a resume past the point of no return looks at stable before it sends traff
 test('a rolling update of stable has the time of its pods one after the other', () => {
   const updating = whenever((rollout) => rollout.stage.name === 'stable-ready', { stableStarts: false });
   const { since } = updating.stage;
-  const after = (ms: number): Rollout => transition(updating, { kind: 'started', now: since + ms });
+  const after = (ms: number): Rollout => applyRolloutEvent(updating, { kind: 'started', now: since + ms });
 
   expect(after(3 * 120_000 - 1).phase).toBe('promoting');
   expect(after(3 * 120_000).phase).toBe('halted');
@@ -172,7 +172,7 @@ test('a run that died right after its first weight is drained, although its stat
   const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
   expect(saving.traffic.firstAt).toBeNull();
 
-  expect(reopen(saving, why, saving.stage.since + 60_000).traffic.firstAt).not.toBeNull();
+  expect(reopenSavedRollout(saving, why, saving.stage.since + 60_000).traffic.firstAt).not.toBeNull();
 });
 
 describe('on the way back', () => {
@@ -186,7 +186,7 @@ describe('on the way back', () => {
   const at0 = { traffic: { canary: 0, cohort: null, mirror: 0 }, asWanted: true };
   const later = (rollout: Rollout): string => {
     const now = rollout.stage.since + 2_000;
-    return transition(rollout, { kind: 'started', now }).stage.name;
+    return applyRolloutEvent(rollout, { kind: 'started', now }).stage.name;
   };
 
   test('a router that has the weights and misses a backend does not keep the canary', () => {
@@ -205,7 +205,7 @@ describe('while the API server is away for minutes', () => {
     const { since } = rollout.stage;
     const trouble = { trouble: 'no route to host', troubleCode: 'cluster-unreachable' } as const;
     const stage = { ...rollout.stage, ...trouble, write: { kind: 'none' } as const, retryAt: since + ms - 1 };
-    return transition({ ...rollout, stage }, { kind: 'started', now: since + ms });
+    return applyRolloutEvent({ ...rollout, stage }, { kind: 'started', now: since + ms });
   };
 
   test.each(['restore-route', 'commit', 'update-stable'] as const)('%s waits for it', (name) => {
@@ -256,7 +256,7 @@ test.each([
     reason: { code, text: 'why', metric },
   };
 
-  expect(reopen(kept, null, returning.startedAt + 600_000).stage.name).toBe(stage);
+  expect(reopenSavedRollout(kept, null, returning.startedAt + 600_000).stage.name).toBe(stage);
 });
 
 describe('a promotion that halted before stable was ready', () => {
@@ -271,17 +271,21 @@ describe('a promotion that halted before stable was ready', () => {
   const promote = { name: 'promote', rolloutId: null, by: 'octocat', id: 'c1', raw: 'promote' } as const;
 
   test('goes on without the reason for which it halted: what comes next has its own', () => {
-    expect(reopen(halted, null, now)).toMatchObject({ phase: 'promoting', reason: null });
+    expect(reopenSavedRollout(halted, null, now)).toMatchObject({ phase: 'promoting', reason: null });
   });
 
   test('is finished by a promote', () => {
-    const after = transition(reopen(halted, null, now), { kind: 'commanded', now, command: promote });
+    const after = applyRolloutEvent(reopenSavedRollout(halted, null, now), {
+      kind: 'commanded',
+      now,
+      command: promote,
+    });
 
     expect(after).toMatchObject({ stage: { name: 'update-stable' }, asked: [{ name: 'promote', refused: null }] });
   });
 
   test('a promotion that is on its way needs none', () => {
-    const after = transition(
+    const after = applyRolloutEvent(
       whenever(({ stage, observation }) => stage.name === 'stable-ready' && observation !== null),
       { kind: 'commanded', now, command: promote },
     );
@@ -295,8 +299,8 @@ test('going back after `until: promotion` leaves a route alone that was put back
   const plan = { ...saved.plan, conduct: { ...saved.plan.conduct, until: { kind: 'promotion' } as const } };
   const left: Rollout = { ...saved, plan, phase: 'left', reopensAs: 'promoting', untilReached: true };
   const why = { code: 'cancelled', text: 'the run ended', metric: null } as const;
-  const opened = reopen({ ...left, committedAt: saved.startedAt + 1 }, why, saved.startedAt + 600_000);
-  const reading = transition(opened, { kind: 'started', now: saved.startedAt + 600_000 });
+  const opened = reopenSavedRollout({ ...left, committedAt: saved.startedAt + 1 }, why, saved.startedAt + 600_000);
+  const reading = applyRolloutEvent(opened, { kind: 'started', now: saved.startedAt + 600_000 });
   const effect = reading.open.find((one): one is Extract<Effect, { kind: 'observe' }> => one.kind === 'observe');
   if (effect === undefined || saved.observation === null) throw new Error('nobody looks');
   const observation: Observation = {
@@ -306,8 +310,13 @@ test('going back after `until: promotion` leaves a route alone that was put back
     progress: { kind: 'pending', waitingFor: 'the new image' },
     restored: true,
   };
-  const reverting = transition(reading, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
-  const after = transition(reverting, {
+  const reverting = applyRolloutEvent(reading, {
+    kind: 'observed',
+    effect: effect.id,
+    now: effect.since + 10,
+    observation,
+  });
+  const after = applyRolloutEvent(reverting, {
     kind: 'observed',
     effect: reverting.open.find(({ kind }) => kind === 'observe')?.id ?? -1,
     now: effect.since + 20,
@@ -326,7 +335,7 @@ test('a pair that cannot be given back is told with what it had, because the sta
   const [giving] = found;
   if (giving === undefined) throw new Error('it was never given back');
 
-  const after = transition(giving, {
+  const after = applyRolloutEvent(giving, {
     kind: 'written',
     effect: giving.open.find(({ kind }) => kind === 'write')?.id ?? -1,
     now: giving.stage.since + 200_000,
@@ -347,7 +356,7 @@ test('an autoscaler that cannot be released is told with its old minimum, becaus
   const [releasing] = found;
   if (releasing === undefined) throw new Error('it was never released');
 
-  const after = transition(releasing, {
+  const after = applyRolloutEvent(releasing, {
     kind: 'written',
     effect: releasing.open.find(({ kind }) => kind === 'write')?.id ?? -1,
     now: releasing.stage.since + 61_000,
@@ -372,6 +381,6 @@ test('the updated stable does not get more traffic while the store has not seen 
     })),
   });
 
-  expect(silentMetric(counting(0))).toMatch(/^errors\b.*\bstable\b/);
-  expect(silentMetric(counting(40))).toBeNull();
+  expect(describeMissingStableData(counting(0))).toMatch(/^errors\b.*\bstable\b/);
+  expect(describeMissingStableData(counting(40))).toBeNull();
 });

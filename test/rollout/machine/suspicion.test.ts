@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { transition } from '../../../src/rollout/machine/decide.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import { baking, fold, inStep, START } from '../folding.ts';
 
@@ -12,7 +12,7 @@ const suspicious = (): Rollout => {
   return { ...rollout, stage: { ...rollout.stage, heldMs: 30_000, countedUntil: START + 30_000 } };
 };
 
-const woken = (rollout: Rollout, now: number): Rollout => transition(rollout, { kind: 'started', now });
+const woken = (rollout: Rollout, now: number): Rollout => applyRolloutEvent(rollout, { kind: 'started', now });
 
 test('what a step stands on suspicion counts from the end of its time', () => {
   const waiting = { ...suspicious(), suspectedUntil: START + 30_000 };

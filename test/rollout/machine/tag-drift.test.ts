@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { movedImage, withUncompared } from '../../../src/rollout/machine/tag-drift.ts';
-import type { ArmStatus, Observation } from '../../../src/rollout/model/observation.ts';
+import { findDriftedStableImage, withUncomparedDigestWarnings } from '../../../src/rollout/machine/tag-drift.ts';
+import type { Observation, VersionStatus } from '../../../src/rollout/model/observation.ts';
 import { anObservation, aRollout } from '../../fakes/rollout.ts';
 
 type Ran = Readonly<Record<string, string | null>>;
 
 /** An arm that runs these images, each where it says. */
-const arm = (ran: Ran): ArmStatus => {
+const arm = (ran: Ran): VersionStatus => {
   const known = Object.entries(ran).flatMap(([id, platforms]) =>
     (platforms?.split(' ') ?? []).map((platform) => ({ id, platform })),
   );
@@ -26,7 +26,7 @@ describe('the image of the updated stable', () => {
     ['is not told', {}, { one: null }],
     ['cannot be compared, as the canary’s is not told', { one: null }, {}],
   ])('has not moved where it %s', (_, stable, canary) => {
-    expect(movedImage(look(stable, canary))).toBeNull();
+    expect(findDriftedStableImage(look(stable, canary))).toBeNull();
   });
 
   test.each([
@@ -36,7 +36,7 @@ describe('the image of the updated stable', () => {
     ['its own platform is not known', { two: null }, { one: 'amd64' }],
     ['some of the canary’s may have run anywhere', { two: 'arm64' }, { one: 'amd64', three: null }],
   ])('has moved where it is another and %s', (_, stable, canary) => {
-    expect(movedImage(look(stable, canary))).toBe('two');
+    expect(findDriftedStableImage(look(stable, canary))).toBe('two');
   });
 });
 
@@ -51,8 +51,8 @@ describe('the name that a node has for an image', () => {
     ['a bare number', D.slice('sha256:'.length), D],
     ['the image’s own id, which is its manifest’s', D, `ghcr.io/acme/checkout@${D}`],
   ])('does not matter: %s', (_, stable, canary) => {
-    expect(movedImage(look({ [stable]: 'amd64' }, { [canary]: 'amd64' }))).toBeNull();
-    expect(movedImage(look({ [canary]: null }, { [stable]: null }))).toBeNull();
+    expect(findDriftedStableImage(look({ [stable]: 'amd64' }, { [canary]: 'amd64' }))).toBeNull();
+    expect(findDriftedStableImage(look({ [canary]: null }, { [stable]: null }))).toBeNull();
   });
 
   test.each([
@@ -60,7 +60,7 @@ describe('the name that a node has for an image', () => {
     ['two names', `docker.io/acme/checkout@${OTHER}`, `ghcr.io/acme/checkout@${D}`],
     ['no name', `docker://${OTHER}`, D],
   ])('does not hide another digest: %s', (_, stable, canary) => {
-    expect(movedImage(look({ [stable]: null }, { [canary]: null }))).toBe(stable);
+    expect(findDriftedStableImage(look({ [stable]: null }, { [canary]: null }))).toBe(stable);
   });
 
   test('leaves nothing to compare where one node tells the manifest’s digest and another the image’s own', () => {
@@ -68,11 +68,13 @@ describe('the name that a node has for an image', () => {
     const rollout = { ...aRollout().stage, name: 'stable-ready' } as const;
     const seen = look({ [bare]: 'amd64' }, { [named]: 'amd64' });
 
-    expect(movedImage(seen)).toBeNull();
-    expect(withUncompared(aRollout({ stage: rollout, observation: seen, warnings: [] })).warnings).toEqual([
+    expect(findDriftedStableImage(seen)).toBeNull();
+    expect(
+      withUncomparedDigestWarnings(aRollout({ stage: rollout, observation: seen, warnings: [] })).warnings,
+    ).toEqual([
       `Image digests were not compared because the canary's nodes report a different kind of digest: ${bare} (amd64)`,
     ]);
-    expect(movedImage(look({ [bare]: null }, { [named]: null, [D]: null }))).toBe(bare);
+    expect(findDriftedStableImage(look({ [bare]: null }, { [named]: null, [D]: null }))).toBe(bare);
   });
 });
 
@@ -81,10 +83,10 @@ describe('an image on a platform that the canary never ran on', () => {
   const ready = (stable: Ran, canary: Ran) => aRollout({ stage, observation: look(stable, canary), warnings: [] });
 
   test('is told once when stable is ready', () => {
-    const told = withUncompared(ready({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }));
+    const told = withUncomparedDigestWarnings(ready({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }));
 
     expect(told.warnings).toEqual([expect.stringMatching(/\btwo \(arm64\)/)]);
-    expect(withUncompared(told)).toBe(told);
+    expect(withUncomparedDigestWarnings(told)).toBe(told);
   });
 
   test('is told at no other stage, and not of images that were compared', () => {
@@ -94,7 +96,7 @@ describe('an image on a platform that the canary never ran on', () => {
     } as const;
     const compared = ready({ one: 'amd64' }, { one: 'amd64' });
 
-    expect(withUncompared(bake)).toBe(bake);
-    expect(withUncompared(compared)).toBe(compared);
+    expect(withUncomparedDigestWarnings(bake)).toBe(bake);
+    expect(withUncomparedDigestWarnings(compared)).toBe(compared);
   });
 });

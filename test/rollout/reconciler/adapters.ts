@@ -1,22 +1,33 @@
-import { guardOf, markPath } from '../../../src/kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, testOf } from '../../../src/kube/objects/json-patch.ts';
-import { DEPLOYMENT, type KubeObject, objectIn, objectRef, POD, SERVICE } from '../../../src/kube/objects/objects.ts';
+import { buildFencingTokenPath, createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../../src/kube/objects/json-patch.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  getCachedObject,
+  type KubeObject,
+  POD,
+  SERVICE,
+} from '../../../src/kube/objects/objects.ts';
 import type { StateStore } from '../../../src/ports/state-store.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
 import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
-import { fieldsOf } from '../../../src/util/shape.ts';
+import { asRecord } from '../../../src/util/shape.ts';
 import { ok } from '../../../src/util/units.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import type { FakeCluster } from '../../fakes/cluster.ts';
 import { aPlan as corePlan } from '../plan.ts';
 
-export const ROUTE = objectRef({ apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits' }, 'shop', 'checkout');
-export const CANARY_SERVICE = objectRef(SERVICE, 'shop', 'checkout-canary');
-export const STABLE_SERVICE = objectRef(SERVICE, 'shop', 'checkout');
-export const guard = guardOf('shop', 'checkout', 'token-1', 'r1');
+export const ROUTE = createObjectRef(
+  { apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits' },
+  'shop',
+  'checkout',
+);
+export const CANARY_SERVICE = createObjectRef(SERVICE, 'shop', 'checkout-canary');
+export const STABLE_SERVICE = createObjectRef(SERVICE, 'shop', 'checkout');
+export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 export const MARKS = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
 
 export const aPlan = (change: Partial<Plan> = {}): Plan => {
@@ -38,7 +49,7 @@ export const aService = (name: string, app: string, annotations?: Readonly<Recor
   spec: { selector: { app } },
 });
 
-const weightOf = (object: KubeObject | null): number => Number(fieldsOf(object?.['spec'])['weight'] ?? 0);
+const weightOf = (object: KubeObject | null): number => Number(asRecord(object?.['spec'])['weight'] ?? 0);
 
 /** The whole of a route is one number. */
 export const router: TrafficRouter = {
@@ -53,19 +64,32 @@ export const router: TrafficRouter = {
   reads: ({ routes }) => routes,
   check: () => [],
   original: () => null,
-  current: (seen) => ok(weightOnly(weightOf(objectIn(seen, ROUTE)))),
+  current: (seen) => ok(toWeightOnlyTraffic(weightOf(getCachedObject(seen, ROUTE)))),
   plan: (seen, _target, want, { holder }) =>
     ok(
-      weightOf(objectIn(seen, ROUTE)) === want.canary
+      weightOf(getCachedObject(seen, ROUTE)) === want.canary
         ? []
-        : [jsonPatch(ROUTE, [testOf(markPath('Split', holder), holder.value), addAt('/spec/weight', want.canary)])],
+        : [
+            buildJsonPatchRequest(ROUTE, [
+              buildTestOperation(buildFencingTokenPath('Split', holder), holder.value),
+              buildAddOperation('/spec/weight', want.canary),
+            ]),
+          ],
     ),
   wayBack: (seen, _target, { wayBack }) =>
-    weightOf(objectIn(seen, ROUTE)) === 0
+    weightOf(getCachedObject(seen, ROUTE)) === 0
       ? []
-      : [jsonPatch(ROUTE, [testOf(markPath('Split', wayBack), wayBack.value), addAt('/spec/weight', 0)])],
+      : [
+          buildJsonPatchRequest(ROUTE, [
+            buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
+            buildAddOperation('/spec/weight', 0),
+          ]),
+        ],
   returns: (_seen, _target, { wayBack }) => [
-    jsonPatch(ROUTE, [testOf(markPath('Split', wayBack), wayBack.value), addAt('/spec/weight', 0)]),
+    buildJsonPatchRequest(ROUTE, [
+      buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
+      buildAddOperation('/spec/weight', 0),
+    ]),
   ],
   restore: () => [],
   verify: () => ({ kind: 'reached', rung: 'V1' }),
@@ -94,8 +118,8 @@ export const workload: Workload = {
   observe: () => ({ stable: null, canary: null }),
   podsExpression: () => ({ stable: 'checkout-1-.*', canary: null }),
   podsOf: () => ({ ...POD, namespace: 'shop', labelSelector: 'app=checkout' }),
-  stable: (namespace, name) => objectRef(DEPLOYMENT, namespace, name),
-  canary: (target) => objectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
+  stable: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
+  canary: (target) => createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
   marked: () => [],
   pods: () => [],
 };

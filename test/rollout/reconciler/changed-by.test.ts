@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject, Metadata } from '../../../src/kube/objects/objects.ts';
-import { refKey } from '../../../src/kube/objects/objects.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { changedBy, lastWriter } from '../../../src/rollout/reconciler/changed-by.ts';
-import { observe } from '../../../src/rollout/reconciler/observe.ts';
+import { toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
+import { findLastForeignWriter, findWhoChangedRoute } from '../../../src/rollout/reconciler/changed-by.ts';
+import { buildObservation } from '../../../src/rollout/reconciler/observe.ts';
 import type { Json } from '../../../src/util/units.ts';
 import { aPlan, aRoute, guard, ROUTE, router, workload } from './adapters.ts';
 
@@ -25,7 +25,8 @@ const written = (...managedFields: readonly Entry[]): KubeObject => {
 };
 
 const FIELDS = ['spec.rules[0].backendRefs[checkout-canary]', 'spec.rules[0].backendRefs[checkout].weight'];
-const writer = (...managedFields: readonly Entry[]) => lastWriter(written(...managedFields), FIELDS)?.manager ?? null;
+const writer = (...managedFields: readonly Entry[]) =>
+  findLastForeignWriter(written(...managedFields), FIELDS)?.manager ?? null;
 
 const OURS = entry('canary-rollout', 10, { 'f:metadata': { 'f:annotations': {} } });
 
@@ -58,7 +59,7 @@ describe('who changed our entries', () => {
   });
 
   test('is unknown where the object does not tell', () => {
-    expect(lastWriter(aRoute(0), FIELDS)).toBeNull();
+    expect(findLastForeignWriter(aRoute(0), FIELDS)).toBeNull();
     expect(writer({ operation: 'Update', time: at(20), fieldsV1: RULES })).toBeNull();
   });
 
@@ -84,26 +85,33 @@ describe('who changed our entries', () => {
     const second = { ...ROUTE, name: 'second' };
     const seen = {
       objects: new Map<string, KubeObject | null>([
-        [refKey(ROUTE), written(OURS, entry('kubectl-edit', 20))],
-        [refKey(second), written(OURS, entry('argocd-controller', 30))],
+        [toCacheKey(ROUTE), written(OURS, entry('kubectl-edit', 20))],
+        [toCacheKey(second), written(OURS, entry('argocd-controller', 30))],
         ['gone', null],
       ]),
       lists: new Map(),
     };
-    const fields = () => ({ [refKey(ROUTE)]: FIELDS, [refKey(second)]: FIELDS, gone: FIELDS, unread: FIELDS });
+    const fields = () => ({ [toCacheKey(ROUTE)]: FIELDS, [toCacheKey(second)]: FIELDS, gone: FIELDS, unread: FIELDS });
 
-    expect(changedBy({ fields }, seen, aPlan().target)).toBe('Argo CD');
+    expect(findWhoChangedRoute({ fields }, seen, aPlan().target)).toBe('Argo CD');
   });
 });
 
 describe('a look at the route', () => {
-  const fields = () => ({ [refKey(ROUTE)]: FIELDS });
+  const fields = () => ({ [toCacheKey(ROUTE)]: FIELDS });
   const look = (weight: number) => {
     const route = { ...aRoute(weight), metadata: written(OURS, entry('argocd-controller', 20)).metadata };
-    const rollout = { ...startRollout(aPlan(), 0), phase: 'progressing' as const };
-    const effect = { kind: 'observe', id: 1, since: 0, want: weightOnly(500), stage: null, depth: 'light' } as const;
-    const seen = { objects: new Map([[refKey(ROUTE), route]]), lists: new Map() };
-    return observe({ router: { ...router, fields }, workload, guard }, rollout, effect, seen, 0);
+    const rollout = { ...createInitialRollout(aPlan(), 0), phase: 'progressing' as const };
+    const effect = {
+      kind: 'observe',
+      id: 1,
+      since: 0,
+      want: toWeightOnlyTraffic(500),
+      stage: null,
+      depth: 'light',
+    } as const;
+    const seen = { objects: new Map([[toCacheKey(ROUTE), route]]), lists: new Map() };
+    return buildObservation({ router: { ...router, fields }, workload, guard }, rollout, effect, seen, 0);
   };
 
   test('names who changed it when our entries are not as we wrote them', () => {
@@ -111,11 +119,18 @@ describe('a look at the route', () => {
   });
 
   test('takes nothing for returned or put back while it cannot be read', () => {
-    const rollout = { ...startRollout(aPlan(), 0), phase: 'rolling-back' as const };
-    const effect = { kind: 'observe', id: 1, since: 0, want: weightOnly(0), stage: null, depth: 'light' } as const;
-    const seen = { objects: new Map([[refKey(ROUTE), aRoute(0)]]), lists: new Map() };
+    const rollout = { ...createInitialRollout(aPlan(), 0), phase: 'rolling-back' as const };
+    const effect = {
+      kind: 'observe',
+      id: 1,
+      since: 0,
+      want: toWeightOnlyTraffic(0),
+      stage: null,
+      depth: 'light',
+    } as const;
+    const seen = { objects: new Map([[toCacheKey(ROUTE), aRoute(0)]]), lists: new Map() };
     const by = (unread: readonly (typeof ROUTE)[]) =>
-      observe({ router: { ...router, unread: () => unread }, workload, guard }, rollout, effect, seen, 0);
+      buildObservation({ router: { ...router, unread: () => unread }, workload, guard }, rollout, effect, seen, 0);
 
     expect(by([ROUTE])).toMatchObject({ asWanted: false, restored: false });
     expect(by([])).toMatchObject({ asWanted: true, restored: true });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { CONFIG_MAP } from '../../../src/kube/objects/objects.ts';
-import { createClusterId } from '../../../src/rollout/reconciler/cluster-id.ts';
+import { createClusterIdLookup } from '../../../src/rollout/reconciler/cluster-id.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 
 const PUBLISHED = { ...CONFIG_MAP, namespace: 'shop', name: 'kube-root-ca.crt' };
@@ -10,7 +10,7 @@ const aCluster = (uid: string): FakeCluster =>
   });
 
 const markOf = (cluster: FakeCluster): Promise<string | null> => {
-  const mark = createClusterId();
+  const mark = createClusterIdLookup();
   mark.connected(cluster);
   return mark.of('shop');
 };
@@ -25,7 +25,7 @@ describe('the mark of a cluster', () => {
   });
 
   test('is not known before a cluster is connected, nor in one that publishes nothing', async () => {
-    expect(await createClusterId().of('shop')).toBeNull();
+    expect(await createClusterIdLookup().of('shop')).toBeNull();
     expect(await markOf(fakeCluster())).toBeNull();
   });
 
@@ -37,7 +37,7 @@ describe('the mark of a cluster', () => {
       reads.push(verb);
       return isDown ? { kind: 'unreachable', message: 'no answer' } : undefined;
     });
-    const mark = createClusterId();
+    const mark = createClusterIdLookup();
     mark.connected(cluster);
     const first = await mark.of('shop');
     isDown = false;

@@ -1,17 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import { finding } from '../../../src/findings/finding.ts';
-import { DEPLOYMENT, type KubeObject, objectIn, objectRef } from '../../../src/kube/objects/objects.ts';
-import type { Saved } from '../../../src/ports/state-store.ts';
+import { createFinding } from '../../../src/findings/finding.ts';
+import { createObjectRef, DEPLOYMENT, getCachedObject, type KubeObject } from '../../../src/kube/objects/objects.ts';
+import type { StateWriteResult } from '../../../src/ports/state-store.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
-import { plannedFirst } from '../../../src/preflight/first-release.ts';
+import { buildFirstReleasePlan } from '../../../src/preflight/first-release.ts';
 import type { FirstRelease } from '../../../src/rollout/model/outcome.ts';
-import { type FirstInput, type FirstReady, firstRelease } from '../../../src/rollout/reconciler/first-release.ts';
+import {
+  type FirstReleaseInput,
+  type PreparedFirstRelease,
+  runFirstRelease,
+} from '../../../src/rollout/reconciler/first-release.ts';
 import { type FakeClock, fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { aManifest, POD_TEMPLATE } from '../../fakes/manifest.ts';
 import { aStore, workload } from './adapters.ts';
 
-const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
+const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const SUBJECT = { namespace: 'shop', deployment: 'checkout', images: ['app:2'] };
 
 const BODY = {
@@ -21,7 +25,7 @@ const BODY = {
   spec: { selector: { matchLabels: { app: 'checkout' } }, template: POD_TEMPLATE },
 } as const;
 
-const READY: FirstReady = {
+const READY: PreparedFirstRelease = {
   kind: 'first',
   request: {
     rolloutId: 'r1',
@@ -44,10 +48,10 @@ const READY: FirstReady = {
 const watching: Workload = {
   ...workload,
   discoveryReads: () => [REF],
-  isUnchanged: (seen) => objectIn(seen, REF)?.['status'] === 'ready',
+  isUnchanged: (seen) => getCachedObject(seen, REF)?.['status'] === 'ready',
   resolve: () => ({
     target: null,
-    findings: [finding('stable-not-ready', '', '0 of 1 pods ready (it crashes)')],
+    findings: [createFinding('stable-not-ready', '', '0 of 1 pods ready (it crashes)')],
   }),
 };
 
@@ -56,10 +60,10 @@ interface World {
   readonly clock: FakeClock;
   readonly cancel: AbortController;
   readonly released: boolean[];
-  readonly input: FirstInput;
+  readonly input: FirstReleaseInput;
 }
 
-const aWorld = (renew: () => Saved = () => ({ kind: 'saved' })): World => {
+const aWorld = (renew: () => StateWriteResult = () => ({ kind: 'saved' })): World => {
   const cluster = fakeCluster();
   const clock = fakeClock();
   const cancel = new AbortController();
@@ -71,7 +75,7 @@ const aWorld = (renew: () => Saved = () => ({ kind: 'saved' })): World => {
       return { kind: 'saved' };
     },
   });
-  const input: FirstInput = {
+  const input: FirstReleaseInput = {
     spec: { readyTimeoutMs: 60_000 },
     rolloutId: 'r1',
     holder: { id: 'me', runUrl: null },
@@ -95,7 +99,7 @@ const aWorld = (renew: () => Saved = () => ({ kind: 'saved' })): World => {
 };
 
 const run = async ({ input }: World): Promise<FirstRelease> => {
-  const { outcome } = await firstRelease(input, READY, SUBJECT);
+  const { outcome } = await runFirstRelease(input, READY, SUBJECT);
   if (outcome.kind !== 'first-release') throw new Error(JSON.stringify(outcome));
   return outcome;
 };
@@ -175,7 +179,7 @@ describe('the first release', () => {
 
   test('gives the lock back at the second try', async () => {
     const world = aWorld();
-    const answers: Saved[] = [
+    const answers: StateWriteResult[] = [
       { kind: 'failed', problem: { kind: 'unreachable', message: 'reset' } },
       { kind: 'saved' },
     ];
@@ -209,7 +213,7 @@ describe('the first release', () => {
       world.cluster.put(REF, { ...BODY, metadata });
       return { kind: 'unreachable', message: 'connection reset' };
     });
-    const { outcome } = await firstRelease(world.input, READY, SUBJECT);
+    const { outcome } = await runFirstRelease(world.input, READY, SUBJECT);
 
     expect(outcome).toMatchObject({ kind: 'rejected', reason: { code: 'object-exists' } });
     expect(world.cluster.get(REF)).not.toBeNull();
@@ -218,7 +222,7 @@ describe('the first release', () => {
   test('is refused when somebody else has created it meanwhile', async () => {
     const world = aWorld();
     world.cluster.put(REF, BODY);
-    const { outcome } = await firstRelease(world.input, READY, SUBJECT);
+    const { outcome } = await runFirstRelease(world.input, READY, SUBJECT);
 
     expect(outcome).toMatchObject({ kind: 'rejected', reason: { code: 'object-exists' } });
     expect(world.released).toEqual([false]);
@@ -242,7 +246,7 @@ describe('the first release', () => {
   });
 
   test('is only told of by a plan', () => {
-    expect(plannedFirst(READY, SUBJECT, 'r1')).toMatchObject({
+    expect(buildFirstReleasePlan(READY, SUBJECT, 'r1')).toMatchObject({
       status: 'planned',
       times: null,
       reason: { code: 'planned', text: expect.stringContaining('Deployment shop/checkout') },

@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { addAt, jsonPatch } from '../../../src/kube/objects/json-patch.ts';
-import { type ObjectCache, type ObjectRef, objectIn, refKey } from '../../../src/kube/objects/objects.ts';
+import { buildAddOperation, buildJsonPatchRequest } from '../../../src/kube/objects/json-patch.ts';
+import { getCachedObject, type ObjectCache, type ObjectRef, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { Intent, Rollout } from '../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import type { Rollout, WriteIntent } from '../../../src/rollout/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
 import {
-  foreignChange,
-  type Left,
-  leftOnceDone,
-  leftOnceSent,
+  findForeignRouteChange,
+  recordSentTrafficSplit,
+  recordWrittenTrafficSplit,
+  type WrittenSplits,
 } from '../../../src/rollout/reconciler/foreign-change.ts';
-import { fieldsOf } from '../../../src/util/shape.ts';
+import { asRecord } from '../../../src/util/shape.ts';
 import { ok, problem } from '../../../src/util/units.ts';
 import { aPlan, aRoute, guard, MARKS, ROUTE, router } from './adapters.ts';
 
@@ -23,27 +23,27 @@ const twofold: TrafficRouter = {
   plan: (seen, _target, want) =>
     ok(
       [ROUTE, SECOND]
-        .filter((ref) => fieldsOf(objectIn(seen, ref)?.['spec'])['weight'] !== want.canary)
-        .map((ref) => jsonPatch(ref, [addAt('/spec/weight', want.canary)])),
+        .filter((ref) => asRecord(getCachedObject(seen, ref)?.['spec'])['weight'] !== want.canary)
+        .map((ref) => buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', want.canary)])),
     ),
 };
 
 const seeing = (first: number, second = first, marks: Readonly<Record<string, string>> = MARKS): ObjectCache => ({
   objects: new Map([
-    [refKey(ROUTE), aRoute(first, marks)],
-    [refKey(SECOND), aRoute(second, marks)],
+    [toCacheKey(ROUTE), aRoute(first, marks)],
+    [toCacheKey(SECOND), aRoute(second, marks)],
   ]),
   lists: new Map(),
 });
 
-const start = startRollout(aPlan(), 0);
+const start = createInitialRollout(aPlan(), 0);
 const forward: Rollout = { ...start, phase: 'progressing' };
-const to = (canary: number): Intent => ({ kind: 'traffic', want: weightOnly(canary) });
-const left = (...weights: readonly number[]): Left => weights.map(weightOnly);
+const to = (canary: number): WriteIntent => ({ kind: 'traffic', want: toWeightOnlyTraffic(canary) });
+const left = (...weights: readonly number[]): WrittenSplits => weights.map(toWeightOnlyTraffic);
 
-const changeIn = (seen: ObjectCache, before: Left, rollout = forward, by = twofold): string | null => {
-  const planned = by.plan(seen, rollout.plan.target, weightOnly(2_000), guard, null);
-  return foreignChange({ router: by, guard }, rollout, to(2_000), { seen, left: before, planned });
+const changeIn = (seen: ObjectCache, before: WrittenSplits, rollout = forward, by = twofold): string | null => {
+  const planned = by.plan(seen, rollout.plan.target, toWeightOnlyTraffic(2_000), guard, null);
+  return findForeignRouteChange({ router: by, guard }, rollout, to(2_000), { seen, left: before, planned });
 };
 
 describe('before a weight is set, a change by others is', () => {
@@ -88,10 +88,10 @@ describe('before a weight is set, no change by others is', () => {
 });
 
 test('a weight that was sent may stand beside the last one until a write is answered', () => {
-  const sent = leftOnceSent(left(500), to(2_000));
+  const sent = recordSentTrafficSplit(left(500), to(2_000));
 
   expect(sent).toEqual(left(500, 2_000));
-  expect(leftOnceDone(sent, to(2_000))).toEqual(left(2_000));
-  expect(leftOnceSent(null, to(2_000))).toBeNull();
-  expect(leftOnceDone(sent, { kind: 'claim' })).toBe(sent);
+  expect(recordWrittenTrafficSplit(sent, to(2_000))).toEqual(left(2_000));
+  expect(recordSentTrafficSplit(null, to(2_000))).toBeNull();
+  expect(recordWrittenTrafficSplit(sent, { kind: 'claim' })).toBe(sent);
 });

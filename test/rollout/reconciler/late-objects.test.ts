@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
-import { DEPLOYMENT, type KubeObject, objectRef } from '../../../src/kube/objects/objects.ts';
-import type { Saved } from '../../../src/ports/state-store.ts';
-import { reopen } from '../../../src/rollout/machine/reopen.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { ArmStatus, Intent, StageName, WorkloadStage } from '../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
+import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../src/kube/objects/objects.ts';
+import type { StateWriteResult } from '../../../src/ports/state-store.ts';
+import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import type { StageName, VersionStatus, WorkloadStage, WriteIntent } from '../../../src/rollout/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
 import { EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
-import { reconcile } from '../../../src/rollout/reconciler/reconcile.ts';
-import { write } from '../../../src/rollout/reconciler/write.ts';
+import { runReconcileLoop } from '../../../src/rollout/reconciler/reconcile.ts';
+import { executeWriteIntent } from '../../../src/rollout/reconciler/write.ts';
 import { ok } from '../../../src/util/units.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { aContext, aRoute, aService, aStore, CANARY_SERVICE, guard, MARKS, signal, workload } from './adapters.ts';
@@ -16,7 +16,7 @@ import { aMade, MADE, making, makingPlan } from './making.ts';
 
 // A run that lost its lock had sent a creation, which arrives when the next run (token-1) has claimed everything.
 
-const before = guardOf('shop', 'checkout', 'token-0', 'r1');
+const before = createFencingGuard('shop', 'checkout', 'token-0', 'r1');
 const LATE = { ...MARKS, [before.holder.key]: 'token-0' };
 
 const aCluster = (...objects: readonly KubeObject[]): FakeCluster =>
@@ -31,23 +31,23 @@ const aCluster = (...objects: readonly KubeObject[]): FakeCluster =>
 
 const carryOut = (
   cluster: FakeCluster,
-  intent: Intent,
+  intent: WriteIntent,
   {
     by = guard,
     committedAt = null,
     renew = { kind: 'saved' },
-  }: { by?: typeof guard; committedAt?: number | null; renew?: Saved } = {},
+  }: { by?: typeof guard; committedAt?: number | null; renew?: StateWriteResult } = {},
 ) =>
-  write(
+  executeWriteIntent(
     aContext(cluster, { router: making, guard: by, store: aStore({ renew: async () => renew }) }),
-    { ...startRollout(makingPlan(), 0), committedAt },
+    { ...createInitialRollout(makingPlan(), 0), committedAt },
     intent,
     EMPTY_CACHE,
     { signal: signal(), remember: () => undefined },
   );
 
 const sent = (cluster: FakeCluster) => cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
-const shift: Intent = { kind: 'traffic', want: weightOnly(500) };
+const shift: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
 
 describe('an object that came too late', () => {
   test('is removed when the route is restored', async () => {
@@ -89,7 +89,7 @@ describe('an object that came too late', () => {
     expect(sent(cluster)).toEqual([]);
   });
 
-  test.each<Saved>([
+  test.each<StateWriteResult>([
     { kind: 'lost', how: 'another run took the lock' },
     { kind: 'failed', problem: { kind: 'unreachable', message: 'no route to host' } },
   ])('may be the successor of a run whose lock is $kind, which writes nothing', async (renew) => {
@@ -112,10 +112,10 @@ describe('an object that came too late', () => {
   });
 });
 
-const LOST: Saved = { kind: 'lost', how: 'another run took the lock' };
+const LOST: StateWriteResult = { kind: 'lost', how: 'another run took the lock' };
 
 test('a canary Deployment and Service that came too late are claimed before the workload is planned', async () => {
-  const deployment = objectRef(DEPLOYMENT, 'shop', 'checkout-canary');
+  const deployment = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
   const managed = { 'app.kubernetes.io/managed-by': 'canary-rollout' };
   const service = aService('checkout-canary', 'checkout-canary', LATE);
   const cluster = fakeCluster({
@@ -143,10 +143,10 @@ test('a canary Deployment and Service that came too late are claimed before the 
     },
   };
   const stage: WorkloadStage = { kind: 'remove-canary' };
-  const rollout = startRollout(makingPlan(), 0);
+  const rollout = createInitialRollout(makingPlan(), 0);
   const context = aContext(cluster, { router: making, workload: planning });
 
-  await write(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
+  await executeWriteIntent(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
     signal: signal(),
     remember: () => undefined,
   });
@@ -155,7 +155,7 @@ test('a canary Deployment and Service that came too late are claimed before the 
 });
 
 describe('a run that takes over after its predecessor sent the creation', () => {
-  const arm = (template: string): ArmStatus => ({
+  const arm = (template: string): VersionStatus => ({
     uid: template,
     replicas: 3,
     ready: 3,
@@ -174,10 +174,10 @@ describe('a run that takes over after its predecessor sent the creation', () => 
   const rollBack = async (stage: StageName | null) => {
     const cluster = aCluster();
     const context = aContext(cluster, { router: making, workload: ready });
-    const saved = startRollout({ ...makingPlan(), metrics: [] }, context.clock.now());
+    const saved = createInitialRollout({ ...makingPlan(), metrics: [] }, context.clock.now());
     const stages: StageName[] = [];
-    let last = reopen(saved, why, context.clock.now());
-    for await (const next of reconcile(context, last)) {
+    let last = reopenSavedRollout(saved, why, context.clock.now());
+    for await (const next of runReconcileLoop(context, last)) {
       last = next;
       if (stages.includes(next.stage.name)) continue;
       stages.push(next.stage.name);
@@ -201,7 +201,9 @@ describe('a run that takes over after its predecessor sent the creation', () => 
     const { cluster } = await rollBack(null);
     cluster.put(MADE, aMade(0, LATE));
 
-    expect(await carryOut(cluster, shift, { by: guardOf('shop', 'checkout', 'token-2', 'r2') })).toMatchObject({
+    expect(
+      await carryOut(cluster, shift, { by: createFencingGuard('shop', 'checkout', 'token-2', 'r2') }),
+    ).toMatchObject({
       kind: 'refused',
       code: 'object-exists',
     });

@@ -1,15 +1,20 @@
-import { markPath } from '../../../src/kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, testOf } from '../../../src/kube/objects/json-patch.ts';
-import { makeRequest, unmakeRequest } from '../../../src/kube/objects/managed.ts';
-import { type KubeObject, type ObjectCache, objectIn, objectRef } from '../../../src/kube/objects/objects.ts';
+import { buildFencingTokenPath } from '../../../src/kube/objects/fencing-tokens.ts';
+import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../../src/kube/objects/json-patch.ts';
+import { buildManagedCreateRequest, buildManagedDeleteRequest } from '../../../src/kube/objects/managed.ts';
+import {
+  createObjectRef,
+  getCachedObject,
+  type KubeObject,
+  type ObjectCache,
+} from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { fieldsOf } from '../../../src/util/shape.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
+import { asRecord } from '../../../src/util/shape.ts';
 import { ok } from '../../../src/util/units.ts';
 import { aPlan, aRoute, MARKS, ROUTE, router } from './adapters.ts';
 
-export const MADE = objectRef(ROUTE, 'shop', 'checkout-canary');
+export const MADE = createObjectRef(ROUTE, 'shop', 'checkout-canary');
 
 export const aMade = (weight: number, annotations: Readonly<Record<string, string>> = MARKS): KubeObject => ({
   ...aRoute(weight, annotations),
@@ -21,29 +26,34 @@ export const aMade = (weight: number, annotations: Readonly<Record<string, strin
   },
 });
 
-const weightIn = (seen: ObjectCache): number => Number(fieldsOf(objectIn(seen, MADE)?.['spec'])['weight'] ?? 0);
+const weightIn = (seen: ObjectCache): number => Number(asRecord(getCachedObject(seen, MADE)?.['spec'])['weight'] ?? 0);
 
 /** The user's route is only marked; the weight is that of an object that it makes beside it. */
 export const making: TrafficRouter = {
   ...router,
   creates: () => [MADE],
   reads: ({ routes }) => [...routes, MADE],
-  current: (seen) => ok(weightOnly(weightIn(seen))),
+  current: (seen) => ok(toWeightOnlyTraffic(weightIn(seen))),
   plan: (seen, target, want, guard) => {
-    const weigh = jsonPatch(MADE, [
-      testOf(markPath(MADE.kind, guard.holder), guard.holder.value),
-      addAt('/spec/weight', want.canary),
+    const weigh = buildJsonPatchRequest(MADE, [
+      buildTestOperation(buildFencingTokenPath(MADE.kind, guard.holder), guard.holder.value),
+      buildAddOperation('/spec/weight', want.canary),
     ]);
-    if (objectIn(seen, MADE) !== null) return ok(weightIn(seen) === want.canary ? [] : [weigh]);
-    const creation = makeRequest(MADE, { fields: { spec: { weight: 0 } } }, target, guard);
+    if (getCachedObject(seen, MADE) !== null) return ok(weightIn(seen) === want.canary ? [] : [weigh]);
+    const creation = buildManagedCreateRequest(MADE, { fields: { spec: { weight: 0 } } }, target, guard);
     return ok(want.canary === 0 ? [creation] : [creation, weigh]);
   },
   wayBack: (seen, _target, { wayBack }) =>
     weightIn(seen) === 0
       ? []
-      : [jsonPatch(MADE, [testOf(markPath(MADE.kind, wayBack), wayBack.value), addAt('/spec/weight', 0)])],
+      : [
+          buildJsonPatchRequest(MADE, [
+            buildTestOperation(buildFencingTokenPath(MADE.kind, wayBack), wayBack.value),
+            buildAddOperation('/spec/weight', 0),
+          ]),
+        ],
   restore: (seen, _target, _original, guard) => {
-    const request = unmakeRequest(seen, MADE, guard);
+    const request = buildManagedDeleteRequest(seen, MADE, guard);
     return request === null ? [] : [request];
   },
 };

@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { hasErrors } from '../../../src/findings/finding.ts';
-import { chooseRoute, missingRoutes, routerNamed } from '../../../src/preflight/choose-route.ts';
-import { dryRun, fieldsOfRequest } from '../../../src/preflight/dry-run.ts';
+import { checkMissingRoutes, chooseRoute, findRouterForChoice } from '../../../src/preflight/choose-route.ts';
+import { dryRunPlannedWrites, listWrittenFields } from '../../../src/preflight/dry-run.ts';
 import type { LatencySpec } from '../../../src/rollout/model/spec.ts';
 import {
-  claimRequest,
-  isRollbackClosed,
-  lastResortRequest,
-  unmarkRequest,
+  buildClaimRequest,
+  buildLastResortRequest,
+  buildUnclaimRequest,
+  isRollbackDisabled,
 } from '../../../src/rollout/reconciler/fencing.ts';
-import { mergeCaches, readAll } from '../../../src/rollout/reconciler/observe.ts';
-import { bindQueries } from '../../../src/rollout/reconciler/sampling.ts';
-import { problemFinding } from '../../../src/rules/cluster/api-errors.ts';
-import { mailbox } from '../../../src/util/mailbox.ts';
+import { mergeCaches, readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
+import { bindMetricQueries } from '../../../src/rollout/reconciler/sampling.ts';
+import { toApiErrorFinding } from '../../../src/rules/cluster/api-errors.ts';
+import { createMailbox } from '../../../src/util/mailbox.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { ERRORS, LATENCY } from '../plan.ts';
 import {
@@ -31,7 +31,7 @@ import {
 
 describe('a mailbox', () => {
   test('keeps letters in order until they are taken', async () => {
-    const box = mailbox<number>();
+    const box = createMailbox<number>();
     box.push(1);
     box.push(2);
 
@@ -39,7 +39,7 @@ describe('a mailbox', () => {
   });
 
   test('hands a letter to who waits, and the next to the queue', async () => {
-    const box = mailbox<number>();
+    const box = createMailbox<number>();
     const waiting = box.next();
     box.push(1);
     box.push(2);
@@ -50,7 +50,7 @@ describe('a mailbox', () => {
 
 const marksOn = async (annotations: Readonly<Record<string, string>>) => {
   const cluster = fakeCluster({ objects: [aRoute(0, annotations)] });
-  const read = await readAll(cluster, [ROUTE, CANARY_SERVICE], signal());
+  const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.seen;
 };
@@ -59,7 +59,7 @@ describe('marking', () => {
   const both = [guard.holder, guard.wayBack];
 
   test('writes only what is missing, guarded by uid and version', async () => {
-    const request = claimRequest(await marksOn({ [guard.wayBack.key]: guard.wayBack.value }), ROUTE, both);
+    const request = buildClaimRequest(await marksOn({ [guard.wayBack.key]: guard.wayBack.value }), ROUTE, both);
 
     expect(request?.body).toEqual([
       { op: 'test', path: '/metadata/uid', value: expect.any(String) },
@@ -73,8 +73,8 @@ describe('marking', () => {
     ['no mark', { [guard.wayBack.key]: guard.wayBack.value }],
   ])('that was planned on %s and comes late does not overwrite the mark of a later run', async (_what, before) => {
     const cluster = fakeCluster({ objects: [aRoute(0, before)] });
-    const read = await readAll(cluster, [ROUTE], signal());
-    const late = read.kind === 'failed' ? null : claimRequest(read.seen, ROUTE, both);
+    const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
+    const late = read.kind === 'failed' ? null : buildClaimRequest(read.seen, ROUTE, both);
     const theirs = { ...MARKS, [guard.holder.key]: 'token-2' };
     cluster.put(ROUTE, aRoute(0, theirs));
 
@@ -86,8 +86,8 @@ describe('marking', () => {
 
   test('takes over a mark whatever else has changed on the object', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0, { ...MARKS, [guard.holder.key]: 'token-0' })] });
-    const read = await readAll(cluster, [ROUTE], signal());
-    const request = read.kind === 'failed' ? null : claimRequest(read.seen, ROUTE, both);
+    const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
+    const request = read.kind === 'failed' ? null : buildClaimRequest(read.seen, ROUTE, both);
     cluster.put(ROUTE, aRoute(5, { ...MARKS, [guard.holder.key]: 'token-0' }));
 
     const sent = request === null ? null : await cluster.send(request, { dryRun: false, signal: signal() });
@@ -99,19 +99,19 @@ describe('marking', () => {
   test('has nothing to do for what is marked or does not exist', async () => {
     const seen = await marksOn(MARKS);
 
-    expect([claimRequest(seen, ROUTE, both), claimRequest(seen, CANARY_SERVICE, both)]).toEqual([null, null]);
+    expect([buildClaimRequest(seen, ROUTE, both), buildClaimRequest(seen, CANARY_SERVICE, both)]).toEqual([null, null]);
   });
 
   test('removes only marks of its own', async () => {
     const seen = await marksOn({ ...MARKS, [guard.wayBack.key]: 'r2' });
 
-    expect(unmarkRequest(seen, ROUTE, guard)?.body).toHaveLength(2);
+    expect(buildUnclaimRequest(seen, ROUTE, guard)?.body).toHaveLength(2);
   });
 
   test('removes nothing from what another run has taken over', async () => {
     const seen = await marksOn({ ...MARKS, [guard.holder.key]: 'another run' });
 
-    expect(unmarkRequest(seen, ROUTE, guard)).toBeNull();
+    expect(buildUnclaimRequest(seen, ROUTE, guard)).toBeNull();
   });
 
   test.each([
@@ -120,11 +120,11 @@ describe('marking', () => {
     ['is closed with that of another rollout', aRoute(5, { [guard.wayBack.key]: 'r2' }), true],
     ['is not closed by what nobody has seen', null, false],
   ])('says that the way back %s', (_, object, closed) => {
-    expect(isRollbackClosed(object, guard)).toBe(closed);
+    expect(isRollbackDisabled(object, guard)).toBe(closed);
   });
 
   test('has no last resort without both Services', async () => {
-    expect(lastResortRequest(await marksOn(MARKS), aPlan().target, guard)).toBeNull();
+    expect(buildLastResortRequest(await marksOn(MARKS), aPlan().target, guard)).toBeNull();
   });
 });
 
@@ -137,7 +137,7 @@ describe('reading', () => {
       namespace: 'shop',
       labelSelector: '',
     };
-    const read = await readAll(fakeCluster({ absent: [list] }), [ROUTE, list], signal());
+    const read = await readObjectsIntoCache(fakeCluster({ absent: [list] }), [ROUTE, list], signal());
 
     expect(read).toMatchObject({ kind: 'read', seen: { objects: new Map([[expect.any(String), null]]) } });
   });
@@ -148,7 +148,7 @@ describe('reading', () => {
       ref.kind === 'Service' ? { kind: 'unreachable', message: 'no route to host' } : undefined,
     );
 
-    expect(await readAll(cluster, [ROUTE, STABLE_SERVICE], signal())).toMatchObject({
+    expect(await readObjectsIntoCache(cluster, [ROUTE, STABLE_SERVICE], signal())).toMatchObject({
       kind: 'failed',
       what: 'Service shop/checkout',
     });
@@ -170,7 +170,7 @@ describe('queries', () => {
   test('are bound to each arm, and match no pod where an arm has none', () => {
     const spec = { ...ERRORS, requests: 'r{pod=~"{{pods}}"}', failures: 'f{d="{{deployment}}"}' };
 
-    const bound = bindQueries([spec], workload, seen, aPlan().target, { windowMs: 1_500 });
+    const bound = bindMetricQueries([spec], workload, seen, aPlan().target, { windowMs: 1_500 });
 
     expect(bound).toMatchObject([
       {
@@ -196,7 +196,7 @@ describe('queries', () => {
     const own = { histogram: 'h', canaryHistogram: 'h{canary="{{service}}"}' };
     const latency: LatencySpec = { ...ERRORS, ...own, kind: 'latency', bound: null, unit: 's' };
 
-    expect(bindQueries([counted, latency], workload, seen, aPlan().target, { windowMs: 0 })).toMatchObject([
+    expect(bindMetricQueries([counted, latency], workload, seen, aPlan().target, { windowMs: 0 })).toMatchObject([
       { arm: 'stable', requests: 'r{service="checkout"}', failures: 'f' },
       { arm: 'canary', requests: 'r{canary="checkout-canary"}', failures: 'f{canary="checkout-canary"}' },
       { arm: 'stable', histogram: 'h' },
@@ -211,7 +211,7 @@ describe('queries', () => {
   ])('look back over %i ms as %s', (windowMs, window) => {
     const spec = { ...LATENCY, query: '{{window}}' };
 
-    const [query] = bindQueries([spec], workload, seen, aPlan().target, { windowMs, arms: ['stable'] });
+    const [query] = bindMetricQueries([spec], workload, seen, aPlan().target, { windowMs, arms: ['stable'] });
 
     expect(query).toMatchObject({ arm: 'stable', query: window });
   });
@@ -261,14 +261,14 @@ describe('choosing a route', () => {
   });
 
   test('knows no router for an unknown kind', () => {
-    expect(routerNamed([router], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] })).toBeNull();
+    expect(findRouterForChoice([router], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] })).toBeNull();
   });
 
   test('names each route that does not exist, with the one that is near', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0)] });
     const mistyped = { ...ROUTE, name: 'chekout' };
 
-    expect(await missingRoutes(cluster, [mistyped], () => false, signal())).toMatchObject([
+    expect(await checkMissingRoutes(cluster, [mistyped], () => false, signal())).toMatchObject([
       {
         rule: 'route-missing',
         code: 'route-not-found',
@@ -276,7 +276,7 @@ describe('choosing a route', () => {
         advice: expect.stringContaining('"checkout"'),
       },
     ]);
-    expect(await missingRoutes(fakeCluster(), [ROUTE], () => false, signal())).toMatchObject([
+    expect(await checkMissingRoutes(fakeCluster(), [ROUTE], () => false, signal())).toMatchObject([
       { rule: 'route-missing', advice: expect.stringMatching(/namespace.*\bshop\b/) },
     ]);
   });
@@ -284,9 +284,12 @@ describe('choosing a route', () => {
 
 describe('a dry run', () => {
   const runDry = async (cluster: FakeCluster) => {
-    const read = await readAll(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
+    const read = await readObjectsIntoCache(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
-    return dryRun({ cluster, router, workload, watchdog: null, guard, seen: read.seen, plan: aPlan() }, signal());
+    return dryRunPlannedWrites(
+      { cluster, router, workload, watchdog: null, guard, seen: read.seen, plan: aPlan() },
+      signal(),
+    );
   };
 
   test('sends everything dry, and reports what is refused with its causes', async () => {
@@ -322,7 +325,7 @@ describe('a dry run', () => {
   test('names the fields that a patch would touch, not what it tests', () => {
     const request = claimOf();
 
-    expect(fieldsOfRequest(request)).toEqual(['spec.weight']);
+    expect(listWrittenFields(request)).toEqual(['spec.weight']);
   });
 });
 
@@ -339,7 +342,7 @@ const claimOf = () => {
 };
 
 test('a cluster that cannot be reached is told by its address', () => {
-  const finding = problemFinding({ kind: 'unreachable', message: 'no' }, 'x', 'https://cluster.example');
+  const finding = toApiErrorFinding({ kind: 'unreachable', message: 'no' }, 'x', 'https://cluster.example');
 
   expect(finding).toMatchObject({ code: 'cluster-unreachable', advice: expect.stringContaining('cluster.example') });
 });
@@ -347,14 +350,14 @@ test('a cluster that cannot be reached is told by its address', () => {
 test.each(['https://127.0.0.1:6443', 'https://localhost:6443', 'https://0.0.0.0:38471', 'https://[::1]:6443'])(
   'an address that only its own machine knows is told to be one: %s',
   (server) => {
-    const finding = problemFinding({ kind: 'unreachable', message: 'connect ECONNREFUSED' }, 'x', server);
+    const finding = toApiErrorFinding({ kind: 'unreachable', message: 'connect ECONNREFUSED' }, 'x', server);
 
     expect(finding.advice).toContain('a local address of this runner');
   },
 );
 
 describe('a write that is forbidden', () => {
-  const code = (message: string) => problemFinding({ kind: 'forbidden', message }, 'x', 'y').code;
+  const code = (message: string) => toApiErrorFinding({ kind: 'forbidden', message }, 'x', 'y').code;
 
   test.each([
     'pods "checkout-canary-sample" is forbidden: exceeded quota: team, requested: pods=1, used: pods=4, limited: pods=4',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { type KubeObject, listRef, NODE, refKey } from '../../../src/kube/objects/objects.ts';
-import { cacheWithNodes, EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
+import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { EMPTY_CACHE, readNodesIfDigestsDiffer } from '../../../src/rollout/reconciler/observe.ts';
 import { fakeCluster } from '../../fakes/cluster.ts';
 import { anObservation } from '../../fakes/rollout.ts';
 import { signal } from './adapters.ts';
@@ -36,8 +36,8 @@ const names = async (
 ) => {
   const cluster = fakeCluster({ objects: NODES });
   if (forbidden) cluster.interfere((verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined));
-  const seen = await cacheWithNodes(cluster, { committedAt: 1 }, look, asked(stage), EMPTY_CACHE, signal());
-  return seen?.lists.get(refKey(listRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
+  const seen = await readNodesIfDigestsDiffer(cluster, { committedAt: 1 }, look, asked(stage), EMPTY_CACHE, signal());
+  return seen?.lists.get(toCacheKey(createListRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;
 };
 
 test('nodes are read when the updated stable runs another image than the canary', async () => {

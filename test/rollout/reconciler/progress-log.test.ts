@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { newStage } from '../../../src/rollout/machine/stage.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { Entry } from '../../../src/rollout/model/journal.ts';
-import type { Event } from '../../../src/rollout/model/rollout.ts';
-import { progressLog } from '../../../src/rollout/reconciler/progress-log.ts';
+import { createStageState } from '../../../src/rollout/machine/stage.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import type { JournalEntry } from '../../../src/rollout/model/journal.ts';
+import type { RolloutEvent } from '../../../src/rollout/model/rollout.ts';
+import { createProgressLogger } from '../../../src/rollout/reconciler/progress-log.ts';
 import { aPlan } from '../plan.ts';
 
 /** One event every 5s for 3 minutes; the seconds and levels of the lines that users see. */
-const shownFor = (eventAt: (now: number) => Event): readonly (readonly [number, Entry['level']])[] => {
-  const entries: Entry[] = [];
-  const log = progressLog((entry) => entries.push(entry), 0);
-  const rollout = { ...startRollout(aPlan(), 0), stage: newStage('canary', 0) };
+const shownFor = (eventAt: (now: number) => RolloutEvent): readonly (readonly [number, JournalEntry['level']])[] => {
+  const entries: JournalEntry[] = [];
+  const log = createProgressLogger((entry) => entries.push(entry), 0);
+  const rollout = { ...createInitialRollout(aPlan(), 0), stage: createStageState('canary', 0) };
   for (let now = 5_000; now <= 180_000; now += 5_000) log(rollout, eventAt(now), rollout);
   return entries.filter(({ level }) => level !== 'debug').map(({ at, level }) => [at / 1000, level]);
 };

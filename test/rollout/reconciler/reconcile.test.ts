@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
-import { reopen } from '../../../src/rollout/machine/reopen.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { Entry } from '../../../src/rollout/model/journal.ts';
+import { reopenSavedRollout } from '../../../src/rollout/machine/reopen.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import type { JournalEntry } from '../../../src/rollout/model/journal.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
-import type { ArmStatus, Rollout } from '../../../src/rollout/model/rollout.ts';
+import type { Rollout, VersionStatus } from '../../../src/rollout/model/rollout.ts';
 import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
-import { reconcile } from '../../../src/rollout/reconciler/reconcile.ts';
-import { fieldsOf } from '../../../src/util/shape.ts';
+import { runReconcileLoop } from '../../../src/rollout/reconciler/reconcile.ts';
+import { asRecord } from '../../../src/util/shape.ts';
 import { problem } from '../../../src/util/units.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
@@ -26,7 +26,7 @@ import {
   workload,
 } from './adapters.ts';
 
-const arm = (template: string): ArmStatus => ({
+const arm = (template: string): VersionStatus => ({
   uid: template,
   replicas: 3,
   ready: 3,
@@ -47,7 +47,7 @@ const quick: Plan = aPlan({ metrics: [], steps: aPlan().steps.slice(0, 2) });
 interface Driven {
   readonly rollout: Rollout;
   readonly cluster: FakeCluster;
-  readonly journal: readonly Entry[];
+  readonly journal: readonly JournalEntry[];
 }
 
 /** `each` may interfere after every turn. */
@@ -60,10 +60,10 @@ const run = async (
     objects: [aRoute(0, {}), aService('checkout', 'checkout'), aService('checkout-canary', 'checkout-canary')],
   });
   prepare?.(cluster);
-  const journal: Entry[] = [];
+  const journal: JournalEntry[] = [];
   const context = aContext(cluster, { workload: ready, log: (entry) => journal.push(entry), ...change });
-  let rollout = saved ?? startRollout(quick, context.clock.now());
-  for await (const next of reconcile(context, rollout)) {
+  let rollout = saved ?? createInitialRollout(quick, context.clock.now());
+  for await (const next of runReconcileLoop(context, rollout)) {
     rollout = next;
     each(next, cluster);
   }
@@ -78,7 +78,7 @@ const weights = ({ cluster }: Driven): readonly unknown[] =>
     );
   });
 
-const weightOf = (cluster: FakeCluster): unknown => fieldsOf(cluster.get(ROUTE)?.['spec'])['weight'];
+const weightOf = (cluster: FakeCluster): unknown => asRecord(cluster.get(ROUTE)?.['spec'])['weight'];
 
 describe('the loop', () => {
   test('carries a release to its promotion', async () => {
@@ -126,7 +126,7 @@ describe('the loop', () => {
       cluster.put(CANARY_SERVICE, aService('checkout-canary', 'checkout-canary', MARKS));
       lose(cluster);
     };
-    const resumed = await run({}, undefined, { saved: reopen(saved, why, saved.startedAt), prepare });
+    const resumed = await run({}, undefined, { saved: reopenSavedRollout(saved, why, saved.startedAt), prepare });
 
     for (const { rollout, cluster } of [driven, resumed]) {
       expect(rollout.phase).toBe('halted');
@@ -178,7 +178,7 @@ describe('the loop', () => {
     if (saved === undefined) throw new Error('no weight was held');
 
     const resumed = await run({}, undefined, {
-      saved: reopen(saved, null, saved.startedAt),
+      saved: reopenSavedRollout(saved, null, saved.startedAt),
       prepare: (cluster) => cluster.put(ROUTE, aRoute(0)),
     });
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Reporter } from '../../../src/ports/reporter.ts';
-import type { Outcome } from '../../../src/rollout/model/outcome.ts';
-import { fanOut } from '../../../src/rollout/reconciler/reporting.ts';
+import type { RunOutcome } from '../../../src/rollout/model/outcome.ts';
+import { createReporterGroup } from '../../../src/rollout/reconciler/reporting.ts';
 import { aRollout } from '../../fakes/rollout.ts';
 
-const outcome: Outcome = { kind: 'finished', rollout: aRollout({ phase: 'promoted' }) };
+const outcome: RunOutcome = { kind: 'finished', rollout: aRollout({ phase: 'promoted' }) };
 const never = new Promise<void>(() => undefined);
 const fine = (name: string, heard: string[]): Reporter => ({
   name,
@@ -17,7 +17,7 @@ describe('reporters and the rollout', () => {
     const warnings: string[] = [];
     const heard: string[] = [];
     const stuck: Reporter = { ...fine('comment', heard), report: () => never };
-    const reports = fanOut([stuck, fine('summary', heard)], (text) => warnings.push(text), 20);
+    const reports = createReporterGroup([stuck, fine('summary', heard)], (text) => warnings.push(text), 20);
     reports.report(aRollout(), []);
     await reports.conclude(outcome, [], []);
     expect(heard).toEqual(['summary report', 'summary conclude', 'comment conclude']);
@@ -27,7 +27,7 @@ describe('reporters and the rollout', () => {
   test('the end of one rollout is not dropped for news of the next', async () => {
     const heard: string[] = [];
     const report: Reporter['report'] = async ({ plan, phase }) => void heard.push(`${plan.target.rolloutId} ${phase}`);
-    const reports = fanOut([{ ...fine('comment', heard), report }], () => undefined);
+    const reports = createReporterGroup([{ ...fine('comment', heard), report }], () => undefined);
     const { plan } = aRollout();
     for (const rolloutId of ['a', 'b'])
       for (const phase of ['rolling-back', 'rolled-back'] as const)
@@ -47,7 +47,7 @@ describe('reporters and the rollout', () => {
         throw new Error('cannot render');
       },
     };
-    const reports = fanOut([broken], (text) => warnings.push(text), 20);
+    const reports = createReporterGroup([broken], (text) => warnings.push(text), 20);
     reports.report(aRollout(), []);
     await reports.conclude(outcome, [], []);
     expect(warnings).toEqual([expect.stringMatching(/the comment.*cannot render/)]);

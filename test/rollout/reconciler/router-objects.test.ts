@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, objectIn } from '../../../src/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { getCachedObject, type KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../src/ports/traffic-router.ts';
-import { dryRun, plannedWrites } from '../../../src/preflight/dry-run.ts';
-import { planDetails } from '../../../src/preflight/plan-details.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { Intent } from '../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { EMPTY_CACHE, readAll, refsOf } from '../../../src/rollout/reconciler/observe.ts';
-import { occupiedNames } from '../../../src/rollout/reconciler/router-objects.ts';
-import { write } from '../../../src/rollout/reconciler/write.ts';
-import { roleOf } from '../../../src/rollout/watchdog/index.ts';
-import { fieldsOf } from '../../../src/util/shape.ts';
+import { buildPlannedWrites, dryRunPlannedWrites } from '../../../src/preflight/dry-run.ts';
+import { buildPlanDetails } from '../../../src/preflight/plan-details.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import type { WriteIntent } from '../../../src/rollout/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
+import { EMPTY_CACHE, listPollRefs, readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
+import { checkRouterObjectNamesFree } from '../../../src/rollout/reconciler/router-objects.ts';
+import { executeWriteIntent } from '../../../src/rollout/reconciler/write.ts';
+import { formatWatchdogRole } from '../../../src/rollout/watchdog/index.ts';
+import { asRecord } from '../../../src/util/shape.ts';
 import { ok, problem } from '../../../src/util/units.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { aContext, aRoute, aService, guard, MARKS, ROUTE, signal, workload } from './adapters.ts';
@@ -27,16 +27,16 @@ const aCluster = (...made: readonly KubeObject[]): FakeCluster =>
     ],
   });
 
-const carryOut = (cluster: FakeCluster, intent: Intent, by = guard, committedAt: number | null = null) =>
-  write(
+const carryOut = (cluster: FakeCluster, intent: WriteIntent, by = guard, committedAt: number | null = null) =>
+  executeWriteIntent(
     aContext(cluster, { router: making, guard: by }),
-    { ...startRollout(makingPlan(), 0), committedAt },
+    { ...createInitialRollout(makingPlan(), 0), committedAt },
     intent,
     EMPTY_CACHE,
     { signal: signal(), remember: () => undefined },
   );
 
-const shift: Intent = { kind: 'traffic', want: weightOnly(500) };
+const shift: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
 const sent = (cluster: FakeCluster) => cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
 const foreign = (): KubeObject => {
   const { labels: _, ...metadata } = aMade(0, {}).metadata;
@@ -111,7 +111,7 @@ describe('an object that a router makes', () => {
 });
 
 describe('the marks on it', () => {
-  const next = guardOf('shop', 'checkout', 'token-2', 'r1');
+  const next = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
   const marks = (cluster: FakeCluster) => cluster.get(MADE)?.metadata.annotations;
 
   test('are taken over by the next run', async () => {
@@ -151,26 +151,26 @@ const withClass = (cluster: FakeCluster, className: string | undefined): FakeClu
   send: async (request, options) => {
     const answer = await cluster.send(request, options);
     if (answer.kind !== 'ok' || request.verb !== 'create') return answer;
-    return { kind: 'ok', value: { ...answer.value, spec: { ...fieldsOf(answer.value['spec']), className } } };
+    return { kind: 'ok', value: { ...answer.value, spec: { ...asRecord(answer.value['spec']), className } } };
   },
 });
 
 const currentUnlessOther: TrafficRouter['current'] = (seen) =>
-  fieldsOf(objectIn(seen, MADE)?.['spec'])['className'] === undefined
-    ? ok(weightOnly(0))
+  asRecord(getCachedObject(seen, MADE)?.['spec'])['className'] === undefined
+    ? ok(toWeightOnlyTraffic(0))
     : problem('the copy has class other');
 
 describe('before the first write', () => {
   const found = async (...made: readonly KubeObject[]) => {
     const cluster = aCluster(...made);
-    const read = await readAll(cluster, [ROUTE, MADE], signal());
+    const read = await readObjectsIntoCache(cluster, [ROUTE, MADE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
     return { cluster, seen: read.seen };
   };
   const { target } = makingPlan();
 
   test('a name that is free is no finding', async () => {
-    expect(occupiedNames((await found()).seen, target)).toEqual([]);
+    expect(checkRouterObjectNamesFree((await found()).seen, target)).toEqual([]);
   });
 
   test.each([
@@ -188,7 +188,7 @@ describe('before the first write', () => {
       'Re-run the job',
     ],
   ])('an object of the name that %s is refused, with what to do', async (_, object, message, advice) => {
-    const [finding] = occupiedNames((await found(object)).seen, target);
+    const [finding] = checkRouterObjectNamesFree((await found(object)).seen, target);
 
     expect(finding).toMatchObject({ severity: 'error', code: 'object-exists', where: 'Split shop/checkout-canary' });
     expect(finding?.message).toContain(message);
@@ -199,10 +199,10 @@ describe('before the first write', () => {
     const { cluster, seen } = await found();
     const input = { cluster, router: making, workload, watchdog: null, guard, seen, plan: makingPlan() };
 
-    expect(plannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${ref.name}`)).toEqual([
+    expect(buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${ref.name}`)).toEqual([
       'create checkout-canary',
     ]);
-    expect(await dryRun(input, signal())).toEqual([]);
+    expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
     expect(cluster.get(MADE)).toBeNull();
   });
 
@@ -214,7 +214,7 @@ describe('before the first write', () => {
     const router = { ...making, current: currentUnlessOther };
     const input = { cluster: withClass(cluster, className), router, workload, watchdog: null, guard, seen };
 
-    const findings = await dryRun({ ...input, plan: makingPlan() }, signal());
+    const findings = await dryRunPlannedWrites({ ...input, plan: makingPlan() }, signal());
 
     expect(findings.map(({ code }) => code)).toEqual(codes);
     expect(findings.every(({ message, severity }) => severity === 'error' && /has class other/.test(message))).toBe(
@@ -233,7 +233,7 @@ describe('before the first write', () => {
       permissions: [],
     };
 
-    const details = await planDetails(ready, {
+    const details = await buildPlanDetails(ready, {
       cluster,
       workload,
       watchdog: null,
@@ -255,8 +255,8 @@ test('a light look reads it too, and the watchdog may patch it', () => {
   const plan = makingPlan();
   const watchdog = { image: 'kubectl:1', serviceAccount: 'canary', afterMs: 60_000 };
 
-  const refs = refsOf({ router: making, workload, guard }, plan, 'light');
+  const refs = listPollRefs({ router: making, workload, guard }, plan, 'light');
 
   expect(refs).toContainEqual(MADE);
-  expect(roleOf({ ...plan, watchdog })).toContain('resourceNames: ["checkout-canary"]');
+  expect(formatWatchdogRole({ ...plan, watchdog })).toContain('resourceNames: ["checkout-canary"]');
 });

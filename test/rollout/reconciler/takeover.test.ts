@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Acquired } from '../../../src/ports/state-store.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
+import type { AcquireLockResult } from '../../../src/ports/state-store.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
-import { takeOver } from '../../../src/rollout/reconciler/takeover.ts';
+import { takeOverRollout } from '../../../src/rollout/reconciler/takeover.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { fakeCluster } from '../../fakes/cluster.ts';
 import { aContext, aPlan, aRoute, aService, aStore, guard, MARKS, ROUTE, router } from './adapters.ts';
@@ -19,7 +19,7 @@ const takeFrom = async (rollout: Rollout | null, failures = 0) => {
     return verb === 'patch' && calls <= failures ? { kind: 'unreachable', message: 'no route to host' } : undefined;
   });
   const released: boolean[] = [];
-  const acquired: Acquired = {
+  const acquired: AcquireLockResult = {
     kind: 'acquired',
     token: 'token-1',
     rollout: rollout === null ? null : { kind: 'rollout', rollout },
@@ -32,7 +32,7 @@ const takeFrom = async (rollout: Rollout | null, failures = 0) => {
     },
   });
   const input = { store, holder: { id: 'h', runUrl: null }, clock: fakeClock(), routers: [router] };
-  const taken = await takeOver(
+  const taken = await takeOverRollout(
     input,
     () => ({ why }),
     () => aContext(cluster, { store }),
@@ -41,7 +41,7 @@ const takeFrom = async (rollout: Rollout | null, failures = 0) => {
 };
 
 const open = (): Rollout => ({
-  ...startRollout({ ...aPlan(), target: { ...aPlan().target, router: 'split' } }, 0),
+  ...createInitialRollout({ ...aPlan(), target: { ...aPlan().target, router: 'split' } }, 0),
   step: 0,
 });
 

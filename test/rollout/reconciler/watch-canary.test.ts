@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, objectRef } from '../../../src/kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
-import { watchCanary } from '../../../src/rollout/reconciler/observe.ts';
+import { watchCanaryReadyPods } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/deployment/index.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { aPlan } from './adapters.ts';
 
 const { target } = aPlan();
-const CANARY = objectRef(DEPLOYMENT, 'shop', 'checkout-canary');
+const CANARY = createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary');
 
 const withReady = (readyReplicas: number, name = 'checkout-canary'): KubeObject => ({
   apiVersion: 'apps/v1',
@@ -27,7 +27,12 @@ const told = async (cluster: FakeCluster, numbers: readonly (number | null)[]): 
   const lost = (): void => {
     times += 1;
   };
-  const heeding = watchCanary({ cluster, workload: deploymentWorkload, clock: fakeClock() }, target, over.signal, lost);
+  const heeding = watchCanaryReadyPods(
+    { cluster, workload: deploymentWorkload, clock: fakeClock() },
+    target,
+    over.signal,
+    lost,
+  );
   const all: number[] = [];
   for (const ready of numbers) {
     await turn();
@@ -62,7 +67,7 @@ test('a watch that is refused, or breaks, is opened again after a minute', async
     yield* [];
   };
 
-  await watchCanary(
+  await watchCanaryReadyPods(
     { cluster: { ...fakeCluster(), watch }, workload: deploymentWorkload, clock },
     target,
     over.signal,

@@ -1,22 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import { CONFIG_MAP, type KubeObject, objectRef, SERVICE } from '../../../src/kube/objects/objects.ts';
+import { CONFIG_MAP, createObjectRef, type KubeObject, SERVICE } from '../../../src/kube/objects/objects.ts';
 import type { Clock } from '../../../src/ports/clock.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { ReconcileContext } from '../../../src/rollout/reconciler/context.ts';
 import { EMPTY_CACHE } from '../../../src/rollout/reconciler/observe.ts';
-import { keepWatchdog, removeWatchdog, watchdogStartup } from '../../../src/rollout/reconciler/watchdog.ts';
-import { write } from '../../../src/rollout/reconciler/write.ts';
-import { jobWatchdog as watchdogFor } from '../../../src/rollout/watchdog/index.ts';
+import {
+  readWatchdogStartupProgress,
+  removeWatchdog,
+  superviseWatchdog,
+} from '../../../src/rollout/reconciler/watchdog.ts';
+import { executeWriteIntent } from '../../../src/rollout/reconciler/write.ts';
+import { createJobWatchdog } from '../../../src/rollout/watchdog/index.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { aContext, aPlan, aRoute, aService, MARKS, ROUTE, signal } from './adapters.ts';
 
 const OWN = { image: 'example.com/tools@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 };
 const PLAN = aPlan({ watchdog: OWN });
-const jobWatchdog = watchdogFor(OWN);
+const jobWatchdog = createJobWatchdog(OWN);
 const JOB = jobWatchdog.ref(PLAN.target);
-const STATE = objectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout');
+const STATE = createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout');
 
 const aState = (uid = 'state-uid'): KubeObject => ({
   apiVersion: 'v1',
@@ -35,16 +39,22 @@ const aCluster = (): FakeCluster =>
   });
 
 const rolloutIn = (phase: Rollout['phase'], change: Partial<Rollout> = {}): Rollout => ({
-  ...startRollout(PLAN, 0),
+  ...createInitialRollout(PLAN, 0),
   phase,
   ...change,
 });
 
 const start = (cluster: FakeCluster) =>
-  write(aContext(cluster, { watchdog: jobWatchdog }), rolloutIn('preparing'), { kind: 'watchdog' }, EMPTY_CACHE, {
-    signal: signal(),
-    remember: () => undefined,
-  });
+  executeWriteIntent(
+    aContext(cluster, { watchdog: jobWatchdog }),
+    rolloutIn('preparing'),
+    { kind: 'watchdog' },
+    EMPTY_CACHE,
+    {
+      signal: signal(),
+      remember: () => undefined,
+    },
+  );
 
 const statusOf = (cluster: FakeCluster, status: object): void => {
   const job = cluster.get(JOB);
@@ -72,7 +82,7 @@ const keep = async (
   };
   const warnings: string[] = [];
   const context = aContext(cluster, { watchdog: jobWatchdog, clock: telling, ...change });
-  await keepWatchdog(
+  await superviseWatchdog(
     context,
     () => rollout,
     over.signal,
@@ -126,7 +136,7 @@ describe('starting the watchdog', () => {
 
 describe('waiting for it', () => {
   const startup = (cluster: FakeCluster, watchdog = jobWatchdog) =>
-    watchdogStartup(aContext(cluster, { watchdog }), PLAN, EMPTY_CACHE, signal());
+    readWatchdogStartupProgress(aContext(cluster, { watchdog }), PLAN, EMPTY_CACHE, signal());
 
   test('ends when its pod is ready', async () => {
     const cluster = aCluster();
@@ -138,7 +148,7 @@ describe('waiting for it', () => {
   });
 
   test('does not hold up a command that has no inputs to start one', async () => {
-    expect(await startup(aCluster(), watchdogFor(null))).toEqual({ kind: 'done' });
+    expect(await startup(aCluster(), createJobWatchdog(null))).toEqual({ kind: 'done' });
     expect(await startup(aCluster())).toMatchObject({ kind: 'failed', code: 'watchdog-not-ready' });
   });
 });
@@ -193,7 +203,7 @@ describe('keeping it', () => {
 
   test('warns once when this job was given none to start', async () => {
     const cluster = aCluster();
-    const context = { watchdog: watchdogFor(null) };
+    const context = { watchdog: createJobWatchdog(null) };
 
     const warnings = await keep(cluster, [nothing, nothing, nothing], rolloutIn('progressing'), context);
 
@@ -264,7 +274,7 @@ describe('removing it', () => {
 
 test('a canary Service that points at stable already leaves no last resort', async () => {
   const cluster = aCluster();
-  cluster.put(objectRef(SERVICE, 'shop', 'checkout-canary'), aService('checkout-canary', 'checkout', MARKS));
+  cluster.put(createObjectRef(SERVICE, 'shop', 'checkout-canary'), aService('checkout-canary', 'checkout', MARKS));
   cluster.put(ROUTE, aRoute(500));
   await start(cluster);
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { ObjectCache } from '../../../src/kube/objects/objects.ts';
-import { startRollout } from '../../../src/rollout/machine/start.ts';
-import type { Intent } from '../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../src/rollout/model/traffic.ts';
-import { withoutMarkTests } from '../../../src/rollout/reconciler/fencing.ts';
-import { EMPTY_CACHE, readAll } from '../../../src/rollout/reconciler/observe.ts';
-import { write } from '../../../src/rollout/reconciler/write.ts';
+import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
+import type { WriteIntent } from '../../../src/rollout/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../src/rollout/model/traffic.ts';
+import { withoutFencingTokenTests } from '../../../src/rollout/reconciler/fencing.ts';
+import { EMPTY_CACHE, readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
+import { executeWriteIntent } from '../../../src/rollout/reconciler/write.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import {
   aContext,
@@ -30,14 +30,17 @@ const aCluster = (weight: number, annotations = MARKS): FakeCluster =>
     ],
   });
 
-const shift: Intent = { kind: 'traffic', want: weightOnly(500) };
-const back: Intent = { kind: 'way-back' };
+const shift: WriteIntent = { kind: 'traffic', want: toWeightOnlyTraffic(500) };
+const back: WriteIntent = { kind: 'way-back' };
 
-const carryOut = (cluster: FakeCluster, intent: Intent, seen: ObjectCache = EMPTY_CACHE) =>
-  write(aContext(cluster), startRollout(aPlan(), 0), intent, seen, { signal: signal(), remember: () => undefined });
+const carryOut = (cluster: FakeCluster, intent: WriteIntent, seen: ObjectCache = EMPTY_CACHE) =>
+  executeWriteIntent(aContext(cluster), createInitialRollout(aPlan(), 0), intent, seen, {
+    signal: signal(),
+    remember: () => undefined,
+  });
 
 const seenNow = async (cluster: FakeCluster): Promise<ObjectCache> => {
-  const read = await readAll(cluster, [ROUTE, CANARY_SERVICE, STABLE_SERVICE], signal());
+  const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE, STABLE_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.seen;
 };
@@ -50,7 +53,7 @@ test('a way back is refused, so that the last resort follows, while a route that
   const context = aContext(cluster, { router: { ...router, unread: () => [ROUTE] } });
   const options = { signal: signal(), remember: () => undefined };
 
-  const outcome = await write(context, startRollout(aPlan(), 0), back, EMPTY_CACHE, options);
+  const outcome = await executeWriteIntent(context, createInitialRollout(aPlan(), 0), back, EMPTY_CACHE, options);
 
   expect(outcome).toMatchObject({
     kind: 'refused',
@@ -82,7 +85,7 @@ describe('a forward write', () => {
       return asked === 1;
     };
 
-    const outcome = await write(aContext(cluster), startRollout(aPlan(), 0), shift, EMPTY_CACHE, {
+    const outcome = await executeWriteIntent(aContext(cluster), createInitialRollout(aPlan(), 0), shift, EMPTY_CACHE, {
       signal: signal(),
       remember: () => undefined,
       isWanted,
@@ -259,10 +262,18 @@ describe('the marks', () => {
   });
 
   test('are not tested in a dry run, when they do not exist yet', () => {
-    const planned = router.plan({ objects: new Map(), lists: new Map() }, aPlan().target, weightOnly(500), guard, null);
+    const planned = router.plan(
+      { objects: new Map(), lists: new Map() },
+      aPlan().target,
+      toWeightOnlyTraffic(500),
+      guard,
+      null,
+    );
     const [request] = planned.ok ? planned.value : [];
     if (request === undefined) throw new Error('nothing planned');
 
-    expect(withoutMarkTests(request, { guard }).body).toEqual([{ op: 'add', path: '/spec/weight', value: 500 }]);
+    expect(withoutFencingTokenTests(request, { guard }).body).toEqual([
+      { op: 'add', path: '/spec/weight', value: 500 },
+    ]);
   });
 });

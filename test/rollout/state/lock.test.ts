@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clockOf } from '../../../src/adapters/clock.ts';
+import { createMonotonicClock } from '../../../src/adapters/clock.ts';
 import type { Clock } from '../../../src/ports/clock.ts';
 import { aRollout } from '../../fakes/rollout.ts';
 import { LOCK, lostTo, ours, STATE, setUp, theirs } from './store-fixture.ts';
@@ -241,7 +241,7 @@ describe('the clock of a machine that was paused', () => {
   test('has moved on when it goes on, so that the lock counts as possibly lost', async () => {
     const wall = { now: 1000 };
     const steady = { now: 1000 };
-    const clock: Clock = clockOf(
+    const clock: Clock = createMonotonicClock(
       () => wall.now,
       () => steady.now,
     );

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { listRef, objectRef, SECRET } from '../../../src/kube/objects/objects.ts';
+import { createListRef, createObjectRef, SECRET } from '../../../src/kube/objects/objects.ts';
 import { startServer } from '../../adapters/http/server.ts';
 import { connected, kubeconfigFor } from '../../kube/kubeconfig/fixtures.ts';
 
@@ -21,8 +21,8 @@ test('reads of names only ask for no content, and keep none of what comes', asyn
   const cluster = connected({ kubeconfig: kubeconfigFor(server.origin) });
   const only = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' } };
 
-  const one = await cluster.read({ ...objectRef(SECRET, 'shop', 'keys'), nameOnly: true }, signal);
-  const all = await cluster.list({ ...listRef(SECRET, 'shop'), nameOnly: true }, signal);
+  const one = await cluster.read({ ...createObjectRef(SECRET, 'shop', 'keys'), nameOnly: true }, signal);
+  const all = await cluster.list({ ...createListRef(SECRET, 'shop'), nameOnly: true }, signal);
 
   expect(one).toEqual({ kind: 'ok', value: only });
   expect(all).toEqual({ kind: 'ok', value: [only] });

@@ -1,7 +1,7 @@
-import { DEPLOYMENT, objectRef } from '../../../src/kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT } from '../../../src/kube/objects/objects.ts';
 import { startServer, type TestServer } from '../../adapters/http/server.ts';
 
-export const REF = objectRef(DEPLOYMENT, 'shop', 'checkout');
+export const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 export const OBJECT = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'checkout' } };
 
 /** An API server with one Deployment, for whoever has a token that `isValid` accepts. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { CONFIG_MAP, objectRef } from '../../../src/kube/objects/objects.ts';
-import { stateName } from '../../../src/kube/objects/state-name.ts';
-import { listOpen } from '../../../src/rollout/state/open-rollouts.ts';
+import { CONFIG_MAP, createObjectRef } from '../../../src/kube/objects/objects.ts';
+import { buildStateObjectName } from '../../../src/kube/objects/state-name.ts';
+import { listOpenRollouts } from '../../../src/rollout/state/open-rollouts.ts';
 import { createStateStore } from '../../../src/rollout/state/state-store.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { fakeCluster } from '../../fakes/cluster.ts';
@@ -41,8 +41,8 @@ describe('open rollouts', () => {
     });
 
     const [api, web] = ['api', 'web'].map((deployment) => ({ namespace: 'shop', deployment }));
-    expect(await listOpen(cluster, 'shop', signal)).toEqual({ kind: 'ok', value: [api, web] });
-    expect(await listOpen(cluster, null, signal)).toEqual({
+    expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({ kind: 'ok', value: [api, web] });
+    expect(await listOpenRollouts(cluster, null, signal)).toEqual({
       kind: 'ok',
       value: [{ namespace: 'bank', deployment: 'web' }, api, web],
     });
@@ -62,8 +62,8 @@ describe('open rollouts', () => {
     await store.acquire(ours, signal);
     await store.save(aRollout({ plan: { ...plan, target: { ...plan.target, deployment: LONG } } }), signal);
 
-    expect(cluster.get(objectRef(CONFIG_MAP, 'shop', stateName(LONG)))).not.toBeNull();
-    expect(await listOpen(cluster, 'shop', signal)).toEqual({
+    expect(cluster.get(createObjectRef(CONFIG_MAP, 'shop', buildStateObjectName(LONG)))).not.toBeNull();
+    expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
       value: [{ namespace: 'shop', deployment: LONG }],
     });
@@ -79,19 +79,19 @@ describe('open rollouts', () => {
   ])('with a state %s are listed by the name of their ConfigMap', async (_what, state) => {
     const cluster = fakeCluster({ objects: [aState('shop', 'canary-rollout-web', state)] });
 
-    expect(await listOpen(cluster, 'shop', signal)).toEqual({
+    expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
       value: [{ namespace: 'shop', deployment: 'web' }],
     });
   });
 
   test('with an unreadable state and a shortened name lead back to their ConfigMap', async () => {
-    const cluster = fakeCluster({ objects: [aState('shop', stateName(LONG), '{')] });
+    const cluster = fakeCluster({ objects: [aState('shop', buildStateObjectName(LONG), '{')] });
 
-    const open = await listOpen(cluster, 'shop', signal);
+    const open = await listOpenRollouts(cluster, 'shop', signal);
 
     const [one] = open.kind === 'ok' ? open.value : [];
-    expect(stateName(one?.deployment ?? '')).toBe(stateName(LONG));
+    expect(buildStateObjectName(one?.deployment ?? '')).toBe(buildStateObjectName(LONG));
   });
 
   test('are also locks whose run died before it saved anything', async () => {
@@ -106,7 +106,7 @@ describe('open rollouts', () => {
       objects: [aState('shop', 'canary-rollout-web', stateOf('shop', 'web')), ...objects],
     });
 
-    expect(await listOpen(cluster, 'shop', signal)).toEqual({
+    expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
       value: [
         { namespace: 'shop', deployment: 'api', lockOnly: true },
@@ -125,13 +125,13 @@ describe('open rollouts', () => {
       ],
     });
 
-    expect(await listOpen(cluster, 'shop', signal)).toEqual({ kind: 'ok', value: [] });
+    expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({ kind: 'ok', value: [] });
   });
 
   test('cannot be told without the right to list', async () => {
     const cluster = fakeCluster();
     cluster.interfere(() => ({ kind: 'forbidden', message: 'no' }));
 
-    expect(await listOpen(cluster, null, signal)).toEqual({ kind: 'forbidden', message: 'no' });
+    expect(await listOpenRollouts(cluster, null, signal)).toEqual({ kind: 'forbidden', message: 'no' });
   });
 });

@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, objectRef, SCALED_OBJECT, SERVICE } from '../../../src/kube/objects/objects.ts';
-import type { Autoscaler, CopiedResource, Target } from '../../../src/rollout/model/plan.ts';
-import { deserialise, serialise } from '../../../src/rollout/state/saved-rollout.ts';
+import {
+  createObjectRef,
+  HORIZONTAL_POD_AUTOSCALER,
+  SCALED_OBJECT,
+  SERVICE,
+} from '../../../src/kube/objects/objects.ts';
+import type { CopiedResource, PinnedAutoscaler, Target } from '../../../src/rollout/model/plan.ts';
+import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
 import { aPlan, aRollout } from '../../fakes/rollout.ts';
 
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
@@ -10,30 +15,30 @@ const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [HTTP_RO
 
 const whyNot = (changes: Partial<Target>): string | null => {
   const rollout = aRollout({ plan: aPlan({ target: { ...aPlan().target, ...changes } as Target }) });
-  const saved = deserialise(serialise(rollout, { id: 'run-1', runUrl: null }), BOUNDS);
+  const saved = deserialiseRollout(serialiseRollout(rollout, { id: 'run-1', runUrl: null }), BOUNDS);
   return saved.kind === 'unreadable' ? saved.why : null;
 };
 
-const HPA = objectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+const HPA = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
 const MINIMUM = { path: '/spec/minReplicas', was: null, held: 3 };
 const MAXIMUM = { path: '/spec/maxReplicas', was: 9, held: 3 };
 const PAUSED = { path: '/metadata/annotations/autoscaling.keda.sh~1paused', was: 'false', held: 'true' };
 const COPY: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
 
 test('a route in another namespace is read back only if its kind can name a Service across namespaces', () => {
-  expect(whyNot({ routes: [objectRef(HTTP_ROUTE, 'edge', 'y')] })).toBeNull();
-  expect(whyNot({ routes: [objectRef(INGRESS, 'shop', 'y')] })).toBeNull();
-  expect(whyNot({ routes: [objectRef(INGRESS, 'edge', 'y')] })).toContain('Ingress edge/y');
+  expect(whyNot({ routes: [createObjectRef(HTTP_ROUTE, 'edge', 'y')] })).toBeNull();
+  expect(whyNot({ routes: [createObjectRef(INGRESS, 'shop', 'y')] })).toBeNull();
+  expect(whyNot({ routes: [createObjectRef(INGRESS, 'edge', 'y')] })).toContain('Ingress edge/y');
 });
 
 test('a held autoscaler and a copy are read back', () => {
-  const keda = { ref: objectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [PAUSED] };
+  const keda = { ref: createObjectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [PAUSED] };
 
   expect(whyNot({ autoscaler: { ref: HPA, fields: [MINIMUM, MAXIMUM] }, companions: [COPY] })).toBeNull();
   expect(whyNot({ autoscaler: keda })).toBeNull();
 });
 
-test.each<readonly [string, Autoscaler]>([
+test.each<readonly [string, PinnedAutoscaler]>([
   ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MINIMUM] }],
   ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MINIMUM] }],
   ['a field of another kind', { ref: HPA, fields: [PAUSED] }],
@@ -50,8 +55,8 @@ test('a copy in another namespace makes the state unreadable', () => {
 });
 
 test('what a router made is read back, where it is of a kind and a place that routers write', () => {
-  const made = objectRef(HTTP_ROUTE, 'shop', 'checkout-canary');
-  const secret = objectRef({ apiVersion: 'v1', kind: 'Secret', plural: 'secrets' }, 'shop', 'token');
+  const made = createObjectRef(HTTP_ROUTE, 'shop', 'checkout-canary');
+  const secret = createObjectRef({ apiVersion: 'v1', kind: 'Secret', plural: 'secrets' }, 'shop', 'token');
 
   expect(whyNot({ made: [made] })).toBeNull();
   expect(whyNot({ made: [{ ...made, namespace: 'kube-system' }] })).toContain('another namespace');
@@ -59,7 +64,7 @@ test('what a router made is read back, where it is of a kind and a place that ro
 });
 
 test('the copy of a Service is read back, and that of no other resource of its group', () => {
-  const ref = objectRef(SERVICE, 'shop', 'checkout-metrics-canary');
+  const ref = createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary');
 
   expect(whyNot({ companions: [{ ...COPY, ref }] })).toBeNull();
   expect(whyNot({ companions: [{ ...COPY, ref: { ...ref, plural: 'secrets' } }] })).not.toBeNull();

@@ -1,9 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { SavedRollout } from '../../../src/ports/state-store.ts';
-import { transition } from '../../../src/rollout/machine/decide.ts';
+import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
-import { NEVER, type Rollout } from '../../../src/rollout/model/rollout.ts';
-import { deserialise, LARGEST_STATE_BYTES, serialise, stepText } from '../../../src/rollout/state/saved-rollout.ts';
+import { RETRY_NEVER, type Rollout } from '../../../src/rollout/model/rollout.ts';
+import {
+  describeRolloutPosition,
+  deserialiseRollout,
+  MAX_STATE_BYTES,
+  serialiseRollout,
+} from '../../../src/rollout/state/saved-rollout.ts';
 import { anObservation, aPlan, aRollout, aStep, counted } from '../../fakes/rollout.ts';
 import { BOUNDS, HOLDER, readBack } from './store-fixture.ts';
 
@@ -64,9 +69,9 @@ describe('a saved rollout', () => {
   });
 
   test('is read back after a write that was refused for good, so that somebody can finish it', () => {
-    const halted = { ...full(), stage: { ...full().stage, retryAt: NEVER } };
+    const halted = { ...full(), stage: { ...full().stage, retryAt: RETRY_NEVER } };
 
-    expect(readBack(halted).stage.retryAt).toBe(NEVER);
+    expect(readBack(halted).stage.retryAt).toBe(RETRY_NEVER);
   });
 
   test('keeps the name of its cluster, so that whoever ends it reports in the same place', () => {
@@ -132,25 +137,31 @@ describe('a saved rollout', () => {
       steps: steps.map(({ weight }) => ({ asked: weight, weight, intervalMs: 1, canaryReplicas: 1, approval: false })),
     });
 
-    const state = serialise(aRollout({ plan, steps }), HOLDER);
+    const state = serialiseRollout(aRollout({ plan, steps }), HOLDER);
     const back = readBack(aRollout({ plan, steps }));
 
-    expect(Buffer.byteLength(state)).toBeLessThanOrEqual(LARGEST_STATE_BYTES);
+    expect(Buffer.byteLength(state)).toBeLessThanOrEqual(MAX_STATE_BYTES);
     expect(back.steps.map((step) => step.metrics.length)).toEqual([0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20]);
     expect(back.steps.map(({ weight }) => weight)).toEqual(steps.map(({ weight }) => weight));
   });
 
   test('that was made by hand to exhaust the reader is unreadable', () => {
     const deep = '['.repeat(100_000) + ']'.repeat(100_000);
-    const state = serialise(full(), HOLDER).replace(/"original":.*?]}/, `"original":${deep}`);
+    const state = serialiseRollout(full(), HOLDER).replace(/"original":.*?]}/, `"original":${deep}`);
 
-    expect(deserialise(state, BOUNDS)).toMatchObject({ kind: 'unreadable', why: expect.stringMatching(/deep|JSON/) });
+    expect(deserialiseRollout(state, BOUNDS)).toMatchObject({
+      kind: 'unreadable',
+      why: expect.stringMatching(/deep|JSON/),
+    });
   });
 
   test('that measures other metrics than it plans is unreadable', () => {
-    const state = serialise({ ...full(), metrics: [] }, HOLDER);
+    const state = serialiseRollout({ ...full(), metrics: [] }, HOLDER);
 
-    expect(deserialise(state, BOUNDS)).toMatchObject({ kind: 'unreadable', why: expect.stringContaining('metrics') });
+    expect(deserialiseRollout(state, BOUNDS)).toMatchObject({
+      kind: 'unreadable',
+      why: expect.stringContaining('metrics'),
+    });
   });
 });
 
@@ -192,12 +203,12 @@ const HOSTILE: readonly unknown[] = [
 const use = (saved: SavedRollout): string => {
   if (saved.kind === 'unreadable') return saved.why;
   const { rollout } = saved;
-  const next = transition(rollout, { kind: 'started', now: rollout.savedAt + 1000 });
-  return `${stepText(rollout)} ${serialise(next, HOLDER).length} ${new Date(rollout.startedAt).toISOString()}`;
+  const next = applyRolloutEvent(rollout, { kind: 'started', now: rollout.savedAt + 1000 });
+  return `${describeRolloutPosition(rollout)} ${serialiseRollout(next, HOLDER).length} ${new Date(rollout.startedAt).toISOString()}`;
 };
 
 describe('a state with one value replaced', () => {
-  const state: unknown = JSON.parse(serialise(full(), HOLDER));
+  const state: unknown = JSON.parse(serialiseRollout(full(), HOLDER));
   const paths = leavesOf(state);
 
   test('has many values', () => {
@@ -210,7 +221,7 @@ describe('a state with one value replaced', () => {
       const outcomes = paths.map((path) => {
         const text = JSON.stringify(replaced(state, path, value));
         try {
-          return { path, said: use(deserialise(text, BOUNDS)) };
+          return { path, said: use(deserialiseRollout(text, BOUNDS)) };
         } catch (error) {
           return { path, threw: String(error) };
         }
@@ -224,7 +235,7 @@ describe('a state with one value replaced', () => {
   test('by nothing is unreadable or harmless', () => {
     const outcomes = paths.map((path) => {
       try {
-        return use(deserialise(JSON.stringify(replaced(state, path, undefined)), BOUNDS)).slice(0, 0);
+        return use(deserialiseRollout(JSON.stringify(replaced(state, path, undefined)), BOUNDS)).slice(0, 0);
       } catch (error) {
         return `${path.join('.')}: ${String(error)}`;
       }

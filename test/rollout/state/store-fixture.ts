@@ -1,16 +1,16 @@
 import { expect } from 'vitest';
-import { CONFIG_MAP, LEASE, objectRef } from '../../../src/kube/objects/objects.ts';
+import { CONFIG_MAP, createObjectRef, LEASE } from '../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { StateStore } from '../../../src/ports/state-store.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
-import { deserialise, serialise } from '../../../src/rollout/state/saved-rollout.ts';
-import { createStateStore, type StoreOptions } from '../../../src/rollout/state/state-store.ts';
+import { deserialiseRollout, serialiseRollout } from '../../../src/rollout/state/saved-rollout.ts';
+import { createStateStore, type StateStoreOptions } from '../../../src/rollout/state/state-store.ts';
 import { fakeClock } from '../../fakes/clock.ts';
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 
 const NAME = 'canary-rollout-checkout';
-export const STATE = objectRef(CONFIG_MAP, 'shop', NAME);
-export const LOCK = objectRef(LEASE, 'shop', NAME);
+export const STATE = createObjectRef(CONFIG_MAP, 'shop', NAME);
+export const LOCK = createObjectRef(LEASE, 'shop', NAME);
 export const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 export const ours = { id: 'run-1', runUrl: 'https://example.invalid/runs/1' };
 export const theirs = { id: 'run-2', runUrl: null };
@@ -18,7 +18,7 @@ export const BOUNDS = { namespace: 'shop', deployment: 'checkout', routeKinds: [
 export const HOLDER = { id: 'run-1', runUrl: null };
 
 export const readBack = (rollout: Rollout): Rollout => {
-  const saved = deserialise(serialise(rollout, HOLDER), BOUNDS);
+  const saved = deserialiseRollout(serialiseRollout(rollout, HOLDER), BOUNDS);
   if (saved.kind === 'unreadable') throw new Error(saved.why);
   return saved.rollout;
 };
@@ -30,7 +30,7 @@ export const setUp = () => {
   const cluster = fakeCluster();
   const clock = fakeClock();
   let tokens = 0;
-  const store = (changes: Partial<StoreOptions> = {}): StateStore =>
+  const store = (changes: Partial<StateStoreOptions> = {}): StateStore =>
     createStateStore({
       cluster,
       ...BOUNDS,

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
-import type { KubeObject, Request } from '../../../src/kube/objects/objects.ts';
-import { jobWatchdog as watchdogFor } from '../../../src/rollout/watchdog/index.ts';
-import { fieldsOf, listOf } from '../../../src/util/shape.ts';
+import type { KubeObject, WriteRequest } from '../../../src/kube/objects/objects.ts';
+import { createJobWatchdog } from '../../../src/rollout/watchdog/index.ts';
+import { asArray, asRecord } from '../../../src/util/shape.ts';
 import { aJob, aPlan, jobFor, jobWatchdog, orders, podOrders, STATE_UID, seenWith } from './orders.ts';
 import { asKubelet, expand } from './pod.ts';
 
-const verbs = (requests: readonly Request[]): readonly string[] =>
+const verbs = (requests: readonly WriteRequest[]): readonly string[] =>
   requests.map(({ verb, ref }) => `${verb} ${ref.kind}`);
 
 describe('the Job', () => {
@@ -38,9 +38,9 @@ describe('the Job', () => {
   test('hands over what Kubernetes would expand or a shell would run, letter by letter', () => {
     const hostile = `$(STORE) $$ \${HOME} $(reboot) \`reboot\` "; reboot; '`;
     const [first] = orders().returns;
-    const nasty: Request[] = first === undefined ? [] : [{ ...first, body: [hostile] }];
+    const nasty: WriteRequest[] = first === undefined ? [] : [{ ...first, body: [hostile] }];
     const { args, env } = asKubelet(
-      jobFor(orders({ returns: nasty, lastResort: { ...(nasty[0] as Request), body: [hostile] } })),
+      jobFor(orders({ returns: nasty, lastResort: { ...(nasty[0] as WriteRequest), body: [hostile] } })),
     );
 
     expect(JSON.parse(args[4] ?? '')).toEqual([hostile]);
@@ -64,7 +64,7 @@ describe('the Job', () => {
   test('lives longer than the rollout and its hold may', () => {
     const { timings, conduct } = orders().plan;
 
-    expect(Number(fieldsOf(jobFor()['spec'])['activeDeadlineSeconds']) * 1000).toBeGreaterThan(
+    expect(Number(asRecord(jobFor()['spec'])['activeDeadlineSeconds']) * 1000).toBeGreaterThan(
       timings.timeoutMs + conduct.holdMs,
     );
   });
@@ -85,7 +85,7 @@ describe('the Job', () => {
 
     expect(text).toContain('example.com/tools@sha256:0123');
     expect(text).not.toMatch(/evil|admin/);
-    expect(watchdogFor(null).start(seenWith(null), orders({ plan }))).toEqual([]);
+    expect(createJobWatchdog(null).start(seenWith(null), orders({ plan }))).toEqual([]);
   });
 
   test('is none where no watchdog is asked for', () => {
@@ -189,7 +189,7 @@ describe('the Role', () => {
 
   test('allows exactly the objects and verbs that the script uses', () => {
     const [role] = parseAllDocuments(jobWatchdog.role(aPlan()) ?? '').map((document): unknown => document.toJS());
-    const allowed = listOf(fieldsOf(role)['rules']).map((rule) => JSON.stringify(rule));
+    const allowed = asArray(asRecord(role)['rules']).map((rule) => JSON.stringify(rule));
     const { args, env } = asKubelet(jobFor());
     const used = [1, 5].map((at) => {
       const [resource = '', , ...group] = (args[at] ?? '').split('.');

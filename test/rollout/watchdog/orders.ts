@@ -1,23 +1,23 @@
-import { guardOf, markPath } from '../../../src/kube/objects/fencing-tokens.ts';
-import { addAt, jsonPatch, testOf } from '../../../src/kube/objects/json-patch.ts';
+import { buildFencingTokenPath, createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../../src/kube/objects/json-patch.ts';
 import {
   CONFIG_MAP,
+  createObjectRef,
   DEPLOYMENT,
   type KubeObject,
   type ObjectCache,
-  objectRef,
-  refKey,
   SERVICE,
+  toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
 import type { WatchdogOrders } from '../../../src/ports/watchdog.ts';
 import type { Plan, Target } from '../../../src/rollout/model/plan.ts';
 import type { WatchdogSpec } from '../../../src/rollout/model/spec.ts';
-import { jobWatchdog as watchdogFor } from '../../../src/rollout/watchdog/index.ts';
+import { createJobWatchdog } from '../../../src/rollout/watchdog/index.ts';
 import { grpcRoute, httpRoute } from '../../routers/routes.ts';
 import { aPlan as corePlan, PODS } from '../plan.ts';
 
 export const STATE_UID = 'state-uid';
-export const guard = guardOf('shop', 'checkout', 'token-1', 'r1');
+export const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 
 /** As the job's inputs name it. */
 export const OWN: WatchdogSpec = {
@@ -25,7 +25,7 @@ export const OWN: WatchdogSpec = {
   serviceAccount: 'watchdog',
   afterMs: 60_000,
 };
-export const jobWatchdog = watchdogFor(OWN);
+export const jobWatchdog = createJobWatchdog(OWN);
 
 export const aPlan = (change: Partial<Plan> = {}): Plan => {
   const plan = corePlan({
@@ -36,14 +36,14 @@ export const aPlan = (change: Partial<Plan> = {}): Plan => {
   return { ...plan, target: { ...plan.target, routes, ...change.target } as Target };
 };
 
-const markTest = (kind: string) => testOf(markPath(kind, guard.wayBack), guard.wayBack.value);
+const markTest = (kind: string) => buildTestOperation(buildFencingTokenPath(kind, guard.wayBack), guard.wayBack.value);
 
 const routeBack = (ref: ReturnType<typeof httpRoute>) =>
-  jsonPatch(ref, [
+  buildJsonPatchRequest(ref, [
     markTest(ref.kind),
-    testOf('/spec/rules/0/backendRefs/0/name', 'checkout'),
-    addAt('/spec/rules/0/backendRefs/0/weight', 100),
-    addAt('/spec/rules/0/backendRefs/1/weight', 0),
+    buildTestOperation('/spec/rules/0/backendRefs/0/name', 'checkout'),
+    buildAddOperation('/spec/rules/0/backendRefs/0/weight', 100),
+    buildAddOperation('/spec/rules/0/backendRefs/1/weight', 0),
   ]);
 
 /** What the adapters plan for two routes. */
@@ -51,9 +51,9 @@ export const orders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => 
   plan: aPlan(),
   guard,
   returns: [routeBack(httpRoute()), routeBack(grpcRoute('checkout-grpc'))],
-  lastResort: jsonPatch(objectRef(SERVICE, 'shop', 'checkout-canary'), [
+  lastResort: buildJsonPatchRequest(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
     markTest('Service'),
-    addAt('/spec/selector', { app: 'checkout' }),
+    buildAddOperation('/spec/selector', { app: 'checkout' }),
   ]),
   ...change,
 });
@@ -63,7 +63,10 @@ export const podOrders = (): WatchdogOrders => ({
   plan: aPlan({ abilities: PODS }),
   guard,
   returns: [
-    jsonPatch(objectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [markTest('Deployment'), addAt('/spec/replicas', 0)]),
+    buildJsonPatchRequest(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
+      markTest('Deployment'),
+      buildAddOperation('/spec/replicas', 0),
+    ]),
   ],
   lastResort: null,
 });
@@ -76,8 +79,8 @@ const STATE: KubeObject = {
 
 export const seenWith = (job: KubeObject | null, state: KubeObject | null = STATE): ObjectCache => ({
   objects: new Map([
-    [refKey(jobWatchdog.ref(aPlan().target)), job],
-    [refKey(objectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
+    [toCacheKey(jobWatchdog.ref(aPlan().target)), job],
+    [toCacheKey(createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
   ]),
   lists: new Map(),
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { startupOf } from '../../../src/rollout/watchdog/index.ts';
+import { evaluateWatchdogStartup } from '../../../src/rollout/watchdog/index.ts';
 import { orders } from './orders.ts';
 
 const { plan } = orders();
@@ -10,7 +10,8 @@ const inState = (state: object): KubeObject =>
   podWith({ containerStatuses: [{ name: 'watchdog', image: 'kubectl', state }] });
 const RUNNING = inState({ running: {} });
 
-const unready = (pods: readonly KubeObject[], log = '') => startupOf(plan, { kind: 'unready' }, { pods, log });
+const unready = (pods: readonly KubeObject[], log = '') =>
+  evaluateWatchdogStartup(plan, { kind: 'unready' }, { pods, log });
 const failure = (text: string) => ({
   kind: 'failed',
   code: 'watchdog-not-ready',
@@ -37,7 +38,7 @@ test('an image that does not exist fails at once', () => {
 test('a Job that failed fails at once', () => {
   const health = { kind: 'dead', reason: 'BackoffLimitExceeded' } as const;
 
-  expect(startupOf(plan, health, { pods: [], log: '' })).toEqual(failure('BackoffLimitExceeded'));
+  expect(evaluateWatchdogStartup(plan, health, { pods: [], log: '' })).toEqual(failure('BackoffLimitExceeded'));
 });
 
 test("an unreachable API server is waited for, with kubectl's last error", () => {

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { credentialsEnd, sourceCredentialsEnd } from '../../../src/rules/cluster/credentials-expiry.ts';
+import {
+  checkClusterCredentialsExpiry,
+  checkMetricsCredentialsExpiry,
+} from '../../../src/rules/cluster/credentials-expiry.ts';
 import { naming } from '../../preflight/input.ts';
 import { aPlan } from '../../rollout/reconciler/adapters.ts';
 
@@ -9,7 +12,11 @@ const MINUTE = 60_000;
 const NEEDED = 90_000 + 2_000 + 10_000 + 120_000;
 
 const found = (left: number) =>
-  credentialsEnd(NOW + left, NOW, aPlan()).map(({ rule, severity, message }) => [rule, severity, message]);
+  checkClusterCredentialsExpiry(NOW + left, NOW, aPlan()).map(({ rule, severity, message }) => [
+    rule,
+    severity,
+    message,
+  ]);
 
 describe('credentials', () => {
   test('that end before the shortest rollout does are refused, with both times', () => {
@@ -31,11 +38,11 @@ describe('credentials', () => {
 
   test('that outlive the timeout, or do not tell when they end, are fine', () => {
     expect(found(60 * MINUTE)).toEqual([]);
-    expect(credentialsEnd(null, NOW, aPlan())).toEqual([]);
+    expect(checkClusterCredentialsExpiry(null, NOW, aPlan())).toEqual([]);
   });
 
   test('come with the ways to longer ones', () => {
-    const [finding] = credentialsEnd(NOW, NOW, aPlan());
+    const [finding] = checkClusterCredentialsExpiry(NOW, NOW, aPlan());
 
     expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile/);
   });
@@ -48,7 +55,7 @@ test.each([
   const end = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
   const source = { credentialEnds: () => [end] };
 
-  expect(sourceCredentialsEnd({ source, now: NOW }, aPlan(), false)).toMatchObject([
+  expect(checkMetricsCredentialsExpiry({ source, now: NOW }, aPlan(), false)).toMatchObject([
     { rule: 'provider-credentials-expiry', code: 'credentials-expire', severity },
   ]);
 });

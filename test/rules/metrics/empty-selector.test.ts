@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import type { BoundQuery } from '../../../src/rollout/model/sample.ts';
 import { naming } from '../../providers/findings.ts';
 import { counted, measured, podNamed, podWorld, signal } from '../../providers/pods.ts';
@@ -15,7 +15,7 @@ const inStore = (page: string): MetricsProvider => store(page.replaceAll('{', `{
 const onPods = (page: string): MetricsProvider => {
   const world = podWorld([podNamed('s-1')]);
   world.pages.set('s-1', page);
-  return createScrape({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
+  return createAppPodScraper({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
 };
 
 const REQUESTS = `${series('http_requests_total', 'code="200"')}${series('http_requests_total', 'code="404"', 3)}`;

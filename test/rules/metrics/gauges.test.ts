@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createScrape } from '../../../src/providers/scrape/index.ts';
+import { createAppPodScraper } from '../../../src/providers/scrape/index.ts';
 import { isRecordedRate } from '../../../src/rules/metrics/gauges.ts';
 import { naming } from '../../providers/findings.ts';
 import { counted, latency, podNamed, podWorld, signal } from '../../providers/pods.ts';
@@ -54,7 +54,7 @@ describe('a check', () => {
   const onPod = async (page: string, name: string) => {
     const world = podWorld([podNamed('s-1')]);
     world.pages.set('s-1', page);
-    const source = createScrape({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
+    const source = createAppPodScraper({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
     const { findings } = await source.check([counted({ requests: name, failures: name })], signal);
     return findings.map(({ severity, rule, message }) => `${severity} ${rule} ${message}`);
   };

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { keepsFailures } from '../../../src/rules/metrics/ineffective-matcher.ts';
+import { checkMatcherExcludesFailures } from '../../../src/rules/metrics/ineffective-matcher.ts';
 import { naming } from '../../providers/findings.ts';
 
 const adviceFor = (matchers: string, labels: Record<string, string>) =>
-  keepsFailures('metric', `r{${matchers}}`, [{ labels, points: [] }]).map(({ rule, advice }) => `${rule} ${advice}`);
+  checkMatcherExcludesFailures('metric', `r{${matchers}}`, [{ labels, points: [] }]).map(
+    ({ rule, advice }) => `${rule} ${advice}`,
+  );
 
 describe('a matcher that should leave failures out', () => {
   test.each([

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED } from '../../../src/kube/objects/copied-kinds.ts';
-import { listRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { findDestinationRules } from '../../../src/rules/policies/unapplied-routes.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
+import { createListRef, toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { checkDestinationRules } from '../../../src/rules/policies/unapplied-routes.ts';
 import type { Json } from '../../../src/util/units.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { policy } from '../../workloads/deployment/policies.ts';
@@ -24,9 +24,9 @@ const RULE = policy('DestinationRule', 'subsets', {
 const found = (labels: Readonly<Record<string, string>> | null) => {
   const template: Json = labels === null ? null : { metadata: { labels }, spec: { containers: [] } };
   const target = { ...targetIn(WORLD), template };
-  const rules = [refKey(listRef(COPIED.DestinationRule, target.namespace)), [RULE]] as const;
+  const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [RULE]] as const;
   const seen = seeFor(target, WORLD);
-  return findDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target);
+  return checkDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target);
 };
 
 describe('a subset that stable’s pods are in', () => {
@@ -56,9 +56,9 @@ describe('a hash that holds callers on one pod', () => {
   const said = (spec: object, router = 'istio') => {
     const target = { ...targetIn(WORLD), router };
     const rule = policy('DestinationRule', 'held', { host: 'checkout', ...spec });
-    const rules = [refKey(listRef(COPIED.DestinationRule, target.namespace)), [rule]] as const;
+    const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [rule]] as const;
     const seen = seeFor(target, WORLD);
-    return findDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target)
+    return checkDestinationRules({ ...seen, lists: new Map([...seen.lists, rules]) }, target)
       .filter(({ severity }) => severity === 'warning')
       .map(lineOf);
   };

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { gatewayPolicies } from '../../../src/rules/policies/services.ts';
+import { createListRef, type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { gatewayPoliciesCheck } from '../../../src/rules/policies/services.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { GROUP, httpRoute, routeOf, targetOf } from '../../routers/routes.ts';
 
 const ref = httpRoute();
 const target = targetOf([ref]);
-const POLICIES = listRef(
+const POLICIES = createListRef(
   { apiVersion: 'gateway.envoyproxy.io/v1alpha1', kind: 'BackendTrafficPolicy', plural: 'backendtrafficpolicies' },
   'shop',
 );
@@ -37,8 +37,8 @@ const found = (
     { name: 'search', backendRefs: [backend('search')] },
   ];
   const route = routeOf(ref, rules, { parentRefs: [{ name: 'public', namespace: 'shop', ...parent }] });
-  const seen = { objects: new Map([[refKey(ref), route]]), lists: new Map([[refKey(POLICIES), policies]]) };
-  return gatewayPolicies.find({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, seen);
+  const seen = { objects: new Map([[toCacheKey(ref), route]]), lists: new Map([[toCacheKey(POLICIES), policies]]) };
+  return gatewayPoliciesCheck.find({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, seen);
 };
 
 describe('weights that Envoy Gateway does not read beside ConsistentHash', () => {

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, type ListRef, type ObjectCache, refKey, SERVICE } from '../../../src/kube/objects/objects.ts';
+import {
+  type KubeObject,
+  type ListRef,
+  type ObjectCache,
+  SERVICE,
+  toCacheKey,
+} from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
-import { gatewayPolicies } from '../../../src/rules/policies/services.ts';
+import { gatewayPoliciesCheck } from '../../../src/rules/policies/services.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { kube, routeOf, routeTable, single, upstream } from '../../routers/gloo-routes.ts';
 import { targetOf } from '../../routers/routes.ts';
@@ -17,7 +23,7 @@ const plain = serviceWith({}, { name: 'http', port: 80 });
 
 const readsOf = (destination: Parameters<typeof single>[0], to: Target = target): readonly ListRef[] => {
   const seen = seenOf(destination, plain, []);
-  return gatewayPolicies
+  return gatewayPoliciesCheck
     .reads({ spec: aSpec(), target: to, plan: null, fields: {}, paths: [] }, seen)
     .filter(({ kind }) => kind === 'Upstream');
 };
@@ -27,16 +33,16 @@ const seenOf = (
   lists: ObjectCache['lists'] | [],
 ): ObjectCache => ({
   objects: new Map([
-    [refKey(routeTable), routeOf([single(destination)])],
-    [refKey({ ...SERVICE, namespace: 'shop', name: 'checkout' }), service],
+    [toCacheKey(routeTable), routeOf([single(destination)])],
+    [toCacheKey({ ...SERVICE, namespace: 'shop', name: 'checkout' }), service],
   ]),
   lists: new Map(lists),
 });
 const found = (spec: object, service = plain) => {
   const object = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', metadata: { name: 'shop-checkout-80' }, spec };
-  const lists = new Map(readsOf(upstream('checkout')).map((ref) => [refKey(ref), [object]]));
+  const lists = new Map(readsOf(upstream('checkout')).map((ref) => [toCacheKey(ref), [object]]));
   const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return gatewayPolicies.find(situation, seenOf(upstream('checkout'), service, lists));
+  return gatewayPoliciesCheck.find(situation, seenOf(upstream('checkout'), service, lists));
 };
 
 const kubeSpec = { kube: { serviceName: 'checkout', serviceNamespace: 'shop', servicePort: 80 } };

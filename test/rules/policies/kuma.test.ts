@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
+import { meshPoliciesCheck } from '../../../src/rules/policies/mesh.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { object } from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
@@ -8,7 +8,7 @@ import { findAround } from '../around.ts';
 const policy = (kind: string, plural: string, spec: unknown): KubeObject =>
   object({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'one', { spec });
 const found = (others: readonly KubeObject[], router = 'kuma') =>
-  findAround(meshPolicies, { others, router }).map(lineOf);
+  findAround(meshPoliciesCheck, { others, router }).map(lineOf);
 
 const timeouts = (...refs: readonly object[]) =>
   policy('MeshTimeout', 'meshtimeouts', {
@@ -53,7 +53,8 @@ describe('settings of Kuma for the proxies of pods', () => {
 });
 
 test('no other router asks for them', () => {
-  const situation = (router: string) => findAround(meshPolicies, { others: [timeouts({ name: 'checkout' })], router });
+  const situation = (router: string) =>
+    findAround(meshPoliciesCheck, { others: [timeouts({ name: 'checkout' })], router });
 
   expect(situation('istio')).toEqual([]);
 });

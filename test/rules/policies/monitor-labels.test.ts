@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { COPIED } from '../../../src/kube/objects/copied-kinds.ts';
-import { listRef, refKey } from '../../../src/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
+import { createListRef, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { MeasuredSpec } from '../../../src/rollout/model/spec.ts';
-import { monitors } from '../../../src/rules/policies/copied.ts';
+import { monitorsCheck } from '../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { LATENCY } from '../../rollout/plan.ts';
@@ -16,14 +16,17 @@ const severities = (query: string, ofMonitor: object = {}, ofMetric: Partial<Mea
   const target = targetIn(WORLD);
   const own = see(deploymentWorkload.reads(target, true), WORLD);
   const monitor = {
-    apiVersion: COPIED.ServiceMonitor.apiVersion,
+    apiVersion: COPIED_RESOURCE_KINDS.ServiceMonitor.apiVersion,
     kind: 'ServiceMonitor',
     metadata: { namespace: 'shop', name: 'all' },
     spec: { selector: { matchLabels: { team: 'shop' } }, endpoints: [{ port: 'http' }], ...ofMonitor },
   };
-  const lists = new Map([...own.lists, [refKey(listRef(COPIED.ServiceMonitor, 'shop')), [monitor]]]);
+  const lists = new Map([
+    ...own.lists,
+    [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, 'shop')), [monitor]],
+  ]);
   const spec = { ...aSpec(), metrics: [{ ...METRIC, query, ...ofMetric }] };
-  return monitors
+  return monitorsCheck
     .find({ spec, target, plan: null, fields: {}, paths: [] }, { objects: own.objects, lists })
     .map(({ severity }) => severity);
 };

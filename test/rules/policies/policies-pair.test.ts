@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
-import { disruptionBudgets } from '../../../src/rules/policies/copied.ts';
+import { type KubeObject, type ObjectCache, toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { disruptionBudgetsCheck } from '../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { policy, selecting } from '../../workloads/deployment/policies.ts';
@@ -20,10 +20,10 @@ const found = (guard: KubeObject): readonly string[] => {
   const target = targetOf({});
   const situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
   const own = see(deploymentWorkload.reads(target, true), PAIR);
-  const [list] = disruptionBudgets.reads(situation, own);
-  const lists = new Map([...own.lists, [list === undefined ? '' : refKey(list), [guard]]]);
+  const [list] = disruptionBudgetsCheck.reads(situation, own);
+  const lists = new Map([...own.lists, [list === undefined ? '' : toCacheKey(list), [guard]]]);
   const seen: ObjectCache = { objects: own.objects, lists };
-  return disruptionBudgets.find(situation, seen).map(({ allow }) => allow ?? '');
+  return disruptionBudgetsCheck.find(situation, seen).map(({ allow }) => allow ?? '');
 };
 
 describe('a pair of Deployments that the user keeps', () => {

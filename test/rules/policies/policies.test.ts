@@ -1,26 +1,33 @@
 import { describe, expect, test } from 'vitest';
-import { allowing } from '../../../src/findings/allow.ts';
+import { downgradeAllowedErrors } from '../../../src/findings/allow.ts';
 import type { Finding } from '../../../src/findings/finding.ts';
 import {
   type KubeObject,
   type ObjectCache,
   type ReadRef,
   type ResourceKind,
-  refKey,
+  toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../src/rollout/model/spec.ts';
-import { disruptionBudgets, monitors, networkPolicies } from '../../../src/rules/policies/copied.ts';
-import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
-import { calicoSelector, networkPlugins } from '../../../src/rules/policies/network-plugins.ts';
-import { gatewayPolicies } from '../../../src/rules/policies/services.ts';
+import { disruptionBudgetsCheck, monitorsCheck, networkPoliciesCheck } from '../../../src/rules/policies/copied.ts';
+import { meshPoliciesCheck } from '../../../src/rules/policies/mesh.ts';
+import { networkPluginsCheck, parseCalicoSelector } from '../../../src/rules/policies/network-plugins.ts';
+import { gatewayPoliciesCheck } from '../../../src/rules/policies/services.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { CHECKOUT, policy, selecting } from '../../workloads/deployment/policies.ts';
 import { deployment, object, type Strings, see, service, targetIn } from '../../workloads/deployment/world.ts';
 
-const CLUSTER_RULES = [networkPolicies, disruptionBudgets, monitors, gatewayPolicies, meshPolicies, networkPlugins];
+const CLUSTER_RULES = [
+  networkPoliciesCheck,
+  disruptionBudgetsCheck,
+  monitorsCheck,
+  gatewayPoliciesCheck,
+  meshPoliciesCheck,
+  networkPluginsCheck,
+];
 const WORLD = [
   deployment(),
   service('checkout', { app: 'checkout' }, { metadata: { labels: { app: 'checkout', 'helm.sh/chart': 'c-1' } } }),
@@ -35,7 +42,7 @@ const seeing = (target: Target, policies: readonly KubeObject[]): ObjectCache =>
   const group = (apiVersion: string) => apiVersion.split('/')[0];
   const lists = wanted.map((ref) => {
     const isOfKind = (one: KubeObject) => one.kind === ref.kind && group(one.apiVersion) === group(ref.apiVersion);
-    return [refKey(ref), policies.filter(isOfKind)] as const;
+    return [toCacheKey(ref), policies.filter(isOfKind)] as const;
   });
   return { objects: own.objects, lists: new Map([...own.lists, ...lists]) };
 };
@@ -122,8 +129,8 @@ describe('a policy for stable’s pods alone', () => {
   test('becomes a warning where it is allowed by its own name, and not by another', () => {
     const findings = found([policy('PodDisruptionBudget', 'guard', { selector: CHECKOUT })]);
 
-    expect(allowing(findings, ['PodDisruptionBudget/guard'])).toMatchObject([{ severity: 'warning' }]);
-    expect(allowing(findings, ['PodDisruptionBudget/other'])).toMatchObject([
+    expect(downgradeAllowedErrors(findings, ['PodDisruptionBudget/guard'])).toMatchObject([{ severity: 'warning' }]);
+    expect(downgradeAllowedErrors(findings, ['PodDisruptionBudget/other'])).toMatchObject([
       { severity: 'error', advice: expect.stringContaining('`allow: PodDisruptionBudget/guard`') },
     ]);
   });
@@ -331,7 +338,7 @@ describe('a policy of a network plugin', () => {
     ['('.repeat(200), null],
     ["app == 'checkout' trailing", null],
   ])('reads the selector %j', (text, expected) => {
-    expect(calicoSelector(text)?.({ app: 'checkout', tier: 'web' }) ?? null).toBe(expected);
+    expect(parseCalicoSelector(text)?.({ app: 'checkout', tier: 'web' }) ?? null).toBe(expected);
   });
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Finding } from '../../../src/findings/finding.ts';
-import { type KubeObject, objectRef, SERVICE } from '../../../src/kube/objects/objects.ts';
-import { monitors } from '../../../src/rules/policies/copied.ts';
+import { createObjectRef, type KubeObject, SERVICE } from '../../../src/kube/objects/objects.ts';
+import { monitorsCheck } from '../../../src/rules/policies/copied.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { LATENCY } from '../../rollout/plan.ts';
@@ -11,7 +11,7 @@ import { deployment, see, service, targetIn } from '../../workloads/deployment/w
 const APP = { app: 'checkout' };
 const LABELS = { ...APP, component: 'metrics' };
 const WORLD = [deployment(), service('checkout', APP)];
-const COPY = { ref: objectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
+const COPY = { ref: createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
 const METRIC = { ...LATENCY, name: 'queue', max: 1, unit: null };
 
 const found = (selector: string, objects: readonly KubeObject[], companions = [COPY]): readonly Finding[] => {
@@ -19,8 +19,8 @@ const found = (selector: string, objects: readonly KubeObject[], companions = [C
   const spec = { ...aSpec(), metrics: [{ ...METRIC, query: `max(queue{${selector}})` }] };
   const situation = { spec, target, plan: null, fields: {}, paths: [] };
   const own = see(deploymentWorkload.reads(target, true), WORLD);
-  const refs = [...deploymentWorkload.reads(target, true), ...monitors.reads(situation, own)];
-  return monitors.find(situation, see(refs, [...WORLD, ...objects]));
+  const refs = [...deploymentWorkload.reads(target, true), ...monitorsCheck.reads(situation, own)];
+  return monitorsCheck.find(situation, see(refs, [...WORLD, ...objects]));
 };
 
 const monitored = (more: object = {}): readonly KubeObject[] => [

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { type KubeObject, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
-import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
+import { type KubeObject, type ObjectCache, toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { meshPoliciesCheck } from '../../../src/rules/policies/mesh.ts';
 import { SERVICE_PROFILE } from '../../../src/rules/policies/unapplied-routes.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { httpRoute, routeOf, targetOf } from '../../routers/routes.ts';
@@ -20,15 +20,16 @@ const profile = (name: string): KubeObject => ({
 });
 
 const seenOf = (route: KubeObject | null, profiles: readonly KubeObject[] | null): ObjectCache => {
-  const objects = new Map([[refKey(ref), route]]);
-  const list = meshPolicies
+  const objects = new Map([[toCacheKey(ref), route]]);
+  const list = meshPoliciesCheck
     .reads(situation, { objects, lists: new Map() })
     .find(({ kind }) => kind === 'ServiceProfile');
-  return { objects, lists: new Map(list === undefined || profiles === null ? [] : [[refKey(list), profiles]]) };
+  return { objects, lists: new Map(list === undefined || profiles === null ? [] : [[toCacheKey(list), profiles]]) };
 };
 const found = (route: KubeObject | null, ...names: readonly string[]) =>
-  meshPolicies.find(situation, seenOf(route, names.map(profile)));
-const reads = (route: KubeObject | null) => meshPolicies.reads(situation, seenOf(route, null)).map(({ kind }) => kind);
+  meshPoliciesCheck.find(situation, seenOf(route, names.map(profile)));
+const reads = (route: KubeObject | null) =>
+  meshPoliciesCheck.reads(situation, seenOf(route, null)).map(({ kind }) => kind);
 
 test('a ServiceProfile of the Service that Linkerd splits by is refused, and can be allowed by name', () => {
   const route = routed('linkerd.io/policy-controller');
@@ -63,8 +64,8 @@ test('ServiceProfiles are read only where Linkerd splits by a Service', () => {
 test('without the right to read them nothing is found, and the right is optional', () => {
   const route = routed('linkerd.io/policy-controller');
 
-  expect(meshPolicies.find(situation, seenOf(route, null))).toEqual([]);
-  expect(meshPolicies.permissions).toContainEqual(
+  expect(meshPoliciesCheck.find(situation, seenOf(route, null))).toEqual([]);
+  expect(meshPoliciesCheck.permissions).toContainEqual(
     expect.objectContaining({ resource: 'serviceprofiles', verbs: [], optional: ['list'] }),
   );
 });

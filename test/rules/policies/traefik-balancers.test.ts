@@ -1,31 +1,37 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listRef, type ObjectRef, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { findSharedBalancers } from '../../../src/rules/policies/services.ts';
+import {
+  createListRef,
+  createObjectRef,
+  type KubeObject,
+  type ObjectRef,
+  toCacheKey,
+} from '../../../src/kube/objects/objects.ts';
+import { checkTraefikSharedBalancers } from '../../../src/rules/policies/services.ts';
 import { objectFor } from '../../routers/lists.ts';
 import { targetOf } from '../../routers/routes.ts';
 
 const ROUTE = { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes' };
 const SERVICE = { ...ROUTE, kind: 'TraefikService', plural: 'traefikservices' };
-const routeRef = (name: string): ObjectRef => objectRef(ROUTE, 'shop', name);
+const routeRef = (name: string): ObjectRef => createObjectRef(ROUTE, 'shop', name);
 
 const checkout = { name: 'checkout', port: 80 };
 const other = { name: 'search', port: 80 };
 const route = (name: string, ...services: readonly object[]): KubeObject =>
   objectFor(routeRef(name), { routes: [{ match: 'Host(`shop.example`)', services }] });
-const service = (spec: object): KubeObject => objectFor(objectRef(SERVICE, 'shop', 'inner'), spec);
+const service = (spec: object): KubeObject => objectFor(createObjectRef(SERVICE, 'shop', 'inner'), spec);
 
 /** Beside the IngressRoute `public`, where the Service is alone. */
 const found = (beside: readonly KubeObject[], named: readonly string[] = ['public']) => {
   const routes = [route('public', checkout), ...beside.filter(({ kind }) => kind === ROUTE.kind)];
   const target = targetOf(named.map(routeRef), { router: 'traefik' });
   const seen = {
-    objects: new Map(routes.map((one) => [refKey(routeRef(one.metadata.name)), one])),
+    objects: new Map(routes.map((one) => [toCacheKey(routeRef(one.metadata.name)), one])),
     lists: new Map([
-      [refKey(listRef(ROUTE, 'shop')), routes],
-      [refKey(listRef(SERVICE, 'shop')), beside.filter(({ kind }) => kind === SERVICE.kind)],
+      [toCacheKey(createListRef(ROUTE, 'shop')), routes],
+      [toCacheKey(createListRef(SERVICE, 'shop')), beside.filter(({ kind }) => kind === SERVICE.kind)],
     ]),
   };
-  return findSharedBalancers(seen, target);
+  return checkTraefikSharedBalancers(seen, target);
 };
 
 describe('a balancer that Traefik would make one of two', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { bypassPaths } from '../../../src/rules/routes/bypass-paths.ts';
+import { bypassPathsCheck } from '../../../src/rules/routes/bypass-paths.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { object, service } from '../../workloads/deployment/world.ts';
 import { findAround, marksOf } from '../around.ts';
@@ -19,7 +19,7 @@ const named = { ...ROUTE, namespace: 'shop', name: 'checkout' };
 /** `route: httproute/checkout`. */
 const around = (...others: readonly ReturnType<typeof object>[]) => {
   const all = [route('checkout', [{ name: 'checkout', port: 80 }]), ...others];
-  return findAround(bypassPaths, { others: all, routes: [named], changes: { service: 'checkout' } });
+  return findAround(bypassPathsCheck, { others: all, routes: [named], changes: { service: 'checkout' } });
 };
 
 describe("other ways to stable's pods", () => {
@@ -88,7 +88,7 @@ describe("other ways to stable's pods", () => {
       spec: leading,
     });
 
-    const found = findAround(bypassPaths, {
+    const found = findAround(bypassPathsCheck, {
       others: [
         ingress('checkout', leading),
         made,
@@ -151,12 +151,12 @@ describe("other ways to stable's pods", () => {
       ingress('by-default', { defaultBackend: { service: { name: 'checkout' } } }),
     ];
 
-    expect(findAround(bypassPaths, { others, spec: { route: { kind: 'replicas' } } })).toEqual([]);
+    expect(findAround(bypassPathsCheck, { others, spec: { route: { kind: 'replicas' } } })).toEqual([]);
   });
 
   test('are no findings where they may not be read', () => {
     const others = [ingress('by-default', { defaultBackend: { service: { name: 'checkout' } } })];
 
-    expect(findAround(bypassPaths, { others, unread: ['Ingress'] })).toEqual([]);
+    expect(findAround(bypassPathsCheck, { others, unread: ['Ingress'] })).toEqual([]);
   });
 });

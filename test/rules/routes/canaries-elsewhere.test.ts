@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listRef, objectRef, refKey } from '../../../src/kube/objects/objects.ts';
-import { canariesElsewhere } from '../../../src/rules/routes/bypass-paths.ts';
+import { createListRef, createObjectRef, type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
+import { checkCanaryIngressesInOtherNamespaces } from '../../../src/rules/routes/bypass-paths.ts';
 import { aPlan } from '../../rollout/plan.ts';
 import { marksOf } from '../around.ts';
 
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
-const ROUTE = objectRef(INGRESS, 'shop', 'checkout');
+const ROUTE = createObjectRef(INGRESS, 'shop', 'checkout');
 
 const ingress = (namespace: string, { canary = 'true', host = 'shop.example', className = 'nginx' }): KubeObject => ({
   apiVersion: INGRESS.apiVersion,
@@ -19,11 +19,11 @@ const ingress = (namespace: string, { canary = 'true', host = 'shop.example', cl
 
 const found = (everywhere: readonly KubeObject[] | null) =>
   marksOf(
-    canariesElsewhere(
+    checkCanaryIngressesInOtherNamespaces(
       { ...aPlan().target, router: 'nginx', routes: [ROUTE] },
       {
-        objects: new Map([[refKey(ROUTE), ingress('shop', { canary: 'false' })]]),
-        lists: new Map(everywhere === null ? [] : [[refKey(listRef(INGRESS, '')), everywhere]]),
+        objects: new Map([[toCacheKey(ROUTE), ingress('shop', { canary: 'false' })]]),
+        lists: new Map(everywhere === null ? [] : [[toCacheKey(createListRef(INGRESS, '')), everywhere]]),
       },
     ),
   );

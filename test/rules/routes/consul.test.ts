@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { meshPolicies } from '../../../src/rules/policies/mesh.ts';
-import { consul as registration } from '../../../src/rules/routes/consul.ts';
+import { meshPoliciesCheck } from '../../../src/rules/policies/mesh.ts';
+import { consulRegistrationCheck } from '../../../src/rules/routes/consul.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { deployment, object, type Strings } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
@@ -15,7 +15,7 @@ const intentions = (destination: string, ...sources: readonly string[]) =>
     sources: sources.map((name) => ({ name, action: 'allow' })),
   });
 
-const find = (around: Around) => findAround(meshPolicies, { router: 'consul', ...around });
+const find = (around: Around) => findAround(meshPoliciesCheck, { router: 'consul', ...around });
 const messages = (around: Around) => find(around).map(lineOf);
 
 describe('settings of Consul for stable’s service', () => {
@@ -63,7 +63,7 @@ describe('settings of Consul for stable’s service', () => {
 });
 
 describe('pods that Consul would not register as the canary’s', () => {
-  const refused = (around: Around) => findAround(registration, { router: 'consul', ...around }).map(lineOf);
+  const refused = (around: Around) => findAround(consulRegistrationCheck, { router: 'consul', ...around }).map(lineOf);
   const annotated = (templateAnnotations: Strings) => refused({ stable: deployment({ templateAnnotations }) });
 
   test('are refused with an annotation that names another service', () => {

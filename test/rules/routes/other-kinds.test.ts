@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { groupOf, type KubeObject } from '../../../src/kube/objects/objects.ts';
-import { pathsIn } from '../../../src/preflight/path-kinds.ts';
+import { getApiGroup, type KubeObject } from '../../../src/kube/objects/objects.ts';
+import { selectServedPathKinds } from '../../../src/preflight/path-kinds.ts';
 import { routers } from '../../../src/routers/index.ts';
-import { skipper } from '../../../src/routers/skipper/skipper.ts';
-import { bypassPaths } from '../../../src/rules/routes/bypass-paths.ts';
+import { skipperRouter } from '../../../src/routers/skipper/skipper.ts';
+import { bypassPathsCheck } from '../../../src/rules/routes/bypass-paths.ts';
 import { object } from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
 
@@ -126,19 +126,19 @@ const TABLE: Readonly<Record<string, SpecOf>> = {
   }),
 };
 
-const paths = pathsIn(
+const paths = selectServedPathKinds(
   routers.filter(({ workload }) => workload === undefined),
   null,
 );
 const textOf = (type: { readonly apiVersion: string; readonly kind: string }): string =>
-  `${type.kind}.${groupOf(type)}`;
+  `${type.kind}.${getApiGroup(type)}`;
 const others = paths.filter(({ type }) => type.kind !== 'Ingress');
 
 /** The named route is of a kind that the object under test may be of too. */
 const ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
 const NAMED = { ...ROUTE, namespace: 'shop', name: 'checkout' };
 const around = (...objects: readonly KubeObject[]) =>
-  findAround(bypassPaths, { others: objects, routes: [NAMED], changes: { service: 'checkout' } });
+  findAround(bypassPathsCheck, { others: objects, routes: [NAMED], changes: { service: 'checkout' } });
 
 test('the table has every kind of route that a router knows', () => {
   expect([...new Set(others.map(({ type }) => textOf(type)))].sort()).toEqual(Object.keys(TABLE).sort());
@@ -165,7 +165,7 @@ describe.each(others.map((path) => [textOf(path.type), path] as const))('a secon
 
   test('is told with the block where its router splits it with the named route', () => {
     const [named, second] = [object(path.type, 'checkout'), made(specOf('checkout', null))];
-    const [found] = findAround(bypassPaths, {
+    const [found] = findAround(bypassPathsCheck, {
       others: [named, second],
       router: path.router,
       routes: [{ ...path.type, namespace: 'shop', name: 'checkout' }],
@@ -271,7 +271,7 @@ describe('an Ingress', () => {
   test('leads by its default for the router that it is of', () => {
     const spec = (name: string) => ({ ingressClassName: 'skipper', defaultBackend: backend(name).backend });
     const told = (name: string) =>
-      skipper.leadsTo(object(INGRESS, 'admin', { spec: spec(name) }), { namespace: 'shop', name: 'checkout' });
+      skipperRouter.leadsTo(object(INGRESS, 'admin', { spec: spec(name) }), { namespace: 'shop', name: 'checkout' });
 
     expect([told('checkout'), told('catalog')]).toEqual([true, false]);
   });

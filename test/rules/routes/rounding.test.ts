@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { allowing } from '../../../src/findings/allow.ts';
-import { rounding } from '../../../src/rules/routes/rounding.ts';
+import { downgradeAllowedErrors } from '../../../src/findings/allow.ts';
+import { roundingCheck } from '../../../src/rules/routes/rounding.ts';
 import { lineOf } from '../../conformance/router-fixture.ts';
 import { PODS } from '../../rollout/plan.ts';
 import { situation } from '../owned.ts';
 
 const step = (weight: number) => ({ weight, intervalMs: 1_000, approval: false });
 const found = (weight: number, plan = {}) =>
-  rounding.find(situation({ spec: { steps: [step(weight), step(5_000)] }, plan: { abilities: PODS, ...plan } }), {
+  roundingCheck.find(situation({ spec: { steps: [step(weight), step(5_000)] }, plan: { abilities: PODS, ...plan } }), {
     objects: new Map(),
     lists: new Map(),
   });
@@ -18,7 +18,7 @@ describe('a first weight that few pods cannot express', () => {
 
     expect(findings).toMatchObject([{ severity: 'error', code: 'route-unsupported', allow: 'rounding' }]);
     expect(lineOf(findings[0])).toMatch(/replicas-rounding .*9/);
-    expect(allowing(findings, ['Rounding'])).toMatchObject([
+    expect(downgradeAllowedErrors(findings, ['Rounding'])).toMatchObject([
       { severity: 'warning', rule: 'replicas-rounding', message: expect.stringMatching(/25%/) },
     ]);
   });

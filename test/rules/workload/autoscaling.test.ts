@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../src/kube/objects/objects.ts';
-import type { Situation } from '../../../src/ports/rule.ts';
-import { autoscaling } from '../../../src/rules/workload/autoscaling.ts';
-import { verticalAutoscaler } from '../../../src/rules/workload/vertical-autoscaler.ts';
+import type { RuleContext } from '../../../src/ports/rule.ts';
+import { autoscalingCheck } from '../../../src/rules/workload/autoscaling.ts';
+import { verticalAutoscalerCheck } from '../../../src/rules/workload/vertical-autoscaler.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import {
   type Changes,
@@ -26,8 +26,8 @@ const hpa = (metrics: readonly object[] = []) =>
 const findWith = (scaler: KubeObject, changes: Changes = {}) => {
   const labels = { app: 'checkout', ...(changes.unit === 'pods' ? { component: 'server' } : {}) };
   const target = targetIn([deployment({ labels }), service('checkout', { app: 'checkout' }), scaler], changes);
-  const situation: Situation = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
-  return autoscaling.find(situation, see([], []));
+  const situation: RuleContext = { spec: aSpec(), target, plan: null, fields: {}, paths: [] };
+  return autoscalingCheck.find(situation, see([], []));
 };
 
 describe('an autoscaler on stable', () => {
@@ -63,7 +63,7 @@ describe('a VerticalPodAutoscaler', () => {
     metadata: { name: 'v', namespace: 'shop' },
     spec: { targetRef: scaleTargetRef, ...spec },
   });
-  const found = (spec: object) => findAround(verticalAutoscaler, { others: [vpa(spec)] });
+  const found = (spec: object) => findAround(verticalAutoscalerCheck, { others: [vpa(spec)] });
 
   test.each([
     ['Auto', {}],

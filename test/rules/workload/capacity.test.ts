@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, NODE, POD, RESOURCE_QUOTA } from '../../../src/kube/objects/objects.ts';
-import { capacity } from '../../../src/rules/workload/capacity.ts';
+import { capacityCheck } from '../../../src/rules/workload/capacity.ts';
 import { PODS } from '../../rollout/plan.ts';
 import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
@@ -17,7 +17,7 @@ const quota = (hard: Record<string, string>, used: Record<string, string>, spec:
   object(RESOURCE_QUOTA, 'team', { spec: { hard, ...spec }, status: { hard, used } });
 
 const found = (others: readonly KubeObject[], around: Around = {}) =>
-  findAround(capacity, { stable: STABLE, others, ...around });
+  findAround(capacityCheck, { stable: STABLE, others, ...around });
 
 describe('a quota', () => {
   test('that the peak exceeds refuses with the numbers, unless it is allowed by name', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type KubeObject, NODE } from '../../../src/kube/objects/objects.ts';
-import { hostPorts } from '../../../src/rules/workload/host-ports.ts';
+import { hostPortsCheck } from '../../../src/rules/workload/host-ports.ts';
 import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
@@ -20,7 +20,7 @@ const taking = (podSpec: Record<string, unknown> = {}, spec: Record<string, unkn
   });
 
 const found = (others: readonly KubeObject[], around: Around = {}) =>
-  findAround(hostPorts, { stable: taking(), others, ...around });
+  findAround(hostPortsCheck, { stable: taking(), others, ...around });
 
 describe('pods that keep from each other', () => {
   const keeping = (matchLabels: Record<string, string>, rest = {}) =>

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, objectRef, refKey, SERVICE } from '../../../src/kube/objects/objects.ts';
+import { createObjectRef, type KubeObject, SERVICE, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { Plan } from '../../../src/rollout/model/plan.ts';
-import { pair as check } from '../../../src/rules/workload/pair.ts';
+import { existingCanaryCheck } from '../../../src/rules/workload/pair.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { aPlan } from '../../rollout/plan.ts';
 import { deployment, naming, object, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
@@ -25,19 +25,19 @@ const find = (
     own,
   ];
   const found = targetIn(objects, { canaryDeployment: 'checkout-b', unit });
-  const target = unit === 'pods' ? found : { ...found, routes: [objectRef(ROUTE, 'shop', 'checkout')] };
+  const target = unit === 'pods' ? found : { ...found, routes: [createObjectRef(ROUTE, 'shop', 'checkout')] };
   const route = object(ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
   const cache = seeFor(target, objects);
   const all = {
-    objects: new Map([...cache.objects, [refKey(objectRef(ROUTE, 'shop', 'checkout')), route]]),
+    objects: new Map([...cache.objects, [toCacheKey(createObjectRef(ROUTE, 'shop', 'checkout')), route]]),
     lists: new Map([
       ...cache.lists,
-      ...check
+      ...existingCanaryCheck
         .reads({ spec: aSpec(), target, plan: null, fields: {}, paths: [] }, cache)
-        .map((ref) => [refKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
+        .map((ref) => [toCacheKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
   };
-  return check.find(
+  return existingCanaryCheck.find(
     { spec: aSpec(), target, plan: aPlan({ target, stableReplicas: 3, ...plan }), fields: {}, paths: [] },
     all,
   );
@@ -97,6 +97,6 @@ test('nothing is looked for where the canary is made', () => {
   const target = targetIn([STABLE, service('checkout', labels('primary'))]);
   const situation = { spec: aSpec(), target, plan: aPlan({ target }), fields: {}, paths: [] };
 
-  expect(check.reads(situation, seeFor(target, []))).toEqual([]);
-  expect(check.find(situation, seeFor(target, [STABLE]))).toEqual([]);
+  expect(existingCanaryCheck.reads(situation, seeFor(target, []))).toEqual([]);
+  expect(existingCanaryCheck.find(situation, seeFor(target, [STABLE]))).toEqual([]);
 });

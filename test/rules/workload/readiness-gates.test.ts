@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listRef, POD, REPLICA_SET, refKey } from '../../../src/kube/objects/objects.ts';
+import { createListRef, type KubeObject, POD, REPLICA_SET, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
-import { gateFindings } from '../../../src/rules/workload/strategy.ts';
-import { deploymentOf } from '../../../src/workloads/deployment/read/shape.ts';
+import { checkTargetGroupReadinessGates } from '../../../src/rules/workload/strategy.ts';
+import { parseDeployment } from '../../../src/workloads/deployment/read/shape.ts';
 import { deployment, pod, replicaSet, seeFor, service, targetIn } from '../../workloads/deployment/world.ts';
 import { marksOf } from '../around.ts';
 
@@ -21,11 +21,11 @@ const found = (gate: string, kept = true) => {
   const objects = [stable, service('checkout', { app: 'checkout' }), owner, running];
   const target = { ...targetIn(objects), router: 'alb', routes: [] };
   const lists = new Map([
-    [refKey(listRef(REPLICA_SET, target.namespace)), [owner]],
-    [refKey(listRef(POD, target.namespace)), [running]],
+    [toCacheKey(createListRef(REPLICA_SET, target.namespace)), [owner]],
+    [toCacheKey(createListRef(POD, target.namespace)), [running]],
   ]);
   const cache = mergeCaches(seeFor(target, objects), { objects: new Map(), lists });
-  return marksOf(gateFindings(cache, target, deploymentOf(stable)));
+  return marksOf(checkTargetGroupReadinessGates(cache, target, parseDeployment(stable)));
 };
 
 const OLD = 'target-health.alb.ingress.k8s.aws/shop_checkout_80';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readinessProbe } from '../../../src/rules/workload/readiness-probe.ts';
+import { readinessProbeCheck } from '../../../src/rules/workload/readiness-probe.ts';
 import { deployment, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
@@ -8,7 +8,7 @@ const APP = { name: 'app', image: 'app:1', ports: [{ name: 'http', containerPort
 const SIDECAR = { name: 'agent', image: 'agent:1', ports: [{ containerPort: 9090 }], readinessProbe: PROBE };
 
 const found = (containers: readonly object[], around: Around = {}) =>
-  findAround(readinessProbe, { stable: deployment({ podSpec: { containers } }), ...around });
+  findAround(readinessProbeCheck, { stable: deployment({ podSpec: { containers } }), ...around });
 
 test('a container without a probe is a warning that names it', () => {
   expect(marksOf(found([APP]))).toEqual(['warning unsafe-strategy']);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { sidecars } from '../../../src/rules/workload/sidecars.ts';
+import { sidecarsCheck } from '../../../src/rules/workload/sidecars.ts';
 import { deployment, naming, ofRule, pod, replicaSet, resolveIn, service } from '../../workloads/deployment/world.ts';
 import { type Around, findAround } from '../around.ts';
 
@@ -41,7 +41,7 @@ const defaulted = (token: string) =>
     })),
   }));
 
-const found = (around: Around) => findAround(sidecars, around);
+const found = (around: Around) => findAround(sidecarsCheck, around);
 const INJECTED = ['istio-init', 'istio-proxy'];
 const plan = { spec: { command: 'plan' } } as const;
 

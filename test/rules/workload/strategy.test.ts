@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { refKey } from '../../../src/kube/objects/objects.ts';
+import { toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { RolloutPolicy, Until } from '../../../src/rollout/model/spec.ts';
 import { routers } from '../../../src/routers/index.ts';
-import { nginx } from '../../../src/routers/nginx/nginx.ts';
-import { strategy } from '../../../src/rules/workload/strategy.ts';
+import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
+import { strategyCheck } from '../../../src/rules/workload/strategy.ts';
 import { aSpec } from '../../fakes/spec.ts';
 import { aPlan, PODS } from '../../rollout/plan.ts';
 import { deployment, ofRule } from '../../workloads/deployment/world.ts';
 import { type Around, findAround, marksOf } from '../around.ts';
 
 const found = (stable: ReturnType<typeof deployment>, around: Around = {}) =>
-  findAround(strategy, { stable, spec: { readyTimeoutMs: 60_000 }, ...around });
+  findAround(strategyCheck, { stable, spec: { readyTimeoutMs: 60_000 }, ...around });
 
 const rolling = (maxUnavailable: unknown, maxSurge: unknown, replicas: number) =>
   deployment({ replicas, spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge } } } });
@@ -127,8 +127,9 @@ describe('`allow: Recreate` on each router', () => {
     };
     const managedFields = [{ manager, operation: 'Update', fieldsV1: { 'f:status': { 'f:loadBalancer': {} } } }];
     const ingress = { apiVersion: ref.apiVersion, kind: ref.kind, metadata: { name: 'web', managedFields } };
-    const cache = { objects: new Map([[refKey(ref), ingress]]), lists: new Map() };
-    const abilities = nginx.narrowAbilities?.(nginx.abilities, cache, { ...aPlan().target, routes: [ref] }) ?? PODS;
+    const cache = { objects: new Map([[toCacheKey(ref), ingress]]), lists: new Map() };
+    const abilities =
+      nginxRouter.narrowAbilities?.(nginxRouter.abilities, cache, { ...aPlan().target, routes: [ref] }) ?? PODS;
 
     expect(found(RECREATE, { plan: { abilities }, spec: ALLOWED })[0]?.allow).toBe(allow);
   });

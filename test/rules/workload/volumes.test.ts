@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ResourceKind } from '../../../src/kube/objects/objects.ts';
-import { volumes } from '../../../src/rules/workload/volumes.ts';
+import { volumesCheck } from '../../../src/rules/workload/volumes.ts';
 import { deployment, object, ofRule } from '../../workloads/deployment/world.ts';
 import { findAround, marksOf } from '../around.ts';
 
@@ -15,7 +15,7 @@ const mounting = (...names: readonly string[]) =>
   });
 
 const marks = (stable: ReturnType<typeof deployment>, ...others: readonly ReturnType<typeof claim>[]) =>
-  marksOf(findAround(volumes, { stable, others }));
+  marksOf(findAround(volumesCheck, { stable, others }));
 
 describe('a volume of stable', () => {
   test('that one node can mount is refused, unless it is allowed by name', () => {
@@ -41,7 +41,7 @@ describe('a volume of stable', () => {
   });
 
   test('that does not exist is refused, and mounted twice is told once', () => {
-    expect(findAround(volumes, { stable: mounting('gone', 'gone') })).toMatchObject([
+    expect(findAround(volumesCheck, { stable: mounting('gone', 'gone') })).toMatchObject([
       ofRule('pvc-missing', 'PersistentVolumeClaim shop/gone'),
     ]);
   });
@@ -53,6 +53,6 @@ describe('a volume of stable', () => {
   });
 
   test('says nothing where claims cannot be read: that is told for all kinds at once', () => {
-    expect(findAround(volumes, { stable: mounting('data'), unread: ['PersistentVolumeClaim'] })).toEqual([]);
+    expect(findAround(volumesCheck, { stable: mounting('data'), unread: ['PersistentVolumeClaim'] })).toEqual([]);
   });
 });

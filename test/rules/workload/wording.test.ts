@@ -1,11 +1,11 @@
 // The golden file holds the variants of a message that differ only in their words.
 import { expect, test } from 'vitest';
 import { RESOURCE_QUOTA } from '../../../src/kube/objects/objects.ts';
-import { gitops } from '../../../src/rules/gitops/gitops.ts';
-import { capacity } from '../../../src/rules/workload/capacity.ts';
-import { strategy } from '../../../src/rules/workload/strategy.ts';
-import { deploymentOf } from '../../../src/workloads/deployment/read/shape.ts';
-import { leftBehind } from '../../../src/workloads/deployment/version/images.ts';
+import { gitopsCheck } from '../../../src/rules/gitops/gitops.ts';
+import { capacityCheck } from '../../../src/rules/workload/capacity.ts';
+import { strategyCheck } from '../../../src/rules/workload/strategy.ts';
+import { parseDeployment } from '../../../src/workloads/deployment/read/shape.ts';
+import { checkContainersLeftBehind } from '../../../src/workloads/deployment/version/images.ts';
 import { aPlan } from '../../rollout/plan.ts';
 import { deployment, object, resolveIn, service } from '../../workloads/deployment/world.ts';
 import { findAround } from '../around.ts';
@@ -17,15 +17,17 @@ test('workload findings are worded as in the golden file', async () => {
   const configSync = aDeployment({ annotations: { 'configmanagement.gke.io/managed': 'enabled' } });
   const plan = { abilities: { ...aPlan().abilities, zeroWeightEntry: false } };
   const migrating = (image: string) =>
-    deploymentOf(deployment({ podSpec: { initContainers: [{ name: 'migrate', image }] } }));
+    parseDeployment(deployment({ podSpec: { initContainers: [{ name: 'migrate', image }] } }));
   const findings = [
-    ...findAround(strategy, { stable }),
-    ...findAround(strategy, { stable, plan: { promoteAt: 'last-step' } }),
-    ...findAround(capacity, { others: [quota] }),
-    ...gitops.find(situation({ plan }), seeing(configSync, aRoute(ARGO_ROUTE))),
-    ...gitops.find(situation({}), seeing(aRoute(KUSTOMIZATION))),
+    ...findAround(strategyCheck, { stable }),
+    ...findAround(strategyCheck, { stable, plan: { promoteAt: 'last-step' } }),
+    ...findAround(capacityCheck, { others: [quota] }),
+    ...gitopsCheck.find(situation({ plan }), seeing(configSync, aRoute(ARGO_ROUTE))),
+    ...gitopsCheck.find(situation({}), seeing(aRoute(KUSTOMIZATION))),
     ...resolveIn([deployment({ replicas: 0 }), service('checkout', { app: 'checkout' })]).findings,
-    ...['app:latest', 'app:2'].flatMap((image) => leftBehind(migrating('app:1'), migrating(image).containers)),
+    ...['app:latest', 'app:2'].flatMap((image) =>
+      checkContainersLeftBehind(migrating('app:1'), migrating(image).containers),
+    ),
   ];
   const text = findings.map(({ rule, message, advice }) => `${rule}: ${message}\n  ${advice?.split('\n')[0]}\n`);
 

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseLabelSelector } from '../../../sandbox/cluster/selectors.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { matches, selects } from '../../../src/workloads/deployment/read/selectors.ts';
-import { deploymentOf } from '../../../src/workloads/deployment/read/shape.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../src/workloads/deployment/read/selectors.ts';
+import { parseDeployment } from '../../../src/workloads/deployment/read/shape.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { cases } from '../../many.ts';
 import { created, deployment, labelsOf, resolveIn, type Strings, seeFor, service, targetIn } from './world.ts';
@@ -125,15 +125,15 @@ describe.each(['requests', 'pods'] as const)('canary and stable with %s as the u
         const canaryLabels = labelsOf(canary);
 
         for (const one of generated.services) {
-          if (!selects(one, stableLabels)) expect(selects(one, canaryLabels)).toBe(false);
+          if (!serviceSelectsLabels(one, stableLabels)) expect(serviceSelectsLabels(one, canaryLabels)).toBe(false);
           else if (unit === 'requests' || shared(one.metadata.name))
-            expect(selects(one, canaryLabels)).toBe(shared(one.metadata.name));
+            expect(serviceSelectsLabels(one, canaryLabels)).toBe(shared(one.metadata.name));
         }
         const { labelSelector = '' } = deploymentWorkload.podsOf(cache, target, 'stable');
         expect(parseLabelSelector(labelSelector)(stableLabels)).toBe(true);
         expect(parseLabelSelector(labelSelector)(canaryLabels)).toBe(false);
-        expect(matches(deploymentOf(canary).selector, stableLabels)).toBe(false);
-        expect(matches(deploymentOf(canary).selector, canaryLabels)).toBe(true);
+        expect(matchesLabelSelector(parseDeployment(canary).selector, stableLabels)).toBe(false);
+        expect(matchesLabelSelector(parseDeployment(canary).selector, canaryLabels)).toBe(true);
       }),
       { seed: 20261121, numRuns: cases(60, 400) },
     );
@@ -145,8 +145,8 @@ describe.each(['requests', 'pods'] as const)('canary and stable with %s as the u
         const { canary, canaryService, stableLabels } = copies(generated);
         if (canaryService === null) return;
 
-        expect(selects(canaryService, labelsOf(canary))).toBe(true);
-        expect(selects(canaryService, stableLabels)).toBe(false);
+        expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
+        expect(serviceSelectsLabels(canaryService, stableLabels)).toBe(false);
         expect(Object.keys(selectorOf(canaryService)).length).toBeGreaterThan(0);
       }),
       { seed: 20261122, numRuns: 200 },

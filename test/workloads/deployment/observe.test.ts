@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, listRef, NODE, refKey } from '../../../src/kube/objects/objects.ts';
+import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
@@ -196,7 +196,7 @@ describe('the digests that nodes have for one image', () => {
       CANARY_SET,
       running(CANARY_SET, '2'),
     ]);
-    const lists = new Map([[refKey(listRef(NODE, '')), nodes]]);
+    const lists = new Map([[toCacheKey(createListRef(NODE, '')), nodes]]);
     const { stable, canary } = deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET);
 
     expect(stable?.imageIds).toEqual(['mirror/app@sha256:1']);
@@ -217,7 +217,7 @@ describe('the platform of an image', () => {
   const nodes = [node('node-1', { 'kubernetes.io/arch': 'arm64' }), node('node-2', {})];
   const platforms = (objects: readonly KubeObject[], seenNodes: readonly KubeObject[] | null) => {
     const cache = seeFor(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
-    const lists = new Map(seenNodes === null ? [] : [[refKey(listRef(NODE, '')), seenNodes]]);
+    const lists = new Map(seenNodes === null ? [] : [[toCacheKey(createListRef(NODE, '')), seenNodes]]);
     return deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET).stable?.platforms;
   };
   const pods = [

@@ -1,6 +1,6 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
@@ -186,7 +186,7 @@ describe('removing the canary', () => {
   });
 
   test('deletes nothing of another holder, nor what lost our label', () => {
-    const later = guardOf('shop', 'checkout', 'token-2', 'r1');
+    const later = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
     const unlabelled = without(CANARY, { labels: { [guard.holder.key]: guard.holder.value } });
 
     expect(plan(all, { kind: 'remove-canary' }, later).ok).toBe(false);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isListRef, type KubeObject, REPLICA_SET } from '../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
-import type { Arm } from '../../../src/util/units.ts';
+import type { VersionRole } from '../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { created, deployment, object, pod, replicaSet, seeFor, service, targetIn } from './world.ts';
 
@@ -134,7 +134,7 @@ describe('what is read', () => {
 });
 
 describe('where an arm’s pods are listed', () => {
-  const selectorOf = (arm: Arm, target: Target, objects: readonly KubeObject[]) =>
+  const selectorOf = (arm: VersionRole, target: Target, objects: readonly KubeObject[]) =>
     deploymentWorkload.podsOf(seeFor(target, objects), target, arm);
 
   test('is the selector of its own Deployment', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, refKey } from '../../../src/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import {
@@ -162,7 +162,7 @@ describe('something else of the same name', () => {
       .map(
         (ref) =>
           [
-            refKey(ref),
+            toCacheKey(ref),
             found.find(({ apiVersion, kind: is }) => apiVersion === ref.apiVersion && is === ref.kind) ?? null,
           ] as const,
       );

@@ -1,11 +1,11 @@
 import { expect } from 'vitest';
 import type { RuleId } from '../../../src/findings/catalog/index.ts';
-import { COPIED } from '../../../src/kube/objects/copied-kinds.ts';
-import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
+import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
 import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
-  groupOf,
+  getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
   isListRef,
   type KubeObject,
@@ -15,9 +15,9 @@ import {
   REPLICA_SET,
   type ReadRef,
   type ResourceKind,
-  refKey,
   SCALED_OBJECT,
   SERVICE,
+  toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../src/ports/workload.ts';
 import type { Target } from '../../../src/rollout/model/plan.ts';
@@ -48,7 +48,7 @@ export const request = ({
   ...changes,
 });
 
-export const guard = guardOf(NAMESPACE, 'checkout', 'token-1', 'r1');
+export const guard = createFencingGuard(NAMESPACE, 'checkout', 'token-1', 'r1');
 
 export const object = (type: ResourceKind, name: string, rest: Record<string, unknown> = {}): KubeObject => {
   const { metadata, ...fields } = rest;
@@ -192,7 +192,7 @@ const KINDS = [
   ENDPOINT_SLICE,
   HORIZONTAL_POD_AUTOSCALER,
   SCALED_OBJECT,
-  ...Object.values(COPIED),
+  ...Object.values(COPIED_RESOURCE_KINDS),
 ] as const;
 
 /** The labels half of list selectors as the API server reads them: `key`, `key=value`, `key in (a,b)`. */
@@ -209,14 +209,15 @@ const isListed = (labels: Strings, selector: string): boolean =>
 export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): ObjectCache => {
   const ofKind = (ref: ReadRef) =>
     objects.filter(
-      (one) => groupOf(one) === groupOf(ref) && KINDS.some(({ kind }) => kind === ref.kind && kind === one.kind),
+      (one) =>
+        getApiGroup(one) === getApiGroup(ref) && KINDS.some(({ kind }) => kind === ref.kind && kind === one.kind),
     );
   return {
     objects: new Map(
       refs
         .filter((ref) => !isListRef(ref))
         .map((ref) => [
-          refKey(ref),
+          toCacheKey(ref),
           ofKind(ref).find(({ metadata }) => 'name' in ref && metadata.name === ref.name) ?? null,
         ]),
     ),
@@ -224,7 +225,7 @@ export const see = (refs: readonly ReadRef[], objects: readonly KubeObject[]): O
       refs
         .filter(isListRef)
         .map((ref) => [
-          refKey(ref),
+          toCacheKey(ref),
           ofKind(ref).filter(({ metadata }) => isListed(metadata.labels ?? {}, ref.labelSelector)),
         ]),
     ),

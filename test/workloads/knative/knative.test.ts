@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, listRef, type ObjectCache, refKey } from '../../../src/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
+import { createListRef, type KubeObject, type ObjectCache, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../src/ports/workload.ts';
 import type { WorkloadStage } from '../../../src/rollout/model/rollout.ts';
 import { knativeWorkload } from '../../../src/workloads/knative/knative.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../routers/ksvc.ts';
 import { naming, ofRule } from '../deployment/world.ts';
 
-const guard = guardOf('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const MARKS = { annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } };
 
 const request: WorkloadRequest = {
@@ -40,8 +40,8 @@ const request: WorkloadRequest = {
 
 const cacheOf = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
   objects: new Map([
-    [refKey(ref), service],
-    ...revisions.map((one) => [refKey(revisionRef(one.metadata.name)), one] as const),
+    [toCacheKey(ref), service],
+    ...revisions.map((one) => [toCacheKey(revisionRef(one.metadata.name)), one] as const),
   ]),
   lists: new Map(),
 });
@@ -220,7 +220,11 @@ describe('a revision', () => {
     expect(isOf(canary, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(true);
     expect(isOf(stable, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(false);
     expect(knativeWorkload.podsOf(cacheOf(null), target, 'canary')).toEqual(
-      listRef({ apiVersion: 'v1', kind: 'Pod', plural: 'pods' }, 'shop', `serving.knative.dev/revision=${CANARY}`),
+      createListRef(
+        { apiVersion: 'v1', kind: 'Pod', plural: 'pods' },
+        'shop',
+        `serving.knative.dev/revision=${CANARY}`,
+      ),
     );
   });
 

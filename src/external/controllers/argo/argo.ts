@@ -1,37 +1,50 @@
 // The adapter for Argo Rollouts. Its commands mirror argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
-import { finding } from '../../../findings/finding.ts';
-import { addAt, jsonPatch, type Operation, removeAt, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
-import { type KubeObject, objectIn, type Request, refText } from '../../../kube/objects/objects.ts';
-import type { ControllerArm, ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
-import { fieldsOf, textOf } from '../../../util/shape.ts';
-import { ok, problem } from '../../../util/units.ts';
-import { deploymentOf, plain } from '../../../workloads/deployment/read/shape.ts';
-import { isSet, switched, textAt } from '../shared.ts';
+import { createFinding } from '../../../findings/finding.ts';
 import {
-  BLUE_GREEN,
-  CANARY,
-  currentHash,
-  type Dialect,
-  holderOf,
-  indexOf,
-  invalidSpec,
-  isBlueGreen,
-  isWithinWindow,
-  markFor,
-  replicaSetOf,
-  replicaSetsOf,
-  runsOf,
-  statusOfRelease,
-  stepsOf,
-  waitsForPerson,
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../kube/objects/json-patch.ts';
+import { formatObjectRef, getCachedObject, type KubeObject, type WriteRequest } from '../../../kube/objects/objects.ts';
+import type { ControllerSnapshot, ControllerVersion, ExternalController } from '../../../ports/external-controller.ts';
+import { asRecord, asString } from '../../../util/shape.ts';
+import { ok, problem } from '../../../util/units.ts';
+import { parseDeployment, toSanitizedLine } from '../../../workloads/deployment/read/shape.ts';
+import { buildSpecFlagPatch, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
+import {
+  type ArgoVariant,
+  BLUE_GREEN_STRATEGY_PATH,
+  buildArgoSteps,
+  CANARY_STRATEGY_PATH,
+  chooseRevisionAnnotation,
+  findInvalidSpecMessage,
+  findReplicaSetByHash,
+  getAnalysisRunListRef,
+  getArgoPodTemplateRef,
+  getCurrentPodHash,
+  getCurrentStepIndex,
+  isWaitingForApproval,
+  isWithinRollbackWindow,
+  listArgoReplicaSetReads,
+  readArgoReleaseStatus,
+  usesBlueGreenStrategy,
 } from './status.ts';
 
 /**
  * Builds a patch of the Rollout's status. It tests `currentPodHash` first, so that it cannot affect a later revision.
  */
-export const statusPatch = ({ ref, object }: ControllerSnapshot, ...operations: readonly Operation[]): Request => ({
-  ...jsonPatch(ref, [testOf('/status/currentPodHash', currentHash(object)), ...operations]),
+export const buildRolloutStatusPatch = (
+  { ref, object }: ControllerSnapshot,
+  ...operations: readonly PatchOperation[]
+): WriteRequest => ({
+  ...buildJsonPatchRequest(ref, [
+    buildTestOperation('/status/currentPodHash', getCurrentPodHash(object)),
+    ...operations,
+  ]),
   subresource: 'status',
 });
 
@@ -41,65 +54,66 @@ export const statusPatch = ({ ref, object }: ControllerSnapshot, ...operations: 
  */
 const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { object } = snapshot;
-  if (!waitsForPerson(object))
-    return isSet(object, '/spec/paused')
-      ? ok(switched(snapshot, 'paused', false))
+  if (!isWaitingForApproval(object))
+    return isTrueAtPointer(object, '/spec/paused')
+      ? ok(buildSpecFlagPatch(snapshot, 'paused', false))
       : problem('the release is not paused');
-  const isInconclusive = textAt(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
+  const isInconclusive =
+    getStringAtPointer(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
   const advanceOperations = [
-    addAt('/status/controllerPause', false),
-    addAt('/status/currentStepIndex', indexOf(object) + 1),
+    buildAddOperation('/status/controllerPause', false),
+    buildAddOperation('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
   ];
-  const unpausePatch = statusPatch(
+  const unpausePatch = buildRolloutStatusPatch(
     snapshot,
-    removeAt('/status/pauseConditions'),
+    buildRemoveOperation('/status/pauseConditions'),
     ...(isInconclusive ? advanceOperations : []),
   );
-  return ok([unpausePatch, ...switched(snapshot, 'paused', false)]);
+  return ok([unpausePatch, ...buildSpecFlagPatch(snapshot, 'paused', false)]);
 };
 
 const createCommandRequestBuilder =
-  (variant: Dialect): ExternalController['steer'] =>
+  (variant: ArgoVariant): ExternalController['steer'] =>
   (snapshot, command) => {
     const { object } = snapshot;
     if (command === 'resume') return buildResumeRequests(snapshot);
     const stableHash = variant.stableHash(object);
     // Argo Rollouts clears `abort` while `promoteFull` is set, and within the rollback window (rollout/canary.go).
     if (
-      isSet(object, '/status/promoteFull') ||
-      isWithinWindow(snapshot, stableHash) ||
-      stableHash === currentHash(object)
+      isTrueAtPointer(object, '/status/promoteFull') ||
+      isWithinRollbackWindow(snapshot, stableHash) ||
+      stableHash === getCurrentPodHash(object)
     )
       return problem(
         `${variant.title} is already promoting it and cannot be stopped. When it has finished, release the previous image`,
       );
-    if (command === 'pause') return ok(switched(snapshot, 'paused', true));
+    if (command === 'pause') return ok(buildSpecFlagPatch(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
     return ok([
-      ...(isSet(object, field) ? [] : [statusPatch(snapshot, addAt(field, true))]),
-      ...switched(snapshot, 'paused', false),
+      ...(isTrueAtPointer(object, field) ? [] : [buildRolloutStatusPatch(snapshot, buildAddOperation(field, true))]),
+      ...buildSpecFlagPatch(snapshot, 'paused', false),
     ]);
   };
 
 const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {
-  const kind = textAt(snapshot.object, '/spec/workloadRef/kind');
+  const kind = getStringAtPointer(snapshot.object, '/spec/workloadRef/kind');
   if (kind === '') return [];
   if (kind !== 'Deployment')
     return [
-      finding(
+      createFinding(
         'controller-target-kind',
-        refText(snapshot.ref),
-        `Its \`workloadRef\` is a ${plain(kind)}, but only a Deployment is supported`,
+        formatObjectRef(snapshot.ref),
+        `Its \`workloadRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
         'Release it without this action',
       ),
     ];
-  const workload = objectIn(snapshot.seen, holderOf(snapshot));
-  if (workload === null || deploymentOf(workload).replicas === 0) return [];
+  const workload = getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot));
+  if (workload === null || parseDeployment(workload).replicas === 0) return [];
   const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
   return [
-    finding(
+    createFinding(
       'argo-workload-ref-pods',
-      refText(snapshot.ref),
+      formatObjectRef(snapshot.ref),
       message,
       'Scale the Deployment to 0, or set `workloadRef.scaleDown`',
     ),
@@ -107,23 +121,23 @@ const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {
 };
 
 const createRolloutReadinessCheck =
-  (variant: Dialect): ExternalController['obstacles'] =>
+  (variant: ArgoVariant): ExternalController['obstacles'] =>
   (snapshot) => {
-    const invalidSpecMessage = invalidSpec(snapshot.object);
+    const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
     if (invalidSpecMessage !== null)
       return [
-        finding(
+        createFinding(
           'argo-invalid-spec',
-          refText(snapshot.ref),
+          formatObjectRef(snapshot.ref),
           `${variant.title} reports an invalid spec: ${invalidSpecMessage}`,
           'Fix the Rollout, then re-run the job',
         ),
       ];
-    if (currentHash(snapshot.object) !== '') return checkWorkloadRef(snapshot);
+    if (getCurrentPodHash(snapshot.object) !== '') return checkWorkloadRef(snapshot);
     return [
-      finding(
+      createFinding(
         'controller-not-ready',
-        refText(snapshot.ref),
+        formatObjectRef(snapshot.ref),
         `${variant.title} has not reconciled Rollout ${snapshot.ref.name} yet`,
         'Check that the controller is running, then re-run the job',
       ),
@@ -136,17 +150,18 @@ const createRolloutReadinessCheck =
  */
 const getStableAndCanaryServices = (rollout: KubeObject): readonly string[] => {
   const readServiceNames = (base: string, ...keys: readonly string[]): readonly string[] =>
-    keys.map((key) => textAt(rollout, `${base}/${key}`));
-  if (isBlueGreen(rollout)) return readServiceNames(BLUE_GREEN, 'activeService', 'previewService');
-  const fixedServices = readServiceNames(CANARY, 'stableService', 'canaryService');
-  const pingPong = readServiceNames(`${CANARY}/pingPong`, 'pingService', 'pongService');
-  const isAlb = valueAt(rollout, `${CANARY}/trafficRouting/alb`) !== undefined;
+    keys.map((key) => getStringAtPointer(rollout, `${base}/${key}`));
+  if (usesBlueGreenStrategy(rollout))
+    return readServiceNames(BLUE_GREEN_STRATEGY_PATH, 'activeService', 'previewService');
+  const fixedServices = readServiceNames(CANARY_STRATEGY_PATH, 'stableService', 'canaryService');
+  const pingPong = readServiceNames(`${CANARY_STRATEGY_PATH}/pingPong`, 'pingService', 'pongService');
+  const isAlb = getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/alb`) !== undefined;
   if (pingPong.join('') === '' || (!isAlb && fixedServices.join('') !== '')) return fixedServices;
-  return textAt(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
+  return getStringAtPointer(rollout, '/status/canary/stablePingPong') === 'ping' ? pingPong : pingPong.toReversed();
 };
 
-const buildControllerVersion = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerArm => ({
-  owner: replicaSetOf(snapshot, hash),
+const buildControllerVersion = (snapshot: ControllerSnapshot, hash: string, service = ''): ControllerVersion => ({
+  owner: findReplicaSetByHash(snapshot, hash),
   deployment: snapshot.ref.name,
   service: service || null,
 });
@@ -170,11 +185,13 @@ const ROUTE_FIELD_PATHS: readonly string[] = [
  * those.
  */
 const findRolloutRouteName = (rollout: KubeObject): string | undefined =>
-  ROUTE_FIELD_PATHS.flatMap((path) => valueAt(rollout, `${CANARY}/trafficRouting/${path}`) ?? [])
-    .map((route) => textOf(route) ?? textOf(fieldsOf(route)['name']) ?? '')
+  ROUTE_FIELD_PATHS.flatMap(
+    (path) => getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/${path}`) ?? [],
+  )
+    .map((route) => asString(route) ?? asString(asRecord(route)['name']) ?? '')
     .find((name) => name !== '');
 
-export const rolloutController = (variant: Dialect): ExternalController => ({
+export const createArgoRolloutsController = (variant: ArgoVariant): ExternalController => ({
   title: variant.title,
   kind: { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', plural: 'rollouts' },
   permissions: [
@@ -202,11 +219,11 @@ export const rolloutController = (variant: Dialect): ExternalController => ({
   returnsToStable: true,
   startsWhilePromoting: true,
   owns: () => true,
-  holder: holderOf,
-  reads: replicaSetsOf,
-  details: (snapshot) => [runsOf(snapshot)],
+  holder: getArgoPodTemplateRef,
+  reads: listArgoReplicaSetReads,
+  details: (snapshot) => [getAnalysisRunListRef(snapshot)],
   obstacles: createRolloutReadinessCheck(variant),
-  steps: ({ object }) => stepsOf(object),
+  steps: ({ object }) => buildArgoSteps(object),
   paceMs: () => 5_000,
   arms: (snapshot) => ({
     stable: buildControllerVersion(
@@ -216,7 +233,7 @@ export const rolloutController = (variant: Dialect): ExternalController => ({
     ),
     canary: buildControllerVersion(
       snapshot,
-      currentHash(snapshot.object),
+      getCurrentPodHash(snapshot.object),
       getStableAndCanaryServices(snapshot.object)[1],
     ),
   }),
@@ -224,16 +241,17 @@ export const rolloutController = (variant: Dialect): ExternalController => ({
   // `replaces` is the hash of the stable ReplicaSet that this release replaces. It is empty if the current version is
   // already stable.
   baseline: ({ object }) => ({
-    replaces: variant.stableHash(object) === currentHash(object) ? '' : variant.stableHash(object),
+    replaces: variant.stableHash(object) === getCurrentPodHash(object) ? '' : variant.stableHash(object),
   }),
-  markFor: (snapshot, images, id) => markFor(snapshot, variant.stableHash(snapshot.object), images, id),
-  read: (snapshot, revision) => statusOfRelease(snapshot, revision, variant),
+  markFor: (snapshot, images, id) =>
+    chooseRevisionAnnotation(snapshot, variant.stableHash(snapshot.object), images, id),
+  read: (snapshot, revision) => readArgoReleaseStatus(snapshot, revision, variant),
   steer: createCommandRequestBuilder(variant),
-  undo: (snapshot, command) => (command === 'pause' ? switched(snapshot, 'paused', false) : []),
+  undo: (snapshot, command) => (command === 'pause' ? buildSpecFlagPatch(snapshot, 'paused', false) : []),
 });
 
-export const argo: ExternalController = rolloutController({
+export const argoRolloutsController: ExternalController = createArgoRolloutsController({
   title: 'Argo Rollouts',
-  stableHash: (rollout) => textAt(rollout, '/status/stableRS'),
-  isSettled: (rollout) => valueAt(rollout, '/status/phase') === 'Healthy',
+  stableHash: (rollout) => getStringAtPointer(rollout, '/status/stableRS'),
+  isSettled: (rollout) => getValueAtPointer(rollout, '/status/phase') === 'Healthy',
 });

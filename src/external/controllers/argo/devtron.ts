@@ -2,22 +2,32 @@
 // manifests/yamls/rollout.yaml (image rollout:v0.6.2). Its commands follow the upstream version, argoproj/argo-rollouts
 // 0.6.0, pkg/kubectl-argo-rollouts/cmd and rollout/canary.go.
 
-import { addAt, removeAt, valueAt } from '../../../kube/objects/json-patch.ts';
-import type { KubeObject, Request } from '../../../kube/objects/objects.ts';
+import { buildAddOperation, buildRemoveOperation, getValueAtPointer } from '../../../kube/objects/json-patch.ts';
+import type { KubeObject, WriteRequest } from '../../../kube/objects/objects.ts';
 import type { ExternalController } from '../../../ports/external-controller.ts';
 import { ok, problem } from '../../../util/units.ts';
-import { deploymentOf } from '../../../workloads/deployment/read/shape.ts';
-import { countAt, switched, textAt } from '../shared.ts';
-import { rolloutController, statusPatch } from './argo.ts';
-import { CANARY, currentHash, isBlueGreen, pausesOf, writtenSteps } from './status.ts';
+import { parseDeployment } from '../../../workloads/deployment/read/shape.ts';
+import { buildSpecFlagPatch, getCountAtPointer, getStringAtPointer } from '../shared.ts';
+import { buildRolloutStatusPatch, createArgoRolloutsController } from './argo.ts';
+import {
+  CANARY_STRATEGY_PATH,
+  getCurrentPodHash,
+  listArgoSpecSteps,
+  listPauseReasons,
+  usesBlueGreenStrategy,
+} from './status.ts';
 
 const DEVTRON_TITLE = "Devtron's rollout controller";
 
-const usesCanaryStrategy = (rollout: KubeObject): boolean => valueAt(rollout, CANARY) !== undefined;
+const usesCanaryStrategy = (rollout: KubeObject): boolean =>
+  getValueAtPointer(rollout, CANARY_STRATEGY_PATH) !== undefined;
 
 const getStablePodHash = (rollout: KubeObject): string => {
-  if (usesCanaryStrategy(rollout)) return textAt(rollout, '/status/canary/stableRS');
-  return textAt(rollout, isBlueGreen(rollout) ? '/status/blueGreen/activeSelector' : '/status/recreate/currentRS');
+  if (usesCanaryStrategy(rollout)) return getStringAtPointer(rollout, '/status/canary/stableRS');
+  return getStringAtPointer(
+    rollout,
+    usesBlueGreenStrategy(rollout) ? '/status/blueGreen/activeSelector' : '/status/recreate/currentRS',
+  );
 };
 
 /**
@@ -25,23 +35,24 @@ const getStablePodHash = (rollout: KubeObject): string => {
  * blue-green, which keeps them for a while.
  */
 const isRolloutSettled = (rollout: KubeObject): boolean => {
-  const updatedReplicas = countAt(rollout, '/status/updatedReplicas');
-  const hasOldPods = !isBlueGreen(rollout) && countAt(rollout, '/status/replicas') > updatedReplicas;
+  const updatedReplicas = getCountAtPointer(rollout, '/status/updatedReplicas');
+  const hasOldPods =
+    !usesBlueGreenStrategy(rollout) && getCountAtPointer(rollout, '/status/replicas') > updatedReplicas;
   return (
-    updatedReplicas >= deploymentOf(rollout).replicas &&
-    countAt(rollout, '/status/availableReplicas') >= updatedReplicas &&
+    updatedReplicas >= parseDeployment(rollout).replicas &&
+    getCountAtPointer(rollout, '/status/availableReplicas') >= updatedReplicas &&
     !hasOldPods
   );
 };
 
-const baseController = rolloutController({
+const baseController = createArgoRolloutsController({
   title: DEVTRON_TITLE,
   stableHash: getStablePodHash,
   isSettled: isRolloutSettled,
 });
 
 /** Devtron's Rollout CRD has no status subresource, so status patches go to the object itself. */
-const withoutStatusSubresource = ({ subresource: _subresource, ...request }: Request): Request => request;
+const withoutStatusSubresource = ({ subresource: _subresource, ...request }: WriteRequest): WriteRequest => request;
 
 const buildDevtronCommandRequests: ExternalController['steer'] = (snapshot, command) => {
   const { object } = snapshot;
@@ -53,20 +64,21 @@ const buildDevtronCommandRequests: ExternalController['steer'] = (snapshot, comm
     );
   if (command !== 'promote') return ok(baseRequests.value.map(withoutStatusSubresource));
   // Devtron's controller has no `promoteFull`, so a promotion moves the step index past the last step.
-  const skipStepsOperation = addAt('/status/currentStepIndex', writtenSteps(object).length);
-  const unpauseOperations = pausesOf(object).length === 0 ? [] : [removeAt('/status/pauseConditions')];
+  const skipStepsOperation = buildAddOperation('/status/currentStepIndex', listArgoSpecSteps(object).length);
+  const unpauseOperations =
+    listPauseReasons(object).length === 0 ? [] : [buildRemoveOperation('/status/pauseConditions')];
   return ok([
-    withoutStatusSubresource(statusPatch(snapshot, skipStepsOperation, ...unpauseOperations)),
-    ...switched(snapshot, 'paused', false),
+    withoutStatusSubresource(buildRolloutStatusPatch(snapshot, skipStepsOperation, ...unpauseOperations)),
+    ...buildSpecFlagPatch(snapshot, 'paused', false),
   ]);
 };
 
-export const devtron: ExternalController = {
+export const devtronController: ExternalController = {
   ...baseController,
   permissions: baseController.permissions.filter(({ resource }) => resource !== 'rollouts/status'),
   owns: (rollout) =>
-    currentHash(rollout) !== '' &&
-    textAt(rollout, '/status/phase') === '' &&
-    textAt(rollout, '/status/stableRS') === '',
+    getCurrentPodHash(rollout) !== '' &&
+    getStringAtPointer(rollout, '/status/phase') === '' &&
+    getStringAtPointer(rollout, '/status/stableRS') === '',
   steer: buildDevtronCommandRequests,
 };

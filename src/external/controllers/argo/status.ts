@@ -1,68 +1,84 @@
-import { conditionOf } from '../../../kube/objects/conditions.ts';
-import { valueAt } from '../../../kube/objects/json-patch.ts';
+import { findStatusCondition } from '../../../kube/objects/conditions.ts';
+import { getValueAtPointer } from '../../../kube/objects/json-patch.ts';
 import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectRef,
-  objectIn,
-  objectRef,
   REPLICA_SET,
 } from '../../../kube/objects/objects.ts';
 import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
 import {
   type ControllerCheck,
-  type ControllerStatus,
   type ControllerStep,
-  UNNOTICED,
+  type ExternalReleaseStatus,
+  UNNOTICED_STATUS,
 } from '../../../rollout/model/external.ts';
-import type { Revision } from '../../../rollout/model/external-note.ts';
+import type { FollowedRevision } from '../../../rollout/model/external-note.ts';
 import type { Reason } from '../../../rollout/model/reason.ts';
-import { countOf, type Fields, fieldsOf, isFields, textOf } from '../../../util/shape.ts';
+import { asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
-import { controllerUid } from '../../../workloads/deployment/read/discovery.ts';
-import { selectorText } from '../../../workloads/deployment/read/selectors.ts';
-import { deploymentOf, items, plain, selectorOf } from '../../../workloads/deployment/read/shape.ts';
-import { carries, countAt, goDuration, isSet, markIn, quoted, reasonOf, superseded, textAt } from '../shared.ts';
+import { getControllerUid } from '../../../workloads/deployment/read/discovery.ts';
+import { toLabelSelectorQuery } from '../../../workloads/deployment/read/selectors.ts';
+import {
+  asRecordArray,
+  parseDeployment,
+  parseKubeLabelSelector,
+  toSanitizedLine,
+} from '../../../workloads/deployment/read/shape.ts';
+import {
+  buildSupersededStatus,
+  createReason,
+  getCountAtPointer,
+  getRevisionAnnotation,
+  getStringAtPointer,
+  hasRevisionTemplate,
+  isTrueAtPointer,
+  parseGoDuration,
+  sanitizeControllerMessage,
+} from '../shared.ts';
 
 // Reads a release's status from an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9,
 // utils/rollout/rolloututil.go and rollout/canary.go.
 
 /** The behaviour that differs between Argo Rollouts and Devtron's fork of it. */
-export interface Dialect {
+export interface ArgoVariant {
   readonly title: string;
   stableHash(rollout: KubeObject): string;
   /** True if the controller has finished all work on a version that has become stable. */
   isSettled(rollout: KubeObject): boolean;
 }
 
-export const pausesOf = (rollout: KubeObject): readonly string[] =>
-  items(valueAt(rollout, '/status/pauseConditions')).map(({ reason }) => textOf(reason) ?? '');
+export const listPauseReasons = (rollout: KubeObject): readonly string[] =>
+  asRecordArray(getValueAtPointer(rollout, '/status/pauseConditions')).map(({ reason }) => asString(reason) ?? '');
 
 /**
  * True if the Rollout is paused until a person promotes it. A pause with a duration ends by itself, so it does not
  * count.
  */
-export const waitsForPerson = (rollout: KubeObject): boolean =>
-  pausesOf(rollout).some((reason) => {
-    if (reason === 'CanaryPauseStep') return isIndefinitePauseStep(writtenSteps(rollout)[indexOf(rollout)] ?? {});
-    return reason !== 'BlueGreenPause' || stepsOf(rollout)[0]?.approval === true;
+export const isWaitingForApproval = (rollout: KubeObject): boolean =>
+  listPauseReasons(rollout).some((reason) => {
+    if (reason === 'CanaryPauseStep')
+      return isIndefinitePauseStep(listArgoSpecSteps(rollout)[getCurrentStepIndex(rollout)] ?? {});
+    return reason !== 'BlueGreenPause' || buildArgoSteps(rollout)[0]?.approval === true;
   });
 
 const countReadyReplicas = (replicaSet: KubeObject | null): number =>
-  replicaSet === null ? 0 : deploymentOf(replicaSet).status.ready;
+  replicaSet === null ? 0 : parseDeployment(replicaSet).status.ready;
 
 /** `weights.additional` lists an experiment's templates only while they get traffic (rollout/trafficrouting.go). */
 const getExperimentCanaryWeight = (rollout: KubeObject): number => {
-  if (items(valueAt(rollout, '/status/canary/weights/additional')).length === 0) return 0;
-  const step = writtenSteps(rollout).findLast(
-    (candidate, index) => index <= indexOf(rollout) && 'experiment' in candidate,
+  if (asRecordArray(getValueAtPointer(rollout, '/status/canary/weights/additional')).length === 0) return 0;
+  const step = listArgoSpecSteps(rollout).findLast(
+    (candidate, index) => index <= getCurrentStepIndex(rollout) && 'experiment' in candidate,
   );
-  return items(fieldsOf(step?.['experiment'])['templates'])
+  return asRecordArray(asRecord(step?.['experiment'])['templates'])
     .filter(({ specRef }) => specRef === 'canary')
-    .reduce((sum, { weight }) => sum + (countOf(weight) ?? 0), 0);
+    .reduce((sum, { weight }) => sum + (asCount(weight) ?? 0), 0);
 };
 
 /**
@@ -70,60 +86,70 @@ const getExperimentCanaryWeight = (rollout: KubeObject): number => {
  * until it takes effect.
  */
 const isWeightUnverified = (rollout: KubeObject): boolean =>
-  valueAt(rollout, '/status/canary/weights/verified') === false;
+  getValueAtPointer(rollout, '/status/canary/weights/verified') === false;
 
 const computeCanaryWeight = (
   rollout: KubeObject,
   canary: KubeObject | null,
   stable: KubeObject | null,
 ): BasisPoints => {
-  if (isBlueGreen(rollout))
-    return textAt(rollout, '/status/blueGreen/activeSelector') === currentHash(rollout) ? ALL_TRAFFIC : 0;
-  if (isFields(valueAt(rollout, `${CANARY}/trafficRouting`)))
+  if (usesBlueGreenStrategy(rollout))
+    return getStringAtPointer(rollout, '/status/blueGreen/activeSelector') === getCurrentPodHash(rollout)
+      ? ALL_TRAFFIC
+      : 0;
+  if (isRecord(getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting`)))
     return toWeightBasisPoints(
       rollout,
-      countAt(rollout, '/status/canary/weights/canary/weight') + getExperimentCanaryWeight(rollout),
+      getCountAtPointer(rollout, '/status/canary/weights/canary/weight') + getExperimentCanaryWeight(rollout),
     );
   return Math.round(
     (ALL_TRAFFIC * countReadyReplicas(canary)) / Math.max(1, countReadyReplicas(canary) + countReadyReplicas(stable)),
   );
 };
 
-export const invalidSpec = (rollout: KubeObject): string | null => {
-  const condition = conditionOf(rollout['status'], 'InvalidSpec');
-  return condition === null ? null : quoted(textOf(condition['message']) ?? '');
+export const findInvalidSpecMessage = (rollout: KubeObject): string | null => {
+  const condition = findStatusCondition(rollout['status'], 'InvalidSpec');
+  return condition === null ? null : sanitizeControllerMessage(asString(condition['message']) ?? '');
 };
 
 const findProgressDeadlineFailure = (rollout: KubeObject, title: string): Reason | null => {
-  const { reason, message } = conditionOf(rollout['status'], 'Progressing') ?? {};
-  const isDeadlineExceeded = reason === 'ProgressDeadlineExceeded' && pausesOf(rollout).length === 0;
-  return isDeadlineExceeded ? reasonOf('canary-not-ready', `${title}: ${quoted(textOf(message) ?? '')}`) : null;
+  const { reason, message } = findStatusCondition(rollout['status'], 'Progressing') ?? {};
+  const isDeadlineExceeded = reason === 'ProgressDeadlineExceeded' && listPauseReasons(rollout).length === 0;
+  return isDeadlineExceeded
+    ? createReason('canary-not-ready', `${title}: ${sanitizeControllerMessage(asString(message) ?? '')}`)
+    : null;
 };
 
 const WEIGHT_UNVERIFIED_TEXT = 'the load balancer has not confirmed the weight yet';
 
 const describeRolloutActivity = (rollout: KubeObject): string | null => {
-  if (pausesOf(rollout).some((reason) => reason.startsWith('Inconclusive'))) return 'the analysis is inconclusive';
+  if (listPauseReasons(rollout).some((reason) => reason.startsWith('Inconclusive')))
+    return 'the analysis is inconclusive';
   if (isWeightUnverified(rollout)) return WEIGHT_UNVERIFIED_TEXT;
-  const step = writtenSteps(rollout)[indexOf(rollout)] ?? {};
+  const step = listArgoSpecSteps(rollout)[getCurrentStepIndex(rollout)] ?? {};
   const kind = ['analysis', 'experiment', 'plugin'].find((stepKind) => stepKind in step);
   return kind === undefined ? null : `its ${kind} is running`;
 };
 
 const buildInProgressStatus = (
   rollout: KubeObject,
-  base: ControllerStatus,
+  base: ExternalReleaseStatus,
   canary: KubeObject | null,
-): ControllerStatus => {
-  const isPastSteps = !isBlueGreen(rollout) && indexOf(rollout) >= writtenSteps(rollout).length;
-  if (isPastSteps || isSet(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
+): ExternalReleaseStatus => {
+  const isPastSteps =
+    !usesBlueGreenStrategy(rollout) && getCurrentStepIndex(rollout) >= listArgoSpecSteps(rollout).length;
+  if (isPastSteps || isTrueAtPointer(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
   const previewStep = countReadyReplicas(canary) > 0 ? 0 : -1;
-  const step = isBlueGreen(rollout) ? (base.weight === 0 ? previewStep : 1) : findActiveStepIndex(rollout);
-  const wait = waitsForPerson(rollout) ? 'approval' : null;
+  const step = usesBlueGreenStrategy(rollout) ? (base.weight === 0 ? previewStep : 1) : findActiveStepIndex(rollout);
+  const wait = isWaitingForApproval(rollout) ? 'approval' : null;
   return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: describeRolloutActivity(rollout) };
 };
 
-const buildAbortedStatus = (snapshot: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
+const buildAbortedStatus = (
+  snapshot: ControllerSnapshot,
+  base: ExternalReleaseStatus,
+  title: string,
+): ExternalReleaseStatus => {
   const reason = explainRolloutAbort(snapshot, title);
   if (isWeightUnverified(snapshot.object))
     return { ...base, phase: 'returning', weight: null, doing: WEIGHT_UNVERIFIED_TEXT, reason };
@@ -132,107 +158,111 @@ const buildAbortedStatus = (snapshot: ControllerSnapshot, base: ControllerStatus
 
 /** Until the controller has observed the latest spec, the `Healthy` phase may refer to an older pod template. */
 const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
-  const hasOwnTemplate = holderOf(snapshot) === snapshot.ref;
-  const observedGeneration = textAt(
+  const hasOwnTemplate = getArgoPodTemplateRef(snapshot) === snapshot.ref;
+  const observedGeneration = getStringAtPointer(
     snapshot.object,
     hasOwnTemplate ? '/status/observedGeneration' : '/status/workloadObservedGeneration',
   );
   return (
     /^\d+$/.test(observedGeneration) &&
-    Number(observedGeneration) < (objectIn(snapshot.seen, holderOf(snapshot))?.metadata.generation ?? 0)
+    Number(observedGeneration) <
+      (getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot))?.metadata.generation ?? 0)
   );
 };
 
 const readStatusIgnoringPause = (
   snapshot: ControllerSnapshot,
-  revision: Revision,
-  variant: Dialect,
-): ControllerStatus => {
+  revision: FollowedRevision,
+  variant: ArgoVariant,
+): ExternalReleaseStatus => {
   const { object } = snapshot;
-  const templateObject = objectIn(snapshot.seen, holderOf(snapshot));
+  const templateObject = getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot));
   const [canary, stable] = [
-    replicaSetOf(snapshot, currentHash(object)),
-    replicaSetOf(snapshot, variant.stableHash(object)),
+    findReplicaSetByHash(snapshot, getCurrentPodHash(object)),
+    findReplicaSetByHash(snapshot, variant.stableHash(object)),
   ];
   // Stable's images do not prove a promotion: a release that changes only configuration has the same ones.
-  if (!carries(templateObject, revision))
-    return carries(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces']
-      ? { ...UNNOTICED, phase: 'promoted', weight: null }
-      : superseded(templateObject, stable, revision);
-  const invalidSpecMessage = invalidSpec(object);
+  if (!hasRevisionTemplate(templateObject, revision))
+    return hasRevisionTemplate(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces']
+      ? { ...UNNOTICED_STATUS, phase: 'promoted', weight: null }
+      : buildSupersededStatus(templateObject, stable, revision);
+  const invalidSpecMessage = findInvalidSpecMessage(object);
   if (invalidSpecMessage !== null)
     return {
-      ...UNNOTICED,
+      ...UNNOTICED_STATUS,
       phase: 'stuck',
       weight: null,
-      reason: reasonOf('engine-failed', `${variant.title}: ${invalidSpecMessage}`),
+      reason: createReason('engine-failed', `${variant.title}: ${invalidSpecMessage}`),
     };
   // Until `currentPodHash` belongs to this pod template, every status field describes the previous release.
-  if (!carries(canary, revision)) return UNNOTICED;
+  if (!hasRevisionTemplate(canary, revision)) return UNNOTICED_STATUS;
   const weight = canary === stable ? null : computeCanaryWeight(object, canary, stable);
-  const base: ControllerStatus = { ...UNNOTICED, weight, checks: listAnalysisRunChecks(snapshot) };
-  const isFastRollback = isWithinWindow(snapshot, variant.stableHash(object));
-  if (canary !== stable && isSet(object, '/status/abort') && !isFastRollback)
+  const base: ExternalReleaseStatus = { ...UNNOTICED_STATUS, weight, checks: listAnalysisRunChecks(snapshot) };
+  const isFastRollback = isWithinRollbackWindow(snapshot, variant.stableHash(object));
+  if (canary !== stable && isTrueAtPointer(object, '/status/abort') && !isFastRollback)
     return buildAbortedStatus(snapshot, base, variant.title);
   const deadlineFailure = findProgressDeadlineFailure(object, variant.title);
   if (deadlineFailure !== null) return { ...base, phase: 'stuck', reason: deadlineFailure };
   if (canary === stable && variant.isSettled(object))
-    return isObservedGenerationStale(snapshot) ? UNNOTICED : { ...base, phase: 'promoted' };
+    return isObservedGenerationStale(snapshot) ? UNNOTICED_STATUS : { ...base, phase: 'promoted' };
   return canary === stable || isFastRollback
     ? { ...base, phase: 'promoting' }
     : buildInProgressStatus(object, base, canary);
 };
 
-export const statusOfRelease = (
+export const readArgoReleaseStatus = (
   snapshot: ControllerSnapshot,
-  revision: Revision,
-  variant: Dialect,
-): ControllerStatus => {
+  revision: FollowedRevision,
+  variant: ArgoVariant,
+): ExternalReleaseStatus => {
   const status = readStatusIgnoringPause(snapshot, revision, variant);
-  return isSet(snapshot.object, '/spec/paused') ? { ...status, wait: 'paused' } : status;
+  return isTrueAtPointer(snapshot.object, '/spec/paused') ? { ...status, wait: 'paused' } : status;
 };
 
 // The step logic below follows argoproj/argo-rollouts 1.9, rollout/canary.go and utils/replicaset/canary.go.
 
-export const CANARY = '/spec/strategy/canary';
-export const BLUE_GREEN = '/spec/strategy/blueGreen';
+export const CANARY_STRATEGY_PATH = '/spec/strategy/canary';
+export const BLUE_GREEN_STRATEGY_PATH = '/spec/strategy/blueGreen';
 
-export const isBlueGreen = (rollout: KubeObject): boolean => isFields(valueAt(rollout, BLUE_GREEN));
-export const writtenSteps = (rollout: KubeObject): readonly Fields[] => items(valueAt(rollout, `${CANARY}/steps`));
-export const indexOf = (rollout: KubeObject): number => countAt(rollout, '/status/currentStepIndex');
+export const usesBlueGreenStrategy = (rollout: KubeObject): boolean =>
+  isRecord(getValueAtPointer(rollout, BLUE_GREEN_STRATEGY_PATH));
+export const listArgoSpecSteps = (rollout: KubeObject): readonly UnknownRecord[] =>
+  asRecordArray(getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/steps`));
+export const getCurrentStepIndex = (rollout: KubeObject): number =>
+  getCountAtPointer(rollout, '/status/currentStepIndex');
 
 const toWeightBasisPoints = (rollout: KubeObject, weight: number): BasisPoints => {
-  const maxWeight = countAt(rollout, `${CANARY}/trafficRouting/maxTrafficWeight`) || 100;
+  const maxWeight = getCountAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/maxTrafficWeight`) || 100;
   return Math.min(ALL_TRAFFIC, Math.round((weight * ALL_TRAFFIC) / maxWeight));
 };
 
 /** A pause duration without a unit is in seconds. */
-const getPauseDurationMs = ({ pause }: Fields): Ms =>
-  goDuration(String(fieldsOf(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
+const getPauseDurationMs = ({ pause }: UnknownRecord): Ms =>
+  parseGoDuration(String(asRecord(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
 
-const isIndefinitePauseStep = ({ pause }: Fields): boolean => isFields(pause) && pause['duration'] == null;
+const isIndefinitePauseStep = ({ pause }: UnknownRecord): boolean => isRecord(pause) && pause['duration'] == null;
 
 /** Lists the indexes of the Argo steps that start a reported step: the first one, and each `setWeight`. */
-const listStepStartIndexes = (steps: readonly Fields[]): readonly number[] =>
+const listStepStartIndexes = (steps: readonly UnknownRecord[]): readonly number[] =>
   steps.flatMap(({ setWeight }, index) => (index === 0 || setWeight !== undefined ? [index] : []));
 
 const buildBlueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
   {
     weight: 0,
-    intervalMs: countAt(rollout, `${BLUE_GREEN}/autoPromotionSeconds`) * 1_000,
-    approval: valueAt(rollout, `${BLUE_GREEN}/autoPromotionEnabled`) === false,
+    intervalMs: getCountAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionSeconds`) * 1_000,
+    approval: getValueAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionEnabled`) === false,
   },
   { weight: ALL_TRAFFIC, intervalMs: 0, approval: false },
 ];
 
 /** Groups each `setWeight` with the pauses and analyses that follow it into one step. */
-export const stepsOf = (rollout: KubeObject): readonly ControllerStep[] => {
-  if (isBlueGreen(rollout)) return buildBlueGreenSteps(rollout);
-  const steps = writtenSteps(rollout);
+export const buildArgoSteps = (rollout: KubeObject): readonly ControllerStep[] => {
+  if (usesBlueGreenStrategy(rollout)) return buildBlueGreenSteps(rollout);
+  const steps = listArgoSpecSteps(rollout);
   return listStepStartIndexes(steps).map((start, index, starts) => {
     const groupedSteps = steps.slice(start, starts[index + 1]);
     return {
-      weight: toWeightBasisPoints(rollout, countOf(groupedSteps[0]?.['setWeight']) ?? 0),
+      weight: toWeightBasisPoints(rollout, asCount(groupedSteps[0]?.['setWeight']) ?? 0),
       intervalMs: groupedSteps.reduce((sum, step) => sum + getPauseDurationMs(step), 0),
       approval: groupedSteps.some(isIndefinitePauseStep),
     };
@@ -241,7 +271,7 @@ export const stepsOf = (rollout: KubeObject): readonly ControllerStep[] => {
 
 /** While `currentStepIndex` points to a `setWeight`, its pods are still starting and the previous weight applies. */
 const findActiveStepIndex = (rollout: KubeObject): number => {
-  const [steps, stepIndex] = [writtenSteps(rollout), indexOf(rollout)];
+  const [steps, stepIndex] = [listArgoSpecSteps(rollout), getCurrentStepIndex(rollout)];
   return listStepStartIndexes(steps).findLastIndex(
     (start) => start < stepIndex || (start === stepIndex && steps[stepIndex]?.['setWeight'] === undefined),
   );
@@ -250,22 +280,24 @@ const findActiveStepIndex = (rollout: KubeObject): number => {
 // The ReplicaSet and rollback window logic below follows argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go
 // (`isRollbackWithinWindow`) and rollout/canary.go.
 
-export const currentHash = (rollout: KubeObject): string => textAt(rollout, '/status/currentPodHash');
+export const getCurrentPodHash = (rollout: KubeObject): string => getStringAtPointer(rollout, '/status/currentPodHash');
 
-export const holderOf = ({ ref, object }: ControllerSnapshot): ObjectRef => {
-  const name = textAt(object, '/spec/workloadRef/name');
-  return name === '' ? ref : objectRef(DEPLOYMENT, ref.namespace, name);
+export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): ObjectRef => {
+  const name = getStringAtPointer(object, '/spec/workloadRef/name');
+  return name === '' ? ref : createObjectRef(DEPLOYMENT, ref.namespace, name);
 };
 
 /**
  * Returns the list request for the Rollout's ReplicaSets. With `workloadRef`, the selector may come from the
  * Deployment, so the result is empty until that is read.
  */
-export const replicaSetsOf = (snapshot: ControllerSnapshot): readonly ListRef[] => {
+export const listArgoReplicaSetReads = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
-    valueAt(snapshot.object, '/spec/selector') ??
-    valueAt(objectIn(snapshot.seen, holderOf(snapshot)) ?? {}, '/spec/selector');
-  return isFields(selector) ? [listRef(REPLICA_SET, snapshot.ref.namespace, selectorText(selectorOf(selector)))] : [];
+    getValueAtPointer(snapshot.object, '/spec/selector') ??
+    getValueAtPointer(getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
+  return isRecord(selector)
+    ? [createListRef(REPLICA_SET, snapshot.ref.namespace, toLabelSelectorQuery(parseKubeLabelSelector(selector)))]
+    : [];
 };
 
 const getPodTemplateHash = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[POD_TEMPLATE_HASH_LABEL];
@@ -273,23 +305,26 @@ const getCreationTime = (replicaSet: KubeObject | null): number =>
   Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
 
 const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
-  replicaSetsOf(snapshot)
-    .flatMap((list) => listIn(snapshot.seen, list))
-    .filter((replicaSet) => controllerUid(replicaSet) === snapshot.object.metadata.uid);
+  listArgoReplicaSetReads(snapshot)
+    .flatMap((list) => getCachedList(snapshot.seen, list))
+    .filter((replicaSet) => getControllerUid(replicaSet) === snapshot.object.metadata.uid);
 
-export const replicaSetOf = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
+export const findReplicaSetByHash = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
   listOwnedReplicaSets(snapshot).find((replicaSet) => getPodTemplateHash(replicaSet) === hash) ?? null;
 
 /** Within `rollbackWindow`, Argo Rollouts skips all steps and analyses, and clears `status.abort`. */
-export const isWithinWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
-  const [current, stable] = [replicaSetOf(snapshot, currentHash(snapshot.object)), replicaSetOf(snapshot, stableHash)];
+export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
+  const [current, stable] = [
+    findReplicaSetByHash(snapshot, getCurrentPodHash(snapshot.object)),
+    findReplicaSetByHash(snapshot, stableHash),
+  ];
   const replicaSetsBetween = listOwnedReplicaSets(snapshot).filter(
     (replicaSet) =>
       getCreationTime(current) < getCreationTime(replicaSet) && getCreationTime(replicaSet) < getCreationTime(stable),
   );
   return (
     getCreationTime(current) < getCreationTime(stable) &&
-    replicaSetsBetween.length < countAt(snapshot.object, '/spec/rollbackWindow/revisions')
+    replicaSetsBetween.length < getCountAtPointer(snapshot.object, '/spec/rollbackWindow/revisions')
   );
 };
 
@@ -298,44 +333,52 @@ export const isWithinWindow = (snapshot: ControllerSnapshot, stableHash: string)
  * identical template. Argo Rollouts would fast-track a failed ReplicaSet too, and does not record which were stable.
  * Each new annotation therefore ends in the hash of the stable ReplicaSet that it replaces.
  */
-export const markFor = (
+export const chooseRevisionAnnotation = (
   snapshot: ControllerSnapshot,
   stableHash: string,
-  images: Revision['images'],
+  images: FollowedRevision['images'],
   id: string,
 ): string | null => {
   const replicaSets = listOwnedReplicaSets(snapshot);
-  const liveObjects = [replicaSetOf(snapshot, stableHash), objectIn(snapshot.seen, holderOf(snapshot))];
+  const liveObjects = [
+    findReplicaSetByHash(snapshot, stableHash),
+    getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot)),
+  ];
   const [formerStable] = replicaSets
-    .filter((replicaSet) => replicaSets.some((later) => markIn(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)))
-    .filter((replicaSet) => carries(replicaSet, { images, mark: null }))
+    .filter((replicaSet) =>
+      replicaSets.some((later) => getRevisionAnnotation(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)),
+    )
+    .filter((replicaSet) => hasRevisionTemplate(replicaSet, { images, mark: null }))
     .filter(
-      (replicaSet) => !liveObjects.some((liveObject) => carries(liveObject, { images, mark: markIn(replicaSet) })),
+      (replicaSet) =>
+        !liveObjects.some((liveObject) =>
+          hasRevisionTemplate(liveObject, { images, mark: getRevisionAnnotation(replicaSet) }),
+        ),
     )
     .sort((a, b) => getCreationTime(b) - getCreationTime(a));
-  return formerStable === undefined ? `${id}.${stableHash}` : markIn(formerStable);
+  return formerStable === undefined ? `${id}.${stableHash}` : getRevisionAnnotation(formerStable);
 };
 
 // The AnalysisRun logic below follows argoproj/argo-rollouts 1.9.1, analysis/analysis.go and rollout/sync.go.
 
 const POD_TEMPLATE_HASH_LABEL = 'rollouts-pod-template-hash';
 
-export const runsOf = ({ ref, object }: ControllerSnapshot): ListRef =>
-  listRef(
+export const getAnalysisRunListRef = ({ ref, object }: ControllerSnapshot): ListRef =>
+  createListRef(
     { apiVersion: ref.apiVersion, kind: 'AnalysisRun', plural: 'analysisruns' },
     ref.namespace,
-    `${POD_TEMPLATE_HASH_LABEL}=${textAt(object, '/status/currentPodHash')}`,
+    `${POD_TEMPLATE_HASH_LABEL}=${getStringAtPointer(object, '/status/currentPodHash')}`,
   );
 
 /**
  * A terminated AnalysisRun reports Successful regardless of its measurements, so a pass requires a successful
  * measurement.
  */
-const toMetricResultVerdict = ({ phase, dryRun, successful }: Fields): ControllerCheck['verdict'] => {
+const toMetricResultVerdict = ({ phase, dryRun, successful }: UnknownRecord): ControllerCheck['verdict'] => {
   if (dryRun === true) return 'ignored';
   if (phase === 'Failed' || phase === 'Error') return 'failed';
   if (phase === 'Inconclusive') return 'held';
-  return (countOf(successful) ?? 0) > 0 ? 'pass' : 'pending';
+  return (asCount(successful) ?? 0) > 0 ? 'pass' : 'pending';
 };
 
 /**
@@ -343,25 +386,25 @@ const toMetricResultVerdict = ({ phase, dryRun, successful }: Fields): Controlle
  * whole response.
  */
 const parseMeasurementValue = (value: unknown): number | null => {
-  const number = Number(/^\[?(-?[\d.]+(?:e[-+]?\d+)?)\]?$/.exec(textOf(value) ?? '')?.[1]);
+  const number = Number(/^\[?(-?[\d.]+(?:e[-+]?\d+)?)\]?$/.exec(asString(value) ?? '')?.[1]);
   return Number.isFinite(number) ? number : null;
 };
 
-const toControllerCheck = (run: KubeObject, result: Fields): ControllerCheck => {
-  const spec = items(valueAt(run, '/spec/metrics')).find(({ name }) => name === result['name']) ?? {};
-  const value = parseMeasurementValue(items(result['measurements']).at(-1)?.['value']);
+const toControllerCheck = (run: KubeObject, result: UnknownRecord): ControllerCheck => {
+  const spec = asRecordArray(getValueAtPointer(run, '/spec/metrics')).find(({ name }) => name === result['name']) ?? {};
+  const value = parseMeasurementValue(asRecordArray(result['measurements']).at(-1)?.['value']);
   const counts = ['successful', 'failed', 'inconclusive', 'error'].flatMap((kind) =>
-    countOf(result[kind]) ? [`${countOf(result[kind])} ${kind}`] : [],
+    asCount(result[kind]) ? [`${asCount(result[kind])} ${kind}`] : [],
   );
   const parts = [
     ...(value === null ? [] : [`last value ${Number(value.toPrecision(4))}`]),
     `measurements: ${counts.join(', ') || 'none'}`,
     ...['successCondition', 'failureCondition'].flatMap((key) =>
-      textOf(spec[key]) ? [`${key} \`${quoted(textOf(spec[key]) ?? '')}\``] : [],
+      asString(spec[key]) ? [`${key} \`${sanitizeControllerMessage(asString(spec[key]) ?? '')}\``] : [],
     ),
   ];
   return {
-    name: plain(textOf(result['name']) ?? ''),
+    name: toSanitizedLine(asString(result['name']) ?? ''),
     verdict: toMetricResultVerdict(result),
     value,
     explanation: parts.join('; '),
@@ -370,10 +413,12 @@ const toControllerCheck = (run: KubeObject, result: Fields): ControllerCheck => 
 
 /** Returns each metric's result from the newest AnalysisRun that has it. */
 const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
-  const checks = listIn(snapshot.seen, runsOf(snapshot))
-    .filter((run) => controllerUid(run) === snapshot.object.metadata.uid)
+  const checks = getCachedList(snapshot.seen, getAnalysisRunListRef(snapshot))
+    .filter((run) => getControllerUid(run) === snapshot.object.metadata.uid)
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
-    .flatMap((run) => items(valueAt(run, '/status/metricResults')).map((result) => toControllerCheck(run, result)));
+    .flatMap((run) =>
+      asRecordArray(getValueAtPointer(run, '/status/metricResults')).map((result) => toControllerCheck(run, result)),
+    );
   return [...new Map(checks.map((check) => [check.name, check])).values()];
 };
 
@@ -382,18 +427,21 @@ const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly Controlle
  * user aborted the release.
  */
 const explainRolloutAbort = (snapshot: ControllerSnapshot, title: string): Reason => {
-  const message = textOf(conditionOf(snapshot.object['status'], 'Progressing')?.['message']) ?? '';
-  const cause = quoted(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
+  const message = asString(findStatusCondition(snapshot.object['status'], 'Progressing')?.['message']) ?? '';
+  const cause = sanitizeControllerMessage(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
   const failedCheck = listAnalysisRunChecks(snapshot).find(({ verdict }) => verdict === 'failed');
   if (cause === '')
     return failedCheck === undefined
-      ? reasonOf('aborted-by-user', `Aborted by a user in ${title}`)
-      : reasonOf(
+      ? createReason('aborted-by-user', `Aborted by a user in ${title}`)
+      : createReason(
           'metric-failed',
           `${title} reports that ${failedCheck.name} failed (${failedCheck.explanation})`,
           failedCheck.name,
         );
   const [metricMessage, metric = null] = /Metric "(.+?)" assessed Failed.*/.exec(cause) ?? [];
-  if (metricMessage !== undefined) return reasonOf('metric-failed', `${title}: ${metricMessage}`, metric);
-  return reasonOf(cause.includes('timed out progressing') ? 'canary-not-ready' : 'engine-failed', `${title}: ${cause}`);
+  if (metricMessage !== undefined) return createReason('metric-failed', `${title}: ${metricMessage}`, metric);
+  return createReason(
+    cause.includes('timed out progressing') ? 'canary-not-ready' : 'engine-failed',
+    `${title}: ${cause}`,
+  );
 };

@@ -1,32 +1,52 @@
-import { finding } from '../../../findings/finding.ts';
-import { asKind } from '../../../kube/objects/built-in.ts';
-import { conditionOf } from '../../../kube/objects/conditions.ts';
-import { entriesOf, pathOf } from '../../../kube/objects/field-managers.ts';
-import { addAt, jsonPatch, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
+import { createFinding } from '../../../findings/finding.ts';
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
+import { findStatusCondition } from '../../../kube/objects/conditions.ts';
+import { listFieldManagers, toManagedFieldPath } from '../../../kube/objects/field-managers.ts';
 import {
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildTestOperation,
+  getValueAtPointer,
+} from '../../../kube/objects/json-patch.ts';
+import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectRef,
-  objectIn,
-  objectRef,
-  refText,
 } from '../../../kube/objects/objects.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../ports/external-controller.ts';
 import {
   type ControllerCheck,
-  type ControllerStatus,
   type ControllerStep,
-  UNNOTICED,
+  type ExternalReleaseStatus,
+  UNNOTICED_STATUS,
 } from '../../../rollout/model/external.ts';
-import type { Revision } from '../../../rollout/model/external-note.ts';
+import type { FollowedRevision } from '../../../rollout/model/external-note.ts';
 import type { Reason } from '../../../rollout/model/reason.ts';
-import { canonical, countOf, type Fields, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { asArray, asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem } from '../../../util/units.ts';
-import { deploymentOf, isRolledOut, items, plain } from '../../../workloads/deployment/read/shape.ts';
-import { carries, countAt, goDuration, isSet, quoted, reasonOf, superseded, switched, textAt } from '../shared.ts';
+import {
+  asRecordArray,
+  isDeploymentRolledOut,
+  parseDeployment,
+  toSanitizedLine,
+} from '../../../workloads/deployment/read/shape.ts';
+import {
+  buildSpecFlagPatch,
+  buildSupersededStatus,
+  createReason,
+  getCountAtPointer,
+  getStringAtPointer,
+  hasRevisionTemplate,
+  isTrueAtPointer,
+  parseGoDuration,
+  sanitizeControllerMessage,
+} from '../shared.ts';
 
 // The adapter for Flagger. Its behaviour follows fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go
 // and deployment_controller.go.
@@ -34,30 +54,30 @@ import { carries, countAt, goDuration, isSet, quoted, reasonOf, superseded, swit
 // The analysis settings below follow fluxcd/flagger 1.44, pkg/apis/flagger/v1beta1/canary.go and
 // pkg/controller/scheduler*.go.
 
-const getAnalysisSpec = (canary: KubeObject): Fields =>
-  fieldsOf(valueAt(canary, '/spec/analysis') ?? valueAt(canary, '/spec/canaryAnalysis'));
+const getAnalysisSpec = (canary: KubeObject): UnknownRecord =>
+  asRecord(getValueAtPointer(canary, '/spec/analysis') ?? getValueAtPointer(canary, '/spec/canaryAnalysis'));
 
 const isAnalysisSkipped = (canary: KubeObject): boolean =>
-  isSet(canary, '/spec/skipAnalysis') || Object.keys(getAnalysisSpec(canary)).length === 0;
+  isTrueAtPointer(canary, '/spec/skipAnalysis') || Object.keys(getAnalysisSpec(canary)).length === 0;
 
 const getAnalysisIntervalMs = (canary: KubeObject): Ms =>
-  Math.max(10_000, goDuration(textOf(getAnalysisSpec(canary)['interval']) ?? '') ?? 60_000);
+  Math.max(10_000, parseGoDuration(asString(getAnalysisSpec(canary)['interval']) ?? '') ?? 60_000);
 
-const getFailedChecksThreshold = (canary: KubeObject): number => countOf(getAnalysisSpec(canary)['threshold']) || 1;
+const getFailedChecksThreshold = (canary: KubeObject): number => asCount(getAnalysisSpec(canary)['threshold']) || 1;
 
 /**
  * Flagger's `-mesh-provider=kubernetes` flag is not visible in the Canary. It is inferred if the status counts
  * iterations that the spec does not request.
  */
 const usesKubernetesProvider = (canary: KubeObject): boolean =>
-  textAt(canary, '/spec/provider') === 'kubernetes' ||
-  (!countOf(getAnalysisSpec(canary)['iterations']) &&
-    countAt(canary, '/status/iterations') > 0 &&
-    countAt(canary, '/status/canaryWeight') === 0);
+  getStringAtPointer(canary, '/spec/provider') === 'kubernetes' ||
+  (!asCount(getAnalysisSpec(canary)['iterations']) &&
+    getCountAtPointer(canary, '/status/iterations') > 0 &&
+    getCountAtPointer(canary, '/status/canaryWeight') === 0);
 
 /** An iteration count above 0 means blue-green or an A/B test. Without a router, Flagger defaults to 10 iterations. */
 const getIterationCount = (canary: KubeObject): number =>
-  countOf(getAnalysisSpec(canary)['iterations']) || (usesKubernetesProvider(canary) ? 10 : 0);
+  asCount(getAnalysisSpec(canary)['iterations']) || (usesKubernetesProvider(canary) ? 10 : 0);
 
 /**
  * Returns the canary's weight after the last blue-green iteration: all traffic with a router, and 0 without. Returns
@@ -65,22 +85,22 @@ const getIterationCount = (canary: KubeObject): number =>
  */
 const getWeightAfterIterations = (canary: KubeObject): BasisPoints | null => {
   if (usesKubernetesProvider(canary)) return 0;
-  return textAt(canary, '/spec/provider') === '' ? null : ALL_TRAFFIC;
+  return getStringAtPointer(canary, '/spec/provider') === '' ? null : ALL_TRAFFIC;
 };
 
 const listWebhookNames = (canary: KubeObject, ...types: readonly string[]): readonly string[] =>
-  items(getAnalysisSpec(canary)['webhooks'])
-    .filter(({ type }) => types.includes(textOf(type) || 'rollout'))
-    .map(({ name }) => plain(textOf(name) ?? ''));
+  asRecordArray(getAnalysisSpec(canary)['webhooks'])
+    .filter(({ type }) => types.includes(asString(type) || 'rollout'))
+    .map(({ name }) => toSanitizedLine(asString(name) ?? ''));
 
 /**
  * `stepWeight` takes precedence over `stepWeights`, and the last entry of `stepWeights` over `maxWeight`. The last step
  * may exceed the maximum.
  */
-const listStepWeights = (analysis: Fields): readonly number[] => {
-  const stepWeights = listOf(analysis['stepWeights']).flatMap((weight) => countOf(weight) ?? []);
-  const step = countOf(analysis['stepWeight']) ?? 0;
-  const maxWeight = Math.min(100, stepWeights.at(-1) ?? (countOf(analysis['maxWeight']) || 100));
+const listStepWeights = (analysis: UnknownRecord): readonly number[] => {
+  const stepWeights = asArray(analysis['stepWeights']).flatMap((weight) => asCount(weight) ?? []);
+  const step = asCount(analysis['stepWeight']) ?? 0;
+  const maxWeight = Math.min(100, stepWeights.at(-1) ?? (asCount(analysis['maxWeight']) || 100));
   return step === 0
     ? stepWeights.slice(0, 100)
     : Array.from({ length: Math.ceil(maxWeight / step) }, (_, index) => (index + 1) * step);
@@ -92,7 +112,7 @@ const listStepWeights = (analysis: Fields): readonly number[] => {
  */
 const explainStalledWeights = (canary: KubeObject): string | null => {
   const analysis = getAnalysisSpec(canary);
-  if (getIterationCount(canary) > 0 || countOf(analysis['stepWeight'])) return null;
+  if (getIterationCount(canary) > 0 || asCount(analysis['stepWeight'])) return null;
   const weights = [0, ...listStepWeights(analysis)];
   if (weights.length === 1) return 'its analysis has no `stepWeight`, `stepWeights` or `iterations`';
   const lastWeight = weights.find((weight, index) => weight >= 100 || (weights[index + 1] ?? 100) <= weight) ?? 100;
@@ -112,7 +132,7 @@ const buildFlaggerSteps = (canary: KubeObject): readonly ControllerStep[] => {
 };
 
 const getWarningEventListRef = ({ ref, object }: ControllerSnapshot): ListRef => ({
-  ...listRef({ apiVersion: 'v1', kind: 'Event', plural: 'events' }, ref.namespace),
+  ...createListRef({ apiVersion: 'v1', kind: 'Event', plural: 'events' }, ref.namespace),
   fieldSelector: `involvedObject.uid=${object.metadata.uid ?? ''},type=Warning`,
 });
 
@@ -124,8 +144,8 @@ const GENERIC_ROLLBACK_EVENT = /^(?:Canary failed!|Rolling back \S+ failed check
  * can be lost, so they are used for reporting only.
  */
 const findLatestWarningSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
-  const latestEvent = listIn(snapshot.seen, getWarningEventListRef(snapshot))
-    .map((event) => asKind('Event', event))
+  const latestEvent = getCachedList(snapshot.seen, getWarningEventListRef(snapshot))
+    .map((event) => asBuiltInKind('Event', event))
     .map(({ lastTimestamp, message = '' }) => ({
       at: Date.parse(lastTimestamp ?? ''),
       text: message.replace('(combined from similar events): ', ''),
@@ -135,7 +155,7 @@ const findLatestWarningSince = (snapshot: ControllerSnapshot, since: Ms): string
     .at(-1);
   return latestEvent === undefined
     ? null
-    : quoted(latestEvent.text.replace(/^(?:Halt (?:\S+ )?advancement|Rolling back \S+) /, ''));
+    : sanitizeControllerMessage(latestEvent.text.replace(/^(?:Halt (?:\S+ )?advancement|Rolling back \S+) /, ''));
 };
 
 const BUILT_IN_METRIC_PHRASES: readonly (readonly [name: string, words: string])[] = [
@@ -151,8 +171,8 @@ const isThresholdWarningForMetric = (warning: string, name: string): boolean => 
 const isWarningAboutCheck = (warning: string, name: string): boolean =>
   isThresholdWarningForMetric(warning, name) || warning.includes(`check ${name} failed`);
 
-const formatMetricThresholds = ({ name, threshold, thresholdRange }: Fields): string => {
-  const { min, max } = fieldsOf(thresholdRange ?? { [name === 'request-success-rate' ? 'min' : 'max']: threshold });
+const formatMetricThresholds = ({ name, threshold, thresholdRange }: UnknownRecord): string => {
+  const { min, max } = asRecord(thresholdRange ?? { [name === 'request-success-rate' ? 'min' : 'max']: threshold });
   const limits = [typeof min === 'number' && `min ${min}`, typeof max === 'number' && `max ${max}`];
   return limits.filter((limit) => limit !== false).join(', ');
 };
@@ -167,8 +187,8 @@ const listFlaggerChecks = (
   warning: string | null = null,
 ): readonly ControllerCheck[] =>
   [
-    ...items(getAnalysisSpec(canary)['metrics']).map(
-      (metric) => [plain(textOf(metric['name']) ?? ''), formatMetricThresholds(metric)] as const,
+    ...asRecordArray(getAnalysisSpec(canary)['metrics']).map(
+      (metric) => [toSanitizedLine(asString(metric['name']) ?? ''), formatMetricThresholds(metric)] as const,
     ),
     ...listWebhookNames(canary, 'pre-rollout', 'rollout').map((name) => [name, 'a webhook'] as const),
   ].map(([name, explanation]) =>
@@ -179,15 +199,15 @@ const listFlaggerChecks = (
 
 const explainFlaggerRollback = ({ object }: ControllerSnapshot, warning: string | null): Reason => {
   if (warning === null)
-    return reasonOf(
+    return createReason(
       'engine-failed',
       'Flagger rolled the release back, and no readable Event gives the reason. Check the Flagger logs',
     );
   const text = `Flagger: ${warning}`;
   const metric = listFlaggerChecks(object, 'pending').find(({ name }) => isThresholdWarningForMetric(warning, name));
-  if (metric !== undefined) return reasonOf('metric-failed', text, metric.name);
-  if (warning.startsWith('manual webhook')) return reasonOf('aborted-by-user', text);
-  return reasonOf(
+  if (metric !== undefined) return createReason('metric-failed', text, metric.name);
+  if (warning.startsWith('manual webhook')) return createReason('aborted-by-user', text);
+  return createReason(
     /^canary \w+ \S+ not ready|^progress deadline/.test(warning) ? 'canary-not-ready' : 'engine-failed',
     text,
   );
@@ -197,19 +217,19 @@ const explainFlaggerRollback = ({ object }: ControllerSnapshot, warning: string 
 // pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
 
 const getTargetDeploymentRef = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
-  objectRef(DEPLOYMENT, ref.namespace, `${textAt(object, '/spec/targetRef/name')}${suffix}`);
+  createObjectRef(DEPLOYMENT, ref.namespace, `${getStringAtPointer(object, '/spec/targetRef/name')}${suffix}`);
 const getPrimaryDeploymentRef = (snapshot: ControllerSnapshot): ObjectRef =>
   getTargetDeploymentRef(snapshot, '-primary');
-const getCanaryPhase = ({ object }: ControllerSnapshot): string => textAt(object, '/status/phase');
+const getCanaryPhase = ({ object }: ControllerSnapshot): string => getStringAtPointer(object, '/status/phase');
 
 const isPromotionInProgress = (snapshot: ControllerSnapshot): boolean =>
   ['Promoting', 'Finalising'].includes(getCanaryPhase(snapshot));
 
 /** Flagger gives the primary's pod template a new `flagger-id` at each promotion, and at no other time. */
 const getPromotionId = (snapshot: ControllerSnapshot): string =>
-  textOf(
-    valueAt(
-      objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot)) ?? {},
+  asString(
+    getValueAtPointer(
+      getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot)) ?? {},
       '/spec/template/metadata/annotations/flagger-id',
     ),
   ) ?? '';
@@ -221,19 +241,22 @@ const getPromotionId = (snapshot: ControllerSnapshot): string =>
 const readStatusBaseline = (
   snapshot: ControllerSnapshot,
 ): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
-  hash: textAt(snapshot.object, '/status/lastAppliedSpec'),
-  turn: textOf(conditionOf(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
-  tick: textAt(snapshot.object, '/status/lastTransitionTime'),
+  hash: getStringAtPointer(snapshot.object, '/status/lastAppliedSpec'),
+  turn: asString(findStatusCondition(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
+  tick: getStringAtPointer(snapshot.object, '/status/lastTransitionTime'),
   // A promotion in progress has already written its id, but must still count as a promotion after the baseline.
   promotion: isPromotionInProgress(snapshot) ? 'in progress' : getPromotionId(snapshot),
 });
 
 /** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
-const hasPromotedSinceBaseline = (snapshot: ControllerSnapshot, { baseline: initial }: Revision): boolean =>
+const hasPromotedSinceBaseline = (snapshot: ControllerSnapshot, { baseline: initial }: FollowedRevision): boolean =>
   getPromotionId(snapshot) !== initial['promotion'];
 
 /** When Flagger detects a new revision after a failed one, it writes the new hash while the phase is still Failed. */
-const hasRevisionFailed = (snapshot: ControllerSnapshot, { baseline: initial, wasThere }: Revision): boolean => {
+const hasRevisionFailed = (
+  snapshot: ControllerSnapshot,
+  { baseline: initial, wasThere }: FollowedRevision,
+): boolean => {
   const current = readStatusBaseline(snapshot);
   const isNewHash = current.hash !== initial['hash'];
   if (getCanaryPhase(snapshot) !== 'Failed') return false;
@@ -246,14 +269,20 @@ const hasRevisionFailed = (snapshot: ControllerSnapshot, { baseline: initial, wa
  * Flagger's phase stays Failed if the pod template is reverted to the promoted one. A failed change to a tracked
  * ConfigMap or Secret leaves the same hashes, but in that case the template was not written after the failure.
  */
-const isTemplateReverted = (snapshot: ControllerSnapshot, { baseline: initial, wasThere }: Revision): boolean => {
+const isTemplateReverted = (
+  snapshot: ControllerSnapshot,
+  { baseline: initial, wasThere }: FollowedRevision,
+): boolean => {
   const { hash, turn } = readStatusBaseline(snapshot);
-  if (hash !== textAt(snapshot.object, '/status/lastPromotedSpec') || (wasThere && turn !== initial['turn']))
+  if (
+    hash !== getStringAtPointer(snapshot.object, '/status/lastPromotedSpec') ||
+    (wasThere && turn !== initial['turn'])
+  )
     return false;
-  if (Object.keys(fieldsOf(valueAt(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
-  const target = objectIn(snapshot.seen, getTargetDeploymentRef(snapshot));
-  const writers = target === null ? [] : entriesOf(target);
-  return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(pathOf('spec.template')));
+  if (Object.keys(asRecord(getValueAtPointer(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
+  const target = getCachedObject(snapshot.seen, getTargetDeploymentRef(snapshot));
+  const writers = target === null ? [] : listFieldManagers(target);
+  return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(toManagedFieldPath('spec.template')));
 };
 
 /**
@@ -263,13 +292,15 @@ const isTemplateReverted = (snapshot: ControllerSnapshot, { baseline: initial, w
  */
 const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
   const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
-    canonical(valueAt(objectIn(snapshot.seen, ref) ?? {}, '/spec/template/spec') ?? null).replaceAll('-primary"', '"'),
+    toCanonicalJson(
+      getValueAtPointer(getCachedObject(snapshot.seen, ref) ?? {}, '/spec/template/spec') ?? null,
+    ).replaceAll('-primary"', '"'),
   );
   return target !== primary;
 };
 
 const getApexServiceName = (snapshot: ControllerSnapshot): string =>
-  textAt(snapshot.object, '/spec/service/name') || getTargetDeploymentRef(snapshot).name;
+  getStringAtPointer(snapshot.object, '/spec/service/name') || getTargetDeploymentRef(snapshot).name;
 
 const ANALYSIS_PHASES: readonly string[] = ['Progressing', 'WaitingPromotion'];
 const GATE_WEBHOOK_BY_PHASE: Readonly<Record<string, string>> = {
@@ -279,28 +310,29 @@ const GATE_WEBHOOK_BY_PHASE: Readonly<Record<string, string>> = {
 
 /** True if a promotion has failed and the canary has all traffic. */
 const hasPromotionFailed = (snapshot: ControllerSnapshot): boolean =>
-  getCanaryPhase(snapshot) === 'Failed' && countAt(snapshot.object, '/status/canaryWeight') === 100;
+  getCanaryPhase(snapshot) === 'Failed' && getCountAtPointer(snapshot.object, '/status/canaryWeight') === 100;
 
-const buildRolledBackStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
+const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
   // The last failed check happened one interval before the rollback, so the search for Events starts earlier.
   const warning = findLatestWarningSince(
     snapshot,
     Date.parse(readStatusBaseline(snapshot).turn) - 1.5 * getAnalysisIntervalMs(snapshot.object),
   );
   const checks = listFlaggerChecks(snapshot.object, 'pending', warning);
-  return { ...UNNOTICED, phase: 'rolled-back', reason: explainFlaggerRollback(snapshot, warning), checks };
+  return { ...UNNOTICED_STATUS, phase: 'rolled-back', reason: explainFlaggerRollback(snapshot, warning), checks };
 };
 
 /** With `skipAnalysis`, Flagger reports Succeeded before the primary has rolled out, so the primary is checked too. */
-const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ControllerStatus => {
-  const primary = objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot));
+const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ExternalReleaseStatus => {
+  const primary = getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot));
   const base = {
-    ...UNNOTICED,
+    ...UNNOTICED_STATUS,
     weight: null,
     checks: listFlaggerChecks(snapshot.object, isAnalysisSkipped(snapshot.object) ? 'ignored' : 'pass'),
   };
-  const isPrimaryRolledOut = primary !== null && isRolledOut(deploymentOf(primary));
-  const isDeadlineExceeded = conditionOf(primary?.['status'], 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
+  const isPrimaryRolledOut = primary !== null && isDeploymentRolledOut(parseDeployment(primary));
+  const isDeadlineExceeded =
+    findStatusCondition(primary?.['status'], 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
   const isTrafficOnCanary = hasPromotionFailed(snapshot);
   if (isTrafficOnCanary || (isDeadlineExceeded && !isPrimaryRolledOut && getCanaryPhase(snapshot) === 'Succeeded')) {
     const text = `${getPrimaryDeploymentRef(snapshot).name} did not become ready${isTrafficOnCanary ? ', and Flagger has shifted all traffic to the canary' : ''}`;
@@ -308,7 +340,7 @@ const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: bo
       ...base,
       phase: 'stuck',
       weight: isTrafficOnCanary ? ALL_TRAFFIC : null,
-      reason: reasonOf('promote-failed', text),
+      reason: createReason('promote-failed', text),
     };
   }
   const isFinished = isPrimaryRolledOut && (hasNewerTemplate || !isPromotionInProgress(snapshot));
@@ -326,16 +358,19 @@ const describePendingGate = (snapshot: ControllerSnapshot): string | null => {
 const findActiveStepIndex = (snapshot: ControllerSnapshot): number => {
   const steps = buildFlaggerSteps(snapshot.object);
   if (getCanaryPhase(snapshot) === 'WaitingPromotion') return steps.length - 1;
-  if (getIterationCount(snapshot.object) > 0) return countAt(snapshot.object, '/status/iterations') > 0 ? 0 : -1;
-  return steps.findLastIndex(({ weight }) => weight <= countAt(snapshot.object, '/status/canaryWeight') * 100);
+  if (getIterationCount(snapshot.object) > 0)
+    return getCountAtPointer(snapshot.object, '/status/iterations') > 0 ? 0 : -1;
+  return steps.findLastIndex(
+    ({ weight }) => weight <= getCountAtPointer(snapshot.object, '/status/canaryWeight') * 100,
+  );
 };
 
-const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
+const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
   const { object } = snapshot;
   const step = findActiveStepIndex(snapshot);
   const [failures, completedIterations] = [
-    countAt(object, '/status/failedChecks'),
-    countAt(object, '/status/iterations'),
+    getCountAtPointer(object, '/status/failedChecks'),
+    getCountAtPointer(object, '/status/iterations'),
   ];
   const warning = findLatestWarningSince(snapshot, Date.parse(readStatusBaseline(snapshot).tick) - 1_000);
   const iterations = getIterationCount(object);
@@ -353,7 +388,7 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => 
     weight:
       iterations > 0 && completedIterations > iterations
         ? getWeightAfterIterations(object)
-        : countAt(object, '/status/canaryWeight') * 100 || (buildFlaggerSteps(object)[step]?.weight ?? 0),
+        : getCountAtPointer(object, '/status/canaryWeight') * 100 || (buildFlaggerSteps(object)[step]?.weight ?? 0),
     wait: describePendingGate(snapshot) === null ? null : 'approval',
     doing: activities.join('; ') || null,
     reason: null,
@@ -361,27 +396,27 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => 
   };
 };
 
-const readFlaggerReleaseStatus = (snapshot: ControllerSnapshot, revision: Revision): ControllerStatus => {
+const readFlaggerReleaseStatus = (snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus => {
   const [target, primary] = [
-    objectIn(snapshot.seen, getTargetDeploymentRef(snapshot)),
-    objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
+    getCachedObject(snapshot.seen, getTargetDeploymentRef(snapshot)),
+    getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
   ];
   const phase = getCanaryPhase(snapshot);
   // Flagger also reports Succeeded after the template is reverted, so only the primary shows which version was
   // promoted.
-  const isPromoted = carries(primary, revision) && hasPromotedSinceBaseline(snapshot, revision);
-  if (!carries(target, revision))
-    return isPromoted ? buildPromotionStatus(snapshot, true) : superseded(target, primary, revision);
+  const isPromoted = hasRevisionTemplate(primary, revision) && hasPromotedSinceBaseline(snapshot, revision);
+  if (!hasRevisionTemplate(target, revision))
+    return isPromoted ? buildPromotionStatus(snapshot, true) : buildSupersededStatus(target, primary, revision);
   if (isPromoted) return buildPromotionStatus(snapshot, false);
   if (phase === 'Waiting')
-    return { ...UNNOTICED, phase: 'starting', wait: 'approval', doing: describePendingGate(snapshot) };
+    return { ...UNNOTICED_STATUS, phase: 'starting', wait: 'approval', doing: describePendingGate(snapshot) };
   if (ANALYSIS_PHASES.includes(phase))
     return revision.wasThere || readStatusBaseline(snapshot).hash !== revision.baseline['hash']
       ? buildAnalysisStatus(snapshot)
-      : UNNOTICED;
+      : UNNOTICED_STATUS;
   const isRolledBack = phase === 'Failed' && !hasPromotionFailed(snapshot) && !isTemplateReverted(snapshot, revision);
-  if (carries(primary, revision) && !isRolledBack) return buildPromotionStatus(snapshot, false);
-  return hasRevisionFailed(snapshot, revision) ? buildRolledBackStatus(snapshot) : UNNOTICED;
+  if (hasRevisionTemplate(primary, revision) && !isRolledBack) return buildPromotionStatus(snapshot, false);
+  return hasRevisionFailed(snapshot, revision) ? buildRolledBackStatus(snapshot) : UNNOTICED_STATUS;
 };
 
 /** Flagger has no abort command. Setting `failedChecks` to the threshold makes it roll back at its next interval. */
@@ -391,14 +426,14 @@ const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalCo
     return problem('Flagger cannot abort a promotion. When it has finished, release the previous image');
   if (!ANALYSIS_PHASES.includes(getCanaryPhase(snapshot)))
     return problem('Flagger cannot abort before its analysis has started. The canary has no traffic yet');
-  const failedChecksPatch = jsonPatch(ref, [
-    testOf('/status/lastAppliedSpec', readStatusBaseline(snapshot).hash),
-    addAt('/status/failedChecks', getFailedChecksThreshold(object)),
+  const failedChecksPatch = buildJsonPatchRequest(ref, [
+    buildTestOperation('/status/lastAppliedSpec', readStatusBaseline(snapshot).hash),
+    buildAddOperation('/status/failedChecks', getFailedChecksThreshold(object)),
   ]);
-  const isThresholdReached = countAt(object, '/status/failedChecks') >= getFailedChecksThreshold(object);
+  const isThresholdReached = getCountAtPointer(object, '/status/failedChecks') >= getFailedChecksThreshold(object);
   return ok([
     ...(isThresholdReached ? [] : [{ ...failedChecksPatch, subresource: 'status' } as const]),
-    ...switched(snapshot, 'suspend', false),
+    ...buildSpecFlagPatch(snapshot, 'suspend', false),
   ]);
 };
 
@@ -407,14 +442,14 @@ const buildFlaggerCommandRequests: ExternalController['steer'] = (snapshot, comm
   const gateProblem = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
   if (command === 'abort') return buildAbortRequests(snapshot);
   if (command === 'resume') {
-    if (isSet(snapshot.object, '/spec/suspend')) return ok(switched(snapshot, 'suspend', false));
+    if (isTrueAtPointer(snapshot.object, '/spec/suspend')) return ok(buildSpecFlagPatch(snapshot, 'suspend', false));
     return gate === null ? problem('the release is not paused') : gateProblem;
   }
   if (isPromotionInProgress(snapshot) || isAnalysisSkipped(snapshot.object))
     return problem('Flagger is already promoting it');
-  if (command === 'pause') return ok(switched(snapshot, 'suspend', true));
+  if (command === 'pause') return ok(buildSpecFlagPatch(snapshot, 'suspend', true));
   if (getCanaryPhase(snapshot) === 'Waiting') return gateProblem;
-  return ok([...switched(snapshot, 'skipAnalysis', true), ...switched(snapshot, 'suspend', false)]);
+  return ok([...buildSpecFlagPatch(snapshot, 'skipAnalysis', true), ...buildSpecFlagPatch(snapshot, 'suspend', false)]);
 };
 
 /**
@@ -426,31 +461,33 @@ const checkAnalysisCanFinish: ExternalController['obstacles'] = (snapshot) => {
   if (stallReason === null) return [];
   const message = `The release would never finish, because ${stallReason}`;
   const advice = 'Set `stepWeight`, increasing `stepWeights` or `iterations` in `spec.analysis`';
-  if (textAt(snapshot.object, '/spec/provider') !== '')
-    return [finding('flagger-never-finishes', refText(snapshot.ref), message, advice)];
+  if (getStringAtPointer(snapshot.object, '/spec/provider') !== '')
+    return [createFinding('flagger-never-finishes', formatObjectRef(snapshot.ref), message, advice)];
   const conditionalMessage = `The release would never finish unless Flagger runs with \`-mesh-provider=kubernetes\`, because ${stallReason}`;
   return [
-    finding('flagger-never-finishes', refText(snapshot.ref), conditionalMessage, advice, { severity: 'warning' }),
+    createFinding('flagger-never-finishes', formatObjectRef(snapshot.ref), conditionalMessage, advice, {
+      severity: 'warning',
+    }),
   ];
 };
 
 const checkCanaryReadyForRelease: ExternalController['obstacles'] = (snapshot) => {
-  const kind = textAt(snapshot.object, '/spec/targetRef/kind');
+  const kind = getStringAtPointer(snapshot.object, '/spec/targetRef/kind');
   if (kind !== 'Deployment')
     return [
-      finding(
+      createFinding(
         'controller-target-kind',
-        refText(snapshot.ref),
-        `Its \`targetRef\` is a ${plain(kind)}, but only a Deployment is supported`,
+        formatObjectRef(snapshot.ref),
+        `Its \`targetRef\` is a ${toSanitizedLine(kind)}, but only a Deployment is supported`,
         'Release it without this action',
       ),
     ];
   if (/^(?:|Initializing|Terminat.*)$/.test(getCanaryPhase(snapshot)))
     return [
-      finding(
+      createFinding(
         'controller-not-ready',
-        refText(snapshot.ref),
-        `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${plain(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
+        formatObjectRef(snapshot.ref),
+        `Flagger does not manage ${getTargetDeploymentRef(snapshot).name} yet (phase ${toSanitizedLine(getCanaryPhase(snapshot)) || 'none'}), so a new image would reach all users at once`,
         'Re-run the job when the phase is Initialized',
       ),
     ];
@@ -458,23 +495,23 @@ const checkCanaryReadyForRelease: ExternalController['obstacles'] = (snapshot) =
     'After a failed promotion the canary has all traffic, so a new image would reach all users at once';
   if (hasPromotionFailed(snapshot))
     return [
-      finding(
+      createFinding(
         'flagger-failed-promotion',
-        refText(snapshot.ref),
+        formatObjectRef(snapshot.ref),
         failedPromotionMessage,
         `Fix ${getPrimaryDeploymentRef(snapshot).name}, and set the next image manually`,
       ),
     ];
-  const skipAnalysisFinding = finding(
+  const skipAnalysisFinding = createFinding(
     'flagger-skip-analysis',
-    refText(snapshot.ref),
+    formatObjectRef(snapshot.ref),
     'Flagger skips its analysis and promotes any version that becomes ready',
     'Remove `spec.skipAnalysis` to get a canary analysis',
   );
   return isAnalysisSkipped(snapshot.object) ? [skipAnalysisFinding] : checkAnalysisCanFinish(snapshot);
 };
 
-export const flagger: ExternalController = {
+export const flaggerController: ExternalController = {
   title: 'Flagger',
   kind: { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', plural: 'canaries' },
   permissions: [
@@ -501,27 +538,27 @@ export const flagger: ExternalController = {
   paceMs: ({ object }) => getAnalysisIntervalMs(object),
   arms: (snapshot) => ({
     stable: {
-      owner: objectIn(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
+      owner: getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
       deployment: getPrimaryDeploymentRef(snapshot).name,
       service: `${getApexServiceName(snapshot)}-primary`,
     },
     canary: {
-      owner: objectIn(snapshot.seen, getTargetDeploymentRef(snapshot)),
+      owner: getCachedObject(snapshot.seen, getTargetDeploymentRef(snapshot)),
       deployment: getTargetDeploymentRef(snapshot).name,
       service: `${getApexServiceName(snapshot)}-canary`,
     },
   }),
-  route: (snapshot) => textAt(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
+  route: (snapshot) => getStringAtPointer(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
   baseline: readStatusBaseline,
   mayHaveMissed: mayHaveUndetectedChange,
   markFor: (_snapshot, _images, id) => id,
   read: (snapshot, revision) => {
     const status = readFlaggerReleaseStatus(snapshot, revision);
-    return isSet(snapshot.object, '/spec/suspend') ? { ...status, wait: 'paused' } : status;
+    return isTrueAtPointer(snapshot.object, '/spec/suspend') ? { ...status, wait: 'paused' } : status;
   },
   steer: buildFlaggerCommandRequests,
   undo: (snapshot, command) =>
     command === 'pause' || command === 'promote'
-      ? switched(snapshot, command === 'pause' ? 'suspend' : 'skipAnalysis', false)
+      ? buildSpecFlagPatch(snapshot, command === 'pause' ? 'suspend' : 'skipAnalysis', false)
       : [],
 };

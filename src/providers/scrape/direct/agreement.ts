@@ -1,52 +1,58 @@
-import { readSelector } from '../../../promql/selectors.ts';
-import { labelsOf, type Series } from '../../../rollout/model/sample.ts';
+import { compileSelector } from '../../../promql/selectors.ts';
+import { parseSeriesLabels, type Series } from '../../../rollout/model/sample.ts';
 import type { CounterQuery } from '../counters.ts';
-import { type Told, twinsOf } from './twins.ts';
+import { type CounterSample, pairStoredAndScrapedSeries } from './twins.ts';
 
 /** A counter up to this value may have started after Prometheus's last scrape, so Prometheus need not have it yet. */
 const MAX_NEW_COUNTER_VALUE = 3;
 
-export const requestsIn = (sample: Told): readonly Series[] =>
+export const listRequestCountSeries = (sample: CounterSample): readonly Series[] =>
   sample.kind === 'counters' ? sample.requests : sample.buckets.filter(({ bound }) => !Number.isFinite(bound));
 
-export const lastOf = ({ points }: Series): Series['points'][number] => points.at(-1) ?? [0, 0];
+export const getLastSeriesPoint = ({ points }: Series): Series['points'][number] => points.at(-1) ?? [0, 0];
 
 /** Keeps only the series that were present in their pod's latest scrape. */
 const filterSeriesInLatestScrape = (series: readonly Series[]): readonly Series[] =>
   [...Map.groupBy(series, ({ pod }) => pod).values()].flatMap((podSeries) => {
-    const latestTime = Math.max(...podSeries.map((podCounter) => lastOf(podCounter)[0]));
-    return podSeries.filter((podCounter) => lastOf(podCounter)[0] === latestTime);
+    const latestTime = Math.max(...podSeries.map((podCounter) => getLastSeriesPoint(podCounter)[0]));
+    return podSeries.filter((podCounter) => getLastSeriesPoint(podCounter)[0] === latestTime);
   });
 
 /**
  * True if the pods, scraped after Prometheus was queried, expose the same counters as Prometheus has. Relabelled,
  * dropped or duplicated series would give the selector a different meaning.
  */
-export const agree = (query: CounterQuery, prometheusSample: Told, scrapedSample: Told): boolean => {
+export const doesScrapeMatchPrometheus = (
+  query: CounterQuery,
+  prometheusSample: CounterSample,
+  scrapedSample: CounterSample,
+): boolean => {
   const [prometheusPods, scrapedPods] = [prometheusSample, scrapedSample].map(
-    (sample) => new Set(requestsIn(sample).map(({ pod }) => pod)),
+    (sample) => new Set(listRequestCountSeries(sample).map(({ pod }) => pod)),
   );
   const isFromSharedPod = ({ pod }: Series): boolean =>
     prometheusPods?.has(pod) === true && scrapedPods?.has(pod) === true;
   const [prometheusSeries, scrapedSeries] = [
-    requestsIn(prometheusSample).filter(isFromSharedPod),
-    requestsIn(scrapedSample).filter(isFromSharedPod),
+    listRequestCountSeries(prometheusSample).filter(isFromSharedPod),
+    listRequestCountSeries(scrapedSample).filter(isFromSharedPod),
   ];
-  const scrapedIdByPrometheusId = twinsOf(prometheusSeries, scrapedSeries);
+  const scrapedIdByPrometheusId = pairStoredAndScrapedSeries(prometheusSeries, scrapedSeries);
   const pairedIds = new Set(scrapedIdByPrometheusId.values());
-  const values = new Map(scrapedSeries.map((series) => [series.id, lastOf(series)[1]]));
+  const values = new Map(scrapedSeries.map((series) => [series.id, getLastSeriesPoint(series)[1]]));
   const matcherLabels = listMatcherLabelNames(query);
   const hasConsistentMatch = (series: Series): boolean => {
     const scrapedId = scrapedIdByPrometheusId.get(series.id);
-    if (scrapedId === undefined || (values.get(scrapedId) ?? 0) < lastOf(series)[1]) return false;
-    const [a, b] = [labelsOf(series.id), labelsOf(scrapedId)];
+    if (scrapedId === undefined || (values.get(scrapedId) ?? 0) < getLastSeriesPoint(series)[1]) return false;
+    const [a, b] = [parseSeriesLabels(series.id), parseSeriesLabels(scrapedId)];
     return matcherLabels.every((label) => a.get(label) === b.get(label));
   };
   return (
     scrapedIdByPrometheusId.size > 0 &&
     pairedIds.size === scrapedIdByPrometheusId.size &&
     filterSeriesInLatestScrape(prometheusSeries).every(hasConsistentMatch) &&
-    scrapedSeries.every((series) => pairedIds.has(series.id) || lastOf(series)[1] <= MAX_NEW_COUNTER_VALUE) &&
+    scrapedSeries.every(
+      (series) => pairedIds.has(series.id) || getLastSeriesPoint(series)[1] <= MAX_NEW_COUNTER_VALUE,
+    ) &&
     hasScrapedFailureSeries(prometheusSample, scrapedSample, isFromSharedPod)
   );
 };
@@ -56,16 +62,16 @@ export const agree = (query: CounterQuery, prometheusSample: Told, scrapedSample
  * expose at least one of them.
  */
 const hasScrapedFailureSeries = (
-  prometheusSample: Told,
-  scrapedSample: Told,
+  prometheusSample: CounterSample,
+  scrapedSample: CounterSample,
   isFromSharedPod: (series: Series) => boolean,
 ): boolean => {
   if (prometheusSample.kind !== 'counters' || scrapedSample.kind !== 'counters') return true;
   const prometheusSeries = prometheusSample.failures.filter((series) => series.pod === null || isFromSharedPod(series));
-  return prometheusSeries.length === 0 || twinsOf(prometheusSeries, scrapedSample.failures).size > 0;
+  return prometheusSeries.length === 0 || pairStoredAndScrapedSeries(prometheusSeries, scrapedSample.failures).size > 0;
 };
 
 const listMatcherLabelNames = (query: CounterQuery): readonly string[] =>
   (query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures])
-    .map(readSelector)
+    .map(compileSelector)
     .flatMap((selector) => (selector.ok ? selector.value.matchers.map(({ label }) => label) : []));

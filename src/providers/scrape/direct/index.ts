@@ -1,9 +1,9 @@
-import { asKind } from '../../../kube/objects/built-in.ts';
-import { isReady } from '../../../kube/objects/conditions.ts';
-import { COPIED } from '../../../kube/objects/copied-kinds.ts';
-import { type KubeObject, listRef, type ResourceKind, SERVICE } from '../../../kube/objects/objects.ts';
-import { podPorts } from '../../../kube/objects/pod-ports.ts';
-import { matches, selectorOf, selects } from '../../../kube/objects/selecting.ts';
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
+import { isReadyConditionTrue } from '../../../kube/objects/conditions.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import { createListRef, type KubeObject, type ResourceKind, SERVICE } from '../../../kube/objects/objects.ts';
+import { listPodPorts } from '../../../kube/objects/pod-ports.ts';
+import { matchesLabelSelector, parseKubeLabelSelector, serviceSelectsLabels } from '../../../kube/objects/selecting.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { Cluster } from '../../../ports/cluster.ts';
 import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
@@ -11,19 +11,25 @@ import type { SourcesSpec } from '../../../rollout/model/providers-spec.ts';
 import {
   type BoundQuery,
   type BucketSeries,
-  labelsOf,
+  parseSeriesLabels,
   type Sample,
   type Series,
 } from '../../../rollout/model/sample.ts';
-import { fieldsOf, listOf, textOf } from '../../../util/shape.ts';
-import type { Arm, Ms } from '../../../util/units.ts';
-import { throttle } from '../../combined.ts';
-import { checkingLabels } from '../../prometheus/lost-labels.ts';
-import { type CounterQuery, createCounters, createSelectors } from '../counters.ts';
-import { createScrape, isOfCounters } from '../index.ts';
-import { createPodReader, type Endpoint, endpointOf, type PodReader, type Where } from '../read-pod.ts';
-import { agree, lastOf, requestsIn } from './agreement.ts';
-import { isTold, type Told, twinsOf } from './twins.ts';
+import { asArray, asRecord, asString } from '../../../util/shape.ts';
+import type { Ms, VersionRole } from '../../../util/units.ts';
+import { throttleCounterQueries } from '../../combined.ts';
+import { withMissingLabelDetection } from '../../prometheus/lost-labels.ts';
+import { type CounterQuery, createCachingSelectorCompiler, createScrapedCounterTracker } from '../counters.ts';
+import { createAppPodScraper, isCounterQuery } from '../index.ts';
+import {
+  createPodReader,
+  type PodMetricsEndpoint,
+  type PodReader,
+  resolvePodMetricsEndpoint,
+  type ScrapeEndpointSpec,
+} from '../read-pod.ts';
+import { doesScrapeMatchPrometheus, getLastSeriesPoint, listRequestCountSeries } from './agreement.ts';
+import { type CounterSample, isCounterSample, pairStoredAndScrapedSeries } from './twins.ts';
 
 const SETUP_TIMEOUT_MS: Ms = 5_000;
 /** The longest time that a Prometheus result waits for the direct scrape of the pods. */
@@ -41,7 +47,7 @@ const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
  * excluded.
  */
 const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
-  isOfCounters(query) && !('store' in query) && !('from' in query);
+  isCounterQuery(query) && !('store' in query) && !('from' in query);
 
 /**
  * Extends Prometheus counters with direct scrapes of the pods, which is the default when `scrape` is not set.
@@ -63,7 +69,7 @@ export const withDirectScrape = (
     const stableQueries = queries.filter(isPrometheusCounterQuery).filter(({ arm }) => arm === 'stable');
     if (stableQueries.length === 0) return null;
     hasTriedDirectScrape = true;
-    const { metrics, how, pods } = await choose(
+    const { metrics, how, pods } = await chooseDirectScrapeMetrics(
       provider,
       stableQueries,
       options,
@@ -71,7 +77,8 @@ export const withDirectScrape = (
     );
     directScrape = {
       metrics,
-      source: pods === null ? provider : checkingLabels(combinePrometheusAndScrapes(provider, pods, options)),
+      source:
+        pods === null ? provider : withMissingLabelDetection(combinePrometheusAndScrapes(provider, pods, options)),
     };
     return { metrics, how };
   };
@@ -105,9 +112,9 @@ const combinePrometheusAndScrapes = (
   scraper: MetricsProvider,
   { clock }: DirectScrapeOptions,
 ): MetricsProvider => {
-  const throttledProvider = throttle(provider, clock);
+  const throttledProvider = throttleCounterQueries(provider, clock);
   const mergers = new Map<string, MergeSamples>();
-  const failedPolls: Record<Arm, { looks: number; at: Ms }> = {
+  const failedPolls: Record<VersionRole, { looks: number; at: Ms }> = {
     stable: { looks: 0, at: 0 },
     canary: { looks: 0, at: 0 },
   };
@@ -122,13 +129,13 @@ const combinePrometheusAndScrapes = (
         scraper.sample(queries.filter(shouldScrape), from, to, withTimeoutSignal(SCRAPE_TIMEOUT_MS, signal)),
       ]);
       for (const [arm, samples] of Map.groupBy(scrapedSamples, (sample) => sample.arm)) {
-        const isUnresponsive = !samples.some(isTold) && samples.some(({ kind }) => kind === 'error');
+        const isUnresponsive = !samples.some(isCounterSample) && samples.some(({ kind }) => kind === 'error');
         failedPolls[arm] = { looks: isUnresponsive ? failedPolls[arm].looks + 1 : 0, at: clock.now() };
       }
       const isAhead = Math.max(failedPolls.stable.looks, failedPolls.canary.looks) < UNRESPONSIVE_BACKOFF.looks;
       return storedSamples.map((sample) => {
         const key = `${sample.arm} ${sample.metric}`;
-        const merge = mergers.get(key) ?? createJoining();
+        const merge = mergers.get(key) ?? createSampleMerger();
         mergers.set(key, merge);
         return { ...merge(sample, findSampleForQuery(sample, scrapedSamples), from), ...(isAhead && { isAhead }) };
       });
@@ -201,7 +208,7 @@ const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
       new Set(scrapedIdByStoredId.values()),
     ];
     const unpairedScraped = [...tracks.values()].map(({ series }) => series).filter(({ id }) => !pairedIds.has(id));
-    for (const [id, scrapedId] of twinsOf(unpairedStored, unpairedScraped)) {
+    for (const [id, scrapedId] of pairStoredAndScrapedSeries(unpairedStored, unpairedScraped)) {
       scrapedIdByStoredId.set(id, scrapedId);
       reportedIdByScrapedId.set(scrapedId, reportedIdByScrapedId.get(scrapedId) ?? id);
     }
@@ -229,7 +236,7 @@ type MergeSamples = (stored: Sample, read: Sample | undefined, from: Ms) => Samp
  * Creates a merger for one metric of one version. It extends the Prometheus sample with the newer counts scraped from
  * the pods.
  */
-export const createJoining = (): MergeSamples => {
+export const createSampleMerger = (): MergeSamples => {
   const [mergeRequests, mergeFailures, mergeBuckets] = [
     createSeriesMerger<Series>(),
     createSeriesMerger<Series>(),
@@ -238,7 +245,7 @@ export const createJoining = (): MergeSamples => {
   const mergeSums = createSeriesMerger<Series>();
   return (stored, scraped, from) => {
     const { metric, arm } = stored;
-    const { kind } = stored.kind === 'no-data' && isTold(scraped) ? scraped : stored;
+    const { kind } = stored.kind === 'no-data' && isCounterSample(scraped) ? scraped : stored;
     const [storedLists, scrapedLists] = [toSeriesLists(stored), toSeriesLists(scraped)];
     if (kind === 'buckets') {
       const mergedSums = mergeSums(storedLists.sums, scrapedLists.sums, from);
@@ -301,7 +308,7 @@ const MIN_ROUND_INTERVAL_MS: Ms = 200;
 const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, pods: null });
 
 /** Tests direct scraping with stable's queries. If there is any doubt, a metric is read only from Prometheus. */
-export const choose = async (
+export const chooseDirectScrapeMetrics = async (
   provider: MetricsProvider,
   queries: readonly CounterQuery[],
   options: DirectScrapeOptions,
@@ -311,10 +318,10 @@ export const choose = async (
   const listResult = queries[0] === undefined ? null : await cluster.list(queries[0].pods, signal);
   const pod =
     listResult?.kind === 'ok'
-      ? listResult.value.find((candidate) => isReady(candidate) && !candidate.metadata.deletionTimestamp)
+      ? listResult.value.find((candidate) => isReadyConditionTrue(candidate) && !candidate.metadata.deletionTimestamp)
       : undefined;
   if (pod === undefined) return declineDirectScrape('no stable pod is available to scrape');
-  const endpoints = await placesOf(pod, cluster, signal);
+  const endpoints = await findMetricsEndpointCandidates(pod, cluster, signal);
   if (endpoints.length === 0)
     return declineDirectScrape(
       'no annotation, PodMonitor, ServiceMonitor or port name identifies their metrics endpoint',
@@ -348,7 +355,7 @@ const probeMetricsEndpoint = async (
   // Unless the user configured `scrape`, pod IPs are never contacted directly. In the runner's network, such an address
   // may belong to another host.
   const proxyOnlyOptions = { ...options, http: null };
-  const scrapedSamples = await createScrape({ ...proxyOnlyOptions, spec: where }).sample(queries, 0, 0, signal);
+  const scrapedSamples = await createAppPodScraper({ ...proxyOnlyOptions, spec: where }).sample(queries, 0, 0, signal);
   const objections = await Promise.all(
     queries.map(async (query, index) => {
       const [storedSample, scrapedSample] = [
@@ -357,7 +364,11 @@ const probeMetricsEndpoint = async (
       ];
       if (scrapedSample?.kind === 'error' && scrapedSample.code === 'metrics-unreachable')
         return 'they do not return metrics';
-      if (!isTold(storedSample) || !isTold(scrapedSample) || !agree(query, storedSample, scrapedSample))
+      if (
+        !isCounterSample(storedSample) ||
+        !isCounterSample(scrapedSample) ||
+        !doesScrapeMatchPrometheus(query, storedSample, scrapedSample)
+      )
         return 'they do not expose the series that Prometheus has';
       const countsScrapes = await canScrapesSkewRequestCount(
         query,
@@ -371,7 +382,11 @@ const probeMetricsEndpoint = async (
   const metrics = queries.filter((_, index) => objections[index] === null).map(({ metric }) => metric);
   const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${by})`;
   if (metrics.length === 0) return declineDirectScrape(`${how} ${objections[0]}`);
-  return { metrics, how, pods: createScrape({ ...proxyOnlyOptions, spec: where, roundMs: MIN_ROUND_INTERVAL_MS }) };
+  return {
+    metrics,
+    how,
+    pods: createAppPodScraper({ ...proxyOnlyOptions, spec: where, roundMs: MIN_ROUND_INTERVAL_MS }),
+  };
 };
 
 /**
@@ -399,20 +414,22 @@ const hasHighRequestRate = (series: readonly Series[]): boolean =>
  */
 const canScrapesSkewRequestCount = async (
   query: CounterQuery,
-  stored: Told,
-  { reader, endpoint }: { readonly reader: PodReader; readonly endpoint: Endpoint },
+  stored: CounterSample,
+  { reader, endpoint }: { readonly reader: PodReader; readonly endpoint: PodMetricsEndpoint },
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const series = requestsIn(stored);
-  if (series.some(({ id }) => [...labelsOf(id).values()].includes(endpoint.path))) return true;
+  const series = listRequestCountSeries(stored);
+  if (series.some(({ id }) => [...parseSeriesLabels(id).values()].includes(endpoint.path))) return true;
   if (hasHighRequestRate(series)) return false;
-  const counters = createCounters(createSelectors());
+  const counters = createScrapedCounterTracker(createCachingSelectorCompiler());
   let previousCount: number | null = null;
   for (let at = 0; at < MAX_PROBE_SCRAPES; at += 1) {
     const response = await reader.read(endpoint, signal);
     if (response.kind !== 'answer') return true;
     const sample = counters.sample(query, [{ ...response, endpoint, at }]);
-    const count = isTold(sample) ? requestsIn(sample).reduce((sum, counter) => sum + lastOf(counter)[1], 0) : 0;
+    const count = isCounterSample(sample)
+      ? listRequestCountSeries(sample).reduce((sum, counter) => sum + getLastSeriesPoint(counter)[1], 0)
+      : 0;
     if (count === previousCount) return false;
     previousCount = count;
   }
@@ -421,10 +438,10 @@ const canScrapesSkewRequestCount = async (
 
 /** A candidate metrics endpoint. `by` names the annotation, monitor or port name that declared it. */
 interface MetricsEndpointCandidate {
-  readonly where: Where;
+  readonly where: ScrapeEndpointSpec;
   readonly by: string;
   /** The endpoint as resolved for the stable pod that is used as a sample. */
-  readonly endpoint: Endpoint;
+  readonly endpoint: PodMetricsEndpoint;
 }
 
 type UnresolvedCandidate = Omit<MetricsEndpointCandidate, 'endpoint'>;
@@ -437,22 +454,24 @@ const METRICS_PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
  * Finds candidate metrics endpoints from the pod's annotations, the monitors in its namespace, and its port names.
  * Kinds that cannot be listed are skipped.
  */
-export const placesOf = async (
+export const findMetricsEndpointCandidates = async (
   pod: KubeObject,
   cluster: Pick<Cluster, 'list'>,
   signal: AbortSignal,
 ): Promise<readonly MetricsEndpointCandidate[]> => {
   const { namespace = '', labels = {}, annotations = {} } = pod.metadata;
   const listAll = async (kind: ResourceKind): Promise<readonly KubeObject[]> => {
-    const listResult = await cluster.list(listRef(kind, namespace), signal);
+    const listResult = await cluster.list(createListRef(kind, namespace), signal);
     return listResult.kind === 'ok' ? listResult.value : [];
   };
   const [podMonitors, serviceMonitors] = await Promise.all([
-    listAll(COPIED.PodMonitor),
-    listAll(COPIED.ServiceMonitor),
+    listAll(COPIED_RESOURCE_KINDS.PodMonitor),
+    listAll(COPIED_RESOURCE_KINDS.ServiceMonitor),
   ]);
   const services =
-    serviceMonitors.length === 0 ? [] : (await listAll(SERVICE)).filter((service) => selects(service, labels));
+    serviceMonitors.length === 0
+      ? []
+      : (await listAll(SERVICE)).filter((service) => serviceSelectsLabels(service, labels));
   const candidates: readonly UnresolvedCandidate[] = [
     { where: { kind: 'auto' }, by: 'their annotations' },
     ...podMonitors.flatMap((monitor) => listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name)),
@@ -464,7 +483,7 @@ export const placesOf = async (
     ...(annotations['prometheus.io/scrape'] === 'false' ? [] : listCandidatesFromPortNames(pod)),
   ];
   const endpoints = candidates.flatMap((candidate): readonly MetricsEndpointCandidate[] => {
-    const endpoint = endpointOf(pod, candidate.where);
+    const endpoint = resolvePodMetricsEndpoint(pod, candidate.where);
     return endpoint.ok ? [{ ...candidate, endpoint: endpoint.value }] : [];
   });
   const byUrl = Map.groupBy(endpoints, ({ endpoint: { scheme, port, path } }) => `${scheme}:${port}${path}`);
@@ -472,7 +491,7 @@ export const placesOf = async (
 };
 
 const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
-  podPorts(pod)
+  listPodPorts(pod)
     .filter(({ name }) => METRICS_PORT_NAME.test(name))
     .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the port name' }));
 
@@ -486,16 +505,19 @@ const listCandidatesFromMonitor = (
   key: string,
   resolvePort: (name: string) => unknown,
 ): readonly UnresolvedCandidate[] => {
-  if (!matches(selectorOf(fieldsOf(monitor['spec'])['selector']), selected.metadata.labels ?? {})) return [];
-  return listOf(fieldsOf(monitor['spec'])[key])
-    .map(fieldsOf)
+  if (
+    !matchesLabelSelector(parseKubeLabelSelector(asRecord(monitor['spec'])['selector']), selected.metadata.labels ?? {})
+  )
+    return [];
+  return asArray(asRecord(monitor['spec'])[key])
+    .map(asRecord)
     .flatMap((monitorEndpoint): readonly UnresolvedCandidate[] => {
-      const name = textOf(monitorEndpoint['port']);
+      const name = asString(monitorEndpoint['port']);
       const port = name ? resolvePort(name) : (monitorEndpoint['portNumber'] ?? monitorEndpoint['targetPort']);
       if (typeof port !== 'string' && typeof port !== 'number') return [];
       const [path, scheme] = [
-        textOf(monitorEndpoint['path']) || '/metrics',
-        textOf(monitorEndpoint['scheme'])?.toLowerCase() || 'http',
+        asString(monitorEndpoint['path']) || '/metrics',
+        asString(monitorEndpoint['scheme'])?.toLowerCase() || 'http',
       ];
       return [
         { where: { kind: 'port', port: String(port), path, scheme }, by: `${monitor.kind} ${monitor.metadata.name}` },
@@ -504,6 +526,6 @@ const listCandidatesFromMonitor = (
 };
 
 const getServiceTargetPort = (service: KubeObject, name: string): unknown => {
-  const port = asKind('Service', service).spec?.ports?.find((servicePort) => servicePort.name === name);
+  const port = asBuiltInKind('Service', service).spec?.ports?.find((servicePort) => servicePort.name === name);
   return port?.targetPort ?? port?.port;
 };

@@ -1,12 +1,12 @@
-import { labelsOf, type Sample, type Series } from '../../../rollout/model/sample.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../../rollout/model/sample.ts';
 
 /** A sample that holds counter series or histogram buckets. */
-export type Told = Extract<Sample, { kind: 'counters' | 'buckets' }>;
+export type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
-export const isTold = (sample: Sample | undefined): sample is Told =>
+export const isCounterSample = (sample: Sample | undefined): sample is CounterSample =>
   sample?.kind === 'counters' || sample?.kind === 'buckets';
 
-export type Labels = ReadonlyMap<string, string>;
+export type SeriesLabelMap = ReadonlyMap<string, string>;
 
 /** These target labels depend on the Prometheus scrape config, so they are ignored when series are paired. */
 const TARGET_LABELS: readonly string[] = ['namespace', 'container'];
@@ -14,7 +14,7 @@ const TARGET_LABELS: readonly string[] = ['namespace', 'container'];
 /**
  * Prometheus adds target labels, and renames a pod's conflicting labels to `exported_…` unless `honor_labels` is set.
  */
-const areScrapedLabelsInStoredSeries = (scrapedLabels: Labels, storedLabels: Labels): boolean =>
+const areScrapedLabelsInStoredSeries = (scrapedLabels: SeriesLabelMap, storedLabels: SeriesLabelMap): boolean =>
   [...scrapedLabels].every(
     ([name, value]) =>
       TARGET_LABELS.includes(name) ||
@@ -26,11 +26,11 @@ const areScrapedLabelsInStoredSeries = (scrapedLabels: Labels, storedLabels: Lab
 type SeriesIdentity = Pick<Series, 'id' | 'pod'>;
 
 /** Maps each Prometheus series ID to the ID of the same counter in the direct scrape of its pod, if there is one. */
-export const twinsOf = (
+export const pairStoredAndScrapedSeries = (
   stored: readonly SeriesIdentity[],
   scraped: readonly SeriesIdentity[],
 ): ReadonlyMap<string, string> => {
-  const scrapedEntries = [...new Set(scraped.map(({ id }) => id))].map((id) => ({ id, labels: labelsOf(id) }));
+  const scrapedEntries = [...new Set(scraped.map(({ id }) => id))].map((id) => ({ id, labels: parseSeriesLabels(id) }));
   const byPod = Map.groupBy(
     scrapedEntries.sort((a, b) => b.labels.size - a.labels.size),
     ({ labels }) => labels.get('pod') ?? null,
@@ -38,7 +38,7 @@ export const twinsOf = (
   const ids = new Set(stored.filter(({ pod }) => byPod.has(pod)).map(({ id }) => id));
   return new Map(
     [...ids].flatMap((id) => {
-      const labels = labelsOf(id);
+      const labels = parseSeriesLabels(id);
       const match = byPod
         .get(labels.get('pod') ?? null)
         ?.find((entry) => areScrapedLabelsInStoredSeries(entry.labels, labels));

@@ -1,8 +1,8 @@
-import { countsCohort } from '../../model/cohort.ts';
-import { cohortText } from '../../model/cohort-text.ts';
+import { isCountingCohortTraffic } from '../../model/cohort.ts';
+import { describeCohort } from '../../model/cohort-text.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { weightOnly } from '../../model/traffic.ts';
-import { type StageRule, stage, unverified } from './rule.ts';
+import { toWeightOnlyTraffic } from '../../model/traffic.ts';
+import { defineStage, describeWeightVerificationWait, type StageDefinition } from './rule.ts';
 
 /**
  * Two scrapes are needed, because the first may still include requests that were in flight when the cohort's route rule
@@ -30,13 +30,15 @@ const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
  * The stage between the cohort's step and the first weight. It removes the cohort's route rule, so that the canary has
  * no traffic.
  */
-export const endCohort: StageRule = stage('end-cohort', 'weight-not-confirmed', {
-  applies: (rollout) => countsCohort(rollout) && rollout.step === rollout.steps.length,
-  wants: () => weightOnly(0),
+export const endCohortStage: StageDefinition = defineStage('end-cohort', 'weight-not-confirmed', {
+  applies: (rollout) => isCountingCohortTraffic(rollout) && rollout.step === rollout.steps.length,
+  wants: () => toWeightOnlyTraffic(0),
   intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
   waitingFor: (rollout, now) => {
     const isWithinNoDataTimeout = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataMs;
-    return unverified(rollout, now) ?? (isWithinNoDataTimeout ? describeCohortDataWait(rollout) : null);
+    return (
+      describeWeightVerificationWait(rollout, now) ?? (isWithinNoDataTimeout ? describeCohortDataWait(rollout) : null)
+    );
   },
   deadlineMs: ({ timings }) => timings.verifyMs + timings.noDataMs,
 });
@@ -45,11 +47,11 @@ export const endCohort: StageRule = stage('end-cohort', 'weight-not-confirmed', 
  * Warns if the canary got no request from the `match` cohort. Otherwise a header that is misspelt, or dropped by an
  * upstream proxy, would look like a successful test.
  */
-export const withUnseenCohort = (rollout: Rollout): Rollout => {
+export const withUnusedCohortWarning = (rollout: Rollout): Rollout => {
   const { plan, metrics, stage, warnings } = rollout;
   const countedMetrics = metrics.filter(({ streams }) => streams.length > 0);
   const hadNoRequests = countedMetrics.length > 0 && countedMetrics.every(({ total }) => total.canary.requests === 0);
   if (stage.name !== 'end-cohort' || !hadNoRequests || plan.target.preview === undefined) return rollout;
-  const text = `The canary received no request with ${cohortText(plan.target.preview.cohort)}, so the \`match\` step tested nothing. Check that requests reach the router with exactly that value`;
+  const text = `The canary received no request with ${describeCohort(plan.target.preview.cohort)}, so the \`match\` step tested nothing. Check that requests reach the router with exactly that value`;
   return { ...rollout, warnings: [...warnings, text] };
 };

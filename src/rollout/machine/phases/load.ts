@@ -1,14 +1,14 @@
 // Implements the `load` input in the state machine: when requests are generated, how long a step waits for them, and
 // when the canary has failed.
-import { foldRound, loadTotals, NO_LOAD } from '../../../analysis/load.ts';
-import { rates } from '../../../analysis/verdict-text.ts';
+import { applyLoadRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/load.ts';
+import { formatFailureRates } from '../../../analysis/verdict-text.ts';
 import { formatDuration } from '../../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
-import { type LoadRound, loadMetric, ROUND_MS, requestText } from '../../model/load.ts';
+import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound } from '../../model/load.ts';
 import type { Plan, PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { type StageRule, stage } from './rule.ts';
+import { defineStage, type StageDefinition } from './rule.ts';
 
 /** The canary must return at least this many successful responses to generated requests before it can pass. */
 const MIN_SUCCESSFUL_RESPONSES = 20;
@@ -30,18 +30,20 @@ const isStepWithoutUsers = (step: PlannedStep | undefined): boolean =>
 export const hasLoadStage = ({ load, abilities, steps }: Plan): boolean =>
   load !== undefined && abilities.unit === 'requests' && !isStepWithoutUsers(steps[0]);
 
-export const loadStageMs = (plan: Plan): Ms => (hasLoadStage(plan) ? (plan.load?.rounds ?? 0) * ROUND_MS : 0);
+export const getLoadStageDurationMs = (plan: Plan): Ms =>
+  hasLoadStage(plan) ? (plan.load?.rounds ?? 0) * LOAD_ROUND_MS : 0;
 
 /**
  * True if generated requests stop when the canary gets its first users. Requests sent to `load-url` cannot be
  * subtracted from the metrics.
  */
-export const loadEndsEarly = ({ load, metrics }: Plan): boolean => load?.hasUrl === true && metrics.length > 0;
+export const shouldStopLoadBeforeUsers = ({ load, metrics }: Plan): boolean =>
+  load?.hasUrl === true && metrics.length > 0;
 
-export const sendsLoad = ({ plan, phase, stage, step, checks }: Rollout): boolean => {
+export const shouldSendLoad = ({ plan, phase, stage, step, checks }: Rollout): boolean => {
   if (plan.load === undefined || checks) return false;
   if (phase !== 'progressing') return stage.name === 'load' && phase === 'preparing';
-  return !loadEndsEarly(plan) || isStepWithoutUsers(plan.steps[step]);
+  return !shouldStopLoadBeforeUsers(plan) || isStepWithoutUsers(plan.steps[step]);
 };
 
 /**
@@ -49,19 +51,19 @@ export const sendsLoad = ({ plan, phase, stage, step, checks }: Rollout): boolea
  * requests that cannot be subtracted then make up the same part of both versions' traffic, and skew neither the
  * comparison nor the observed share.
  */
-export const loadShare = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
+export const computeCanaryLoadShare = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
   if (plan.metrics.length === 0 || phase === 'preparing' || isStepWithoutUsers(plan.steps[step])) return 0.5;
   return Math.min(1 - MIN_LOAD_SHARE, Math.max(MIN_LOAD_SHARE, (wanted.canary + wanted.mirror) / ALL_TRAFFIC));
 };
 
-export const recordLoad = (rollout: Rollout, rounds: readonly LoadRound[]): Rollout => {
+export const recordLoadRounds = (rollout: Rollout, rounds: readonly LoadRound[]): Rollout => {
   const { load: plannedLoad, judgement } = rollout.plan;
-  if (plannedLoad === undefined || !sendsLoad(rollout)) return rollout;
+  if (plannedLoad === undefined || !shouldSendLoad(rollout)) return rollout;
   const scope = { load: plannedLoad, judgement, step: rollout.step };
-  const load = rounds.reduce((state, round) => foldRound(state, round, scope), rollout.load ?? NO_LOAD);
+  const load = rounds.reduce((state, round) => applyLoadRound(state, round, scope), rollout.load ?? INITIAL_LOAD_STATE);
   const { failure } = load;
   if (judgement.mode !== 'dry-run' || failure === null || rollout.load?.failure != null) return { ...rollout, load };
-  const warning = `Dry run, would have rolled back. ${loadMetric(failure.signal)}: ${failure.explanation}`;
+  const warning = `Dry run, would have rolled back. ${formatLoadMetricName(failure.signal)}: ${failure.explanation}`;
   return { ...rollout, load, warnings: [...rollout.warnings, warning] };
 };
 
@@ -69,15 +71,15 @@ export const recordLoad = (rollout: Rollout, rounds: readonly LoadRound[]): Roll
  * Describes why the first analysis under `load` is incomplete, or returns null once it is complete. `promote` does not
  * skip this analysis.
  */
-export const loadUnanalysed = ({ plan, load = NO_LOAD }: Rollout): string | null => {
+export const describeFirstLoadAnalysisWait = ({ plan, load = INITIAL_LOAD_STATE }: Rollout): string | null => {
   if (plan.load === undefined || (plan.judgement.mode === 'dry-run' && load.trouble !== null)) return null;
   if (load.rounds < plan.load.rounds) return appendErrorDetail('the analysis under `load`', load.trouble);
   if (plan.judgement.mode === 'dry-run') return null;
   const index = load.requests.findIndex(({ errors: { subject } }) => subject.failures === subject.requests);
   const [request, error] = [plan.load.requests[index], load.requests[index]?.lastError ?? null];
   if (request !== undefined)
-    return appendErrorDetail(`a successful response of the canary to ${requestText(request)}`, error);
-  const { requests, failures } = loadTotals(load, 'errors').canary;
+    return appendErrorDetail(`a successful response of the canary to ${formatLoadRequest(request)}`, error);
+  const { requests, failures } = sumLoadCounts(load, 'errors').canary;
   return requests - failures < MIN_SUCCESSFUL_RESPONSES
     ? appendErrorDetail('more responses to `load`', load.trouble)
     : null;
@@ -90,10 +92,10 @@ const appendErrorDetail = (text: string, error: string | null): string =>
  * Describes why `load` keeps the weight from rising, or returns null. `dueAt` is when the stage would have ended
  * without `load`.
  */
-export const loadPending = (rollout: Rollout, dueAt: Ms, now: Ms): string | null => {
-  const { plan, stage, load = NO_LOAD } = rollout;
-  if (!sendsLoad(rollout)) return null;
-  const firstAnalysisWait = loadUnanalysed(rollout);
+export const describeLoadWait = (rollout: Rollout, dueAt: Ms, now: Ms): string | null => {
+  const { plan, stage, load = INITIAL_LOAD_STATE } = rollout;
+  if (!shouldSendLoad(rollout)) return null;
+  const firstAnalysisWait = describeFirstLoadAnalysisWait(rollout);
   if (firstAnalysisWait !== null || plan.judgement.mode === 'dry-run') return firstAnalysisWait;
   if (load.trouble !== null || (load.answeredAt ?? 0) < (stage.verifiedAt ?? stage.since))
     return appendErrorDetail('responses to `load`', load.trouble);
@@ -101,31 +103,33 @@ export const loadPending = (rollout: Rollout, dueAt: Ms, now: Ms): string | null
   return isSuspect ? 'more responses to `load`, because the canary looks worse than stable' : null;
 };
 
-export const badLoad = (rollout: Rollout, now: Ms): Reason | null => {
-  const { plan, stage, step, load = NO_LOAD } = rollout;
-  if (!sendsLoad(rollout) || plan.judgement.mode === 'dry-run') return null;
+export const checkLoadFailure = (rollout: Rollout, now: Ms): Reason | null => {
+  const { plan, stage, step, load = INITIAL_LOAD_STATE } = rollout;
+  if (!shouldSendLoad(rollout) || plan.judgement.mode === 'dry-run') return null;
   if (load.failure !== null) {
-    const metric = loadMetric(load.failure.signal);
+    const metric = formatLoadMetricName(load.failure.signal);
     return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
   }
   const isDue = stage.name === 'load' || (stage.name === 'bake' && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));
   if (!isDue) return null;
   const since =
-    loadUnanalysed(rollout) === null
+    describeFirstLoadAnalysisWait(rollout) === null
       ? Math.max(stage.countedUntil, load.answeredAt ?? 0)
       : stage.countedUntil + getFirstLoadAnalysisMs(plan);
-  const loadWait = now - since < plan.timings.noDataMs ? null : loadPending(rollout, Number.NEGATIVE_INFINITY, now);
+  const loadWait =
+    now - since < plan.timings.noDataMs ? null : describeLoadWait(rollout, Number.NEGATIVE_INFINITY, now);
   const text = `Timed out after ${formatDuration(now - since)} waiting for ${loadWait}`;
-  return loadWait === null ? null : { code: 'metric-no-data', metric: loadMetric('errors'), text };
+  return loadWait === null ? null : { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
 };
 
 const getFirstLoadAnalysisMs = ({ load, judgement }: Plan): Ms =>
-  (load?.rounds ?? 0) * ROUND_MS + judgement.ignoreFirstMs;
+  (load?.rounds ?? 0) * LOAD_ROUND_MS + judgement.ignoreFirstMs;
 
 /** The stage that analyses the canary under generated requests, before any user can reach it. */
-export const loadStage: StageRule = stage('load', 'metric-no-data', {
+export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', {
   applies: ({ plan }) => hasLoadStage(plan),
-  waitingFor: (rollout, now) => loadPending(rollout, rollout.stage.since + getFirstLoadAnalysisMs(rollout.plan), now),
+  waitingFor: (rollout, now) =>
+    describeLoadWait(rollout, rollout.stage.since + getFirstLoadAnalysisMs(rollout.plan), now),
   // The stage needs no deadline, because `checkLoadFailure` times it out.
   deadlineMs: () => Number.POSITIVE_INFINITY,
 });
@@ -134,5 +138,7 @@ export const loadStage: StageRule = stage('load', 'metric-no-data', {
  * Formats the error rates of the generated requests for the log, as in `load errors so far: canary 0% (0/300), stable
  * 0% (0/300)`. Returns '' before the first round.
  */
-export const loadText = ({ load }: Rollout): string =>
-  load === undefined || load.rounds === 0 ? '' : `load errors so far: ${rates(loadTotals(load, 'errors'))}`;
+export const describeLoadErrorRates = ({ load }: Rollout): string =>
+  load === undefined || load.rounds === 0
+    ? ''
+    : `load errors so far: ${formatFailureRates(sumLoadCounts(load, 'errors'))}`;

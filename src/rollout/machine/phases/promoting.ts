@@ -1,36 +1,41 @@
-import { bucketSlack } from '../../../analysis/providers/planned-buckets.ts';
-import { heldAtLeast } from '../../../analysis/query-windows.ts';
+import { getMaxBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
+import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
-import { helmOwnsRoute, updatesUnderTraffic } from '../../model/serving.ts';
+import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import type { Traffic } from '../../model/traffic.ts';
-import { isDrained } from '../drain.ts';
-import { stableTooSmall } from '../sizing.ts';
-import { bakeWaits, uncountedStable, unreportedByProvider } from '../step-gate.ts';
-import { applicationDeadline, yieldingToHelm } from './application.ts';
-import { cleaning } from './cleaning.ts';
-import { failovers } from './failover.ts';
-import { canaryGone, fullReplicas, isDeployedByUser, keptWeight } from './in-place.ts';
+import { describeDrainWait } from '../drain.ts';
+import { describeStableAutoscalerWait } from '../sizing.ts';
+import { describeMissingStableRequests, describeProviderDataWait, listReasonsStepMustWait } from '../step-gate.ts';
+import { getApplicationStageTimeoutMs, helmHandoverStages } from './application.ts';
+import { cleanupStages } from './cleaning.ts';
+import { failoverStages } from './failover.ts';
 import {
-  canaryBecomesStable,
-  canaryScalesItself,
-  freshObservation,
-  notWritten,
-  podsMissing,
-  type StageRule,
-  stage,
-  trafficWith,
-  unverified,
+  computeFallbackCanaryWeight,
+  getFullCanaryReplicas,
+  isCanaryDownAndStableUp,
+  isStableDeployedByUser,
+} from './in-place.ts';
+import {
+  buildDesiredTraffic,
+  defineStage,
+  describeCanaryPodsWait,
+  describeWeightVerificationWait,
+  describeWriteWait,
+  findFreshObservation,
+  hasCanaryAutoscaler,
+  type StageDefinition,
+  willCanaryBecomeStable,
 } from './rule.ts';
 
 /** True if all traffic moves to the canary before stable is updated. */
-const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !updatesUnderTraffic(plan);
+const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);
 /**
  * True if stable is a separate Deployment that must be updated. Otherwise the canary, which has all traffic, becomes
  * stable at the point of no return.
  */
-const needsStableUpdate = (rollout: Rollout): boolean => !canaryBecomesStable(rollout);
+const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable(rollout);
 /** True if the updated stable is analysed before it gets all traffic back. */
 const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
 
@@ -42,7 +47,7 @@ const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
  * more traffic, and then keeps it.
  */
 const buildFirstReturnTraffic = (rollout: Rollout): Traffic =>
-  trafficWith(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
+  buildDesiredTraffic(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
 
 const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
   kind: 'revert-stable',
@@ -58,7 +63,7 @@ const getRollingUpdateTimeoutMs = ({ timings, stableReplicas }: Plan): Ms =>
 const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 
 const describeStableRolloutWait = (rollout: Rollout): string | null => {
-  const observation = freshObservation(rollout);
+  const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of stable';
   return observation.progress?.kind === 'pending'
     ? observation.progress.waitingFor
@@ -71,10 +76,12 @@ const describeStableRolloutWait = (rollout: Rollout): string | null => {
  * Describes a metric that has no data about the updated stable. Returns null if every metric that can fail the rollout
  * has data.
  */
-export const silentMetric = (rollout: Rollout): string | null =>
-  bakeWaits(rollout).find(({ kind, metric }) => kind === 'no-data' || lacksQueryMeasurement(rollout, metric))?.why ??
-  unreportedByProvider(rollout) ??
-  uncountedStable(rollout);
+export const describeMissingStableData = (rollout: Rollout): string | null =>
+  listReasonsStepMustWait(rollout).find(
+    ({ kind, metric }) => kind === 'no-data' || lacksQueryMeasurement(rollout, metric),
+  )?.why ??
+  describeProviderDataWait(rollout) ??
+  describeMissingStableRequests(rollout);
 
 const lacksQueryMeasurement = ({ plan, metrics }: Rollout, name: string): boolean =>
   plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
@@ -94,125 +101,131 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
   const { noDataMs, minWindowMs } = rollout.plan.timings;
   // A provider that scrapes only every few minutes may have its first value after `noDataMs`, so the wait has a lower
   // bound.
-  const minWaitMs = heldAtLeast(rollout.plan, 'return') + 2 * bucketSlack(rollout.plan);
+  const minWaitMs = computeMinStepDuration(rollout.plan, 'return') + 2 * getMaxBucketWaitPerStep(rollout.plan);
   const maxWaitMs = Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
   const waitedMs = now - (rollout.stage.verifiedAt ?? now);
   // After this minimum time, the stage keeps waiting while a metric has no value.
   if (waitedMs < rollout.plan.timings.returnMs) return 'the analysis of the updated stable';
-  return waitedMs < maxWaitMs && !canaryGone(rollout) ? silentMetric(rollout) : null;
+  return waitedMs < maxWaitMs && !isCanaryDownAndStableUp(rollout) ? describeMissingStableData(rollout) : null;
 };
 
 const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
-  plan.timings.verifyMs + heldAtLeast(plan, 'return') + 2 * bucketSlack(plan) + plan.timings.noDataMs;
+  plan.timings.verifyMs +
+  computeMinStepDuration(plan, 'return') +
+  2 * getMaxBucketWaitPerStep(plan) +
+  plan.timings.noDataMs;
 
 /** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
 const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && !updatesUnderTraffic(plan) && observation?.restored === true;
+  plan.conduct.until?.kind === 'promotion' && !isStableUpdatedUnderTraffic(plan) && observation?.restored === true;
 
 /** True if stable got all traffic back before Helm ran. */
 const wasTrafficReturnedForHelm = ({ plan, traffic }: Rollout): boolean =>
-  helmOwnsRoute(plan) && traffic.wanted.canary === 0;
+  isRouteOwnedByHelm(plan) && traffic.wanted.canary === 0;
 
 /** True for the stages in which traffic shifts back to the updated stable. */
-export const isReturning = (name: StageName): boolean => name === 'return-some' || name === 'return-all';
+export const isTrafficReturnStage = (name: StageName): boolean => name === 'return-some' || name === 'return-all';
 
 /**
  * The stages of a promotion: the canary takes all traffic, stable is updated, and the traffic returns. From `commit` on
  * there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving. With
  * `promote-at: last-step`, the canary keeps its last weight, and stable serves the rest during its rolling update.
  */
-export const promoting: readonly StageRule[] = [
-  stage('capacity', 'canary-not-ready', {
+export const promotingStages: readonly StageDefinition[] = [
+  defineStage('capacity', 'canary-not-ready', {
     applies: (rollout) =>
       shouldCanaryTakeAllTraffic(rollout) &&
-      (canaryScalesItself(rollout) ||
-        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < fullReplicas(rollout) ||
-        (rollout.observation?.canary?.replicas ?? 0) < fullReplicas(rollout)),
-    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: fullReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: fullReplicas(rollout) }),
-    waitingFor: (rollout) => notWritten(rollout) ?? podsMissing(rollout, fullReplicas(rollout)),
+      (hasCanaryAutoscaler(rollout) ||
+        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getFullCanaryReplicas(rollout) ||
+        (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout)),
+    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanaryReplicas(rollout) } }),
+    watches: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
+    waitingFor: (rollout) =>
+      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
-  stage('all-traffic', 'weight-not-confirmed', {
+  defineStage('all-traffic', 'weight-not-confirmed', {
     applies: shouldCanaryTakeAllTraffic,
-    wants: (rollout) => trafficWith(rollout, ALL_TRAFFIC),
+    wants: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: unverified,
+    waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
-  stage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
-  ...yieldingToHelm,
-  stage('update-stable', 'promote-failed', {
+  defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
+  ...helmHandoverStages,
+  defineStage('update-stable', 'promote-failed', {
     applies: needsStableUpdate,
     intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
-    deadlineMs: (plan) => applicationDeadline(plan),
+    deadlineMs: (plan) => getApplicationStageTimeoutMs(plan),
     onFailure: 'halt',
   }),
   // After `until: promotion`, the user's deploy step updates stable. The next two stages are entered only by name.
-  stage('read-stable', 'stable-not-updated', {
+  defineStage('read-stable', 'stable-not-updated', {
     watches: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
-  stage('await-stable', 'stable-not-updated', {
+  defineStage('await-stable', 'stable-not-updated', {
     watches: () => ({ kind: 'update-stable' }),
     waitingFor: describeStableRolloutWait,
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
-  ...failovers,
-  stage('stable-ready', 'promote-failed', {
+  ...failoverStages,
+  defineStage('stable-ready', 'promote-failed', {
     applies: needsStableUpdate,
     watches: () => ({ kind: 'update-stable' }),
-    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? stableTooSmall(rollout, now),
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: getRollingUpdateTimeoutMs,
     onFailure: 'halt',
   }),
   // This stage undoes a promotion, and is entered only by name. If stable already has a hotfix, the hotfix stays and
   // its rollout is awaited.
-  stage('revert-stable', 'promote-failed', {
+  defineStage('revert-stable', 'promote-failed', {
     intent: (rollout) =>
-      isDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
+      isStableDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
     watches: buildRevertStableStage,
-    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? stableTooSmall(rollout, now),
+    waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: (plan) =>
       getRollingUpdateTimeoutMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
     onFailure: 'halt',
   }),
-  stage('return-some', 'promote-failed', {
+  defineStage('return-some', 'promote-failed', {
     applies: (rollout) =>
       needsStableUpdate(rollout) &&
       shouldReturnTrafficInSteps(rollout) &&
       rollout.plan.abilities.granularity < ALL_TRAFFIC &&
-      !canaryGone(rollout) &&
+      !isCanaryDownAndStableUp(rollout) &&
       !wasRouteResetByDeploy(rollout) &&
       buildFirstReturnTraffic(rollout).canary > 0,
     wants: buildFirstReturnTraffic,
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) =>
-      canaryGone(rollout) ? null : (unverified(rollout, now) ?? describeStableAnalysisWait(rollout, now)),
+      isCanaryDownAndStableUp(rollout)
+        ? null
+        : (describeWeightVerificationWait(rollout, now) ?? describeStableAnalysisWait(rollout, now)),
     deadlineMs: getTrafficReturnTimeoutMs,
     onFailure: 'halt',
   }),
-  stage('return-all', 'promote-failed', {
+  defineStage('return-all', 'promote-failed', {
     applies: (rollout) =>
       needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !wasTrafficReturnedForHelm(rollout),
-    wants: (rollout) => trafficWith(rollout, 0),
+    wants: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) =>
-      unverified(rollout, now) ??
+      describeWeightVerificationWait(rollout, now) ??
       (shouldReturnTrafficInSteps(rollout) ? describeStableAnalysisWait(rollout, now) : null),
     deadlineMs: getTrafficReturnTimeoutMs,
     onFailure: 'halt',
   }),
-  stage('drain', 'promote-failed', {
+  defineStage('drain', 'promote-failed', {
     applies: needsStableUpdate,
-    waitingFor: (rollout, now) => isDrained(rollout, now),
+    waitingFor: (rollout, now) => describeDrainWait(rollout, now),
     deadlineMs: () => Number.POSITIVE_INFINITY,
     onFailure: 'go-on',
   }),
-  ...cleaning,
+  ...cleanupStages,
 ];
 
 /**
@@ -220,21 +233,23 @@ export const promoting: readonly StageRule[] = [
  * be good, and then the rollout halts. After an in-place update, the canary first gets the weight that its pods can
  * serve, and the rest once it has scaled up.
  */
-export const keeping: readonly StageRule[] = [
-  stage('keep-canary', 'promote-failed', {
-    wants: (rollout) => trafficWith(rollout, keptWeight(rollout)),
+export const fallbackToCanaryStages: readonly StageDefinition[] = [
+  defineStage('keep-canary', 'promote-failed', {
+    wants: (rollout) => buildDesiredTraffic(rollout, computeFallbackCanaryWeight(rollout)),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: unverified,
+    waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
     onFailure: 'halt',
   }),
-  stage('keep-capacity', 'canary-not-ready', {
-    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: fullReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: fullReplicas(rollout) }),
-    waitingFor: (rollout) => notWritten(rollout) ?? podsMissing(rollout, fullReplicas(rollout)),
+  defineStage('keep-capacity', 'canary-not-ready', {
+    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanaryReplicas(rollout) } }),
+    watches: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
+    waitingFor: (rollout) =>
+      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
 ];
 
-export const isKeeping = (name: StageName): boolean => keeping.some((definition) => definition.name === name);
+export const isFallbackToCanaryStage = (name: StageName): boolean =>
+  fallbackToCanaryStages.some((definition) => definition.name === name);

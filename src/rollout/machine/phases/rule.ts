@@ -1,20 +1,20 @@
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
-import { hasMatch } from '../../model/cohort.ts';
+import { hasMatchCohort } from '../../model/cohort.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { ReasonCode } from '../../model/reason.ts';
-import type { Intent, Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
-import { isSameTraffic, type Traffic, weightOnly } from '../../model/traffic.ts';
-import { kindOf } from '../../model/workload-kind.ts';
+import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../model/rollout.ts';
+import { isSameTraffic, type Traffic, toWeightOnlyTraffic } from '../../model/traffic.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 
 /** Defines one stage of a rollout: its write, its end condition and the effect of its failure. */
-export interface StageRule {
+export interface StageDefinition {
   readonly name: StageName;
   /** Returns false if the stage must be skipped. */
   readonly applies: (rollout: Rollout) => boolean;
   /** Returns the desired traffic split from this stage on, or null to keep the current one. */
   readonly wants: (rollout: Rollout) => Traffic | null;
   /** Returns the stage's write, or null for a stage that only waits. */
-  readonly intent: (rollout: Rollout) => Intent | null;
+  readonly intent: (rollout: Rollout) => WriteIntent | null;
   /** Returns the workload operation whose progress is polled during the stage, or null. */
   readonly watches: (rollout: Rollout) => WorkloadStage | null;
   /** Returns a phrase that completes "waiting for …", or null once the stage is finished. */
@@ -28,24 +28,24 @@ export interface StageRule {
 const DEFAULT_STAGE_TIMEOUT_MS: Ms = 60_000;
 
 /** Defines a stage, with defaults for every field that `overrides` leaves out. */
-export const stage = (
+export const defineStage = (
   name: StageName,
   code: ReasonCode,
-  overrides: Partial<Omit<StageRule, 'name' | 'code'>>,
-): StageRule => ({
+  overrides: Partial<Omit<StageDefinition, 'name' | 'code'>>,
+): StageDefinition => ({
   name,
   code,
   applies: () => true,
   wants: () => null,
   intent: () => null,
   watches: () => null,
-  waitingFor: (rollout) => notWritten(rollout),
+  waitingFor: (rollout) => describeWriteWait(rollout),
   deadlineMs: () => DEFAULT_STAGE_TIMEOUT_MS,
   onFailure: 'roll-back',
   ...overrides,
 });
 
-export const notWritten = (rollout: Rollout): string | null =>
+export const describeWriteWait = (rollout: Rollout): string | null =>
   rollout.stage.write.kind === 'done'
     ? null
     : `the API server to accept the change${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
@@ -54,7 +54,7 @@ export const notWritten = (rollout: Rollout): string | null =>
  * Returns the last poll's result if it started after this stage's write and checked the currently desired traffic
  * split. Returns null otherwise.
  */
-export const freshObservation = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
+export const findFreshObservation = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
   const { stage, traffic, observation } = rollout;
   return stage.isSeen && observation !== null && isSameTraffic(observation.asked, traffic.wanted) ? observation : null;
 };
@@ -74,13 +74,13 @@ const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight:
  * Builds the traffic split for a canary weight, with the cohort rule and the sticky cookie where they apply. The cohort
  * rule is dropped when the promotion is undone, and a `match` rule applies only during its own step.
  */
-export const trafficWith = (rollout: Rollout, canaryWeight: BasisPoints, mirror: BasisPoints = 0): Traffic => {
+export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints, mirror: BasisPoints = 0): Traffic => {
   const { plan, step, undoes } = rollout;
   return {
-    ...weightOnly(canaryWeight),
+    ...toWeightOnlyTraffic(canaryWeight),
     mirror,
     cohort:
-      undoes || (hasMatch(plan.target) && plan.steps[step]?.match !== true)
+      undoes || (hasMatchCohort(plan.target) && plan.steps[step]?.match !== true)
         ? null
         : (plan.target.preview?.cohort ?? null),
     ...(needsStickyCookie(rollout, canaryWeight) && { sticky: true }),
@@ -91,10 +91,10 @@ export const trafficWith = (rollout: Rollout, canaryWeight: BasisPoints, mirror:
  * Describes the wait for the route to be written and for the router's status to confirm it. Returns null once the
  * router has nothing more to report.
  */
-export const unreached = (rollout: Rollout): string | null => {
-  const writeWait = notWritten(rollout);
+export const describeRouterStatusWait = (rollout: Rollout): string | null => {
+  const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
-  const observation = freshObservation(rollout);
+  const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of the route';
   const { verification } = observation;
   if (verification === null || verification.kind === 'pending') return verification?.waitingFor ?? 'the router';
@@ -105,18 +105,20 @@ export const unreached = (rollout: Rollout): string | null => {
  * Counts the canary pods that a rollback with `route: replicas` still waits for. A pod that has left the Service's
  * endpoints keeps serving its open connections until it exits.
  */
-export const lingeringPods = (rollout: Rollout): number =>
-  rollout.stage.name === 'way-back' && !splitsRequests(rollout) ? (freshObservation(rollout)?.canaryPods ?? 0) : 0;
+export const countLingeringCanaryPods = (rollout: Rollout): number =>
+  rollout.stage.name === 'way-back' && !isTrafficSplitByRouter(rollout)
+    ? (findFreshObservation(rollout)?.canaryPods ?? 0)
+    : 0;
 
 /**
  * Describes the wait for the desired traffic split to take effect. Returns null once it is verified at the router's
  * highest level, or once the settle time has passed.
  */
-export const unverified = (rollout: Rollout, now: Ms): string | null => {
-  const routerWait = unreached(rollout);
-  const verification = freshObservation(rollout)?.verification;
+export const describeWeightVerificationWait = (rollout: Rollout, now: Ms): string | null => {
+  const routerWait = describeRouterStatusWait(rollout);
+  const verification = findFreshObservation(rollout)?.verification;
   if (routerWait !== null || verification?.kind !== 'reached') return routerWait ?? 'the router';
-  if (lingeringPods(rollout) > 0) return 'the canary pods to terminate';
+  if (countLingeringCanaryPods(rollout) > 0) return 'the canary pods to terminate';
   // Level V0 only shows that the route was written, not that the proxies have applied it, so it always needs the settle
   // time.
   if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
@@ -125,22 +127,22 @@ export const unverified = (rollout: Rollout, now: Ms): string | null => {
 };
 
 /** True if the router has confirmed the desired traffic split as far as it can, so that only waiting remains. */
-export const isSettling = (rollout: Rollout, now: Ms): boolean =>
-  unreached(rollout) === null &&
-  freshObservation(rollout)?.verification?.kind === 'reached' &&
-  unverified(rollout, now) !== null;
+export const isRouteChangeSettling = (rollout: Rollout, now: Ms): boolean =>
+  describeRouterStatusWait(rollout) === null &&
+  findFreshObservation(rollout)?.verification?.kind === 'reached' &&
+  describeWeightVerificationWait(rollout, now) !== null;
 
 /**
  * Describes the wait for canary pods. Returns null once enough are ready and, if there is a Service, among its
  * endpoints.
  */
-export const podsMissing = (rollout: Rollout, desiredReplicas: number): string | null => {
-  const observation = freshObservation(rollout);
+export const describeCanaryPodsWait = (rollout: Rollout, desiredReplicas: number): string | null => {
+  const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of the pods';
   const { canary } = observation;
   // The user's own canary Deployment may still have ready pods of its previous version, which only the workload adapter
   // can detect.
-  if (kindOf(rollout.plan.target).canary === 'borrowed' && observation.progress?.kind === 'pending')
+  if (getWorkloadKind(rollout.plan.target).canary === 'borrowed' && observation.progress?.kind === 'pending')
     return observation.progress.waitingFor;
   if (canary === null) return 'the canary Deployment';
   const readyPods = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
@@ -150,26 +152,26 @@ export const podsMissing = (rollout: Rollout, desiredReplicas: number): string |
 };
 
 /** True if the workload manages its own revisions, as on Knative, so that the canary becomes the next stable. */
-export const canaryBecomesStable = ({ plan }: Rollout): boolean => !kindOf(plan.target).updatesStable;
+export const willCanaryBecomeStable = ({ plan }: Rollout): boolean => !getWorkloadKind(plan.target).updatesStable;
 
 /**
  * Describes the wait for the workload operation that the stage watches, or returns null once it is done. `fallbackText`
  * is returned until a poll reports progress.
  */
-export const workloadPending = (rollout: Rollout, fallbackText: string): string | null => {
-  const progress = freshObservation(rollout)?.progress ?? null;
+export const describeWorkloadWait = (rollout: Rollout, fallbackText: string): string | null => {
+  const progress = findFreshObservation(rollout)?.progress ?? null;
   if (progress?.kind === 'done') return null;
   return progress?.kind === 'pending' ? progress.waitingFor : fallbackText;
 };
 
-export const unfinished = (rollout: Rollout): string | null =>
-  notWritten(rollout) ?? workloadPending(rollout, 'the status of the workload');
+export const describeWriteOrWorkloadWait = (rollout: Rollout): string | null =>
+  describeWriteWait(rollout) ?? describeWorkloadWait(rollout, 'the status of the workload');
 
 /**
  * True if the canary has its own HorizontalPodAutoscaler. Its minimum must then follow each step's needs, however many
  * pods the canary currently has.
  */
-export const canaryScalesItself = ({ plan }: Rollout): boolean =>
+export const hasCanaryAutoscaler = ({ plan }: Rollout): boolean =>
   plan.target.companions.some(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
 
-export const splitsRequests = ({ plan }: Rollout): boolean => plan.abilities.unit === 'requests';
+export const isTrafficSplitByRouter = ({ plan }: Rollout): boolean => plan.abilities.unit === 'requests';

@@ -1,10 +1,16 @@
 import { formatDuration } from '../../../util/format.ts';
 import type { Ms } from '../../../util/units.ts';
-import { type AskedWorkflow, isJob, type PlannedWorkflow, testKind, type WorkflowOutcome } from '../../model/checks.ts';
+import {
+  describeCheckKind,
+  isJobCheck,
+  type PlannedWorkflow,
+  type RequestedCheck,
+  type WorkflowOutcome,
+} from '../../model/checks.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Effect, Rollout } from '../../model/rollout.ts';
-import { isUnmet } from '../step-gate.ts';
-import { type StageRule, splitsRequests, stage } from './rule.ts';
+import { isZeroWeightStep } from '../step-gate.ts';
+import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './rule.ts';
 
 /**
  * Returns the workflow and Job checks that must pass before the canary gets more users: before its first user, or at
@@ -13,35 +19,35 @@ import { type StageRule, splitsRequests, stage } from './rule.ts';
 const listRequiredChecks = (rollout: Rollout): readonly PlannedWorkflow[] => {
   const { plan, phase, step, skipsSteps } = rollout;
   const plannedChecks = plan.workflows ?? [];
-  if (phase === 'preparing') return splitsRequests(rollout) ? plannedChecks : [];
+  if (phase === 'preparing') return isTrafficSplitByRouter(rollout) ? plannedChecks : [];
   // The checks that passed during preparation also cover a first step at weight 0.
-  if (phase !== 'progressing' || isUnmet(rollout)) return [];
+  if (phase !== 'progressing' || isZeroWeightStep(rollout)) return [];
   // With `route: replicas`, there is no canary to test before the first step, so all checks run in that step.
-  const isFirst = step === 0 && !splitsRequests(rollout);
+  const isFirst = step === 0 && !isTrafficSplitByRouter(rollout);
   return plannedChecks.filter(({ at }) => isFirst || (at === 'weights' && !skipsSteps));
 };
 
-const findRequestedCheck = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): AskedWorkflow | null =>
+const findRequestedCheck = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): RequestedCheck | null =>
   workflows.find((check) => check.file === file && check.step === step) ?? null;
 
-const findRequiredCheck = (rollout: Rollout, check: AskedWorkflow): PlannedWorkflow | null =>
+const findRequiredCheck = (rollout: Rollout, check: RequestedCheck): PlannedWorkflow | null =>
   check.step === rollout.step ? (listRequiredChecks(rollout).find(({ file }) => file === check.file) ?? null) : null;
 
 /** Names the first required workflow or Job check that has not passed yet, or returns null if all have. */
-export const untested = (rollout: Rollout): string | null => {
+export const describePendingWorkflowCheck = (rollout: Rollout): string | null => {
   const pendingCheck = listRequiredChecks(rollout).find(
     (plannedCheck) => findRequestedCheck(rollout, plannedCheck)?.state !== 'passed',
   );
-  return pendingCheck === undefined ? null : `the ${testKind(pendingCheck)} ${pendingCheck.file}`;
+  return pendingCheck === undefined ? null : `the ${describeCheckKind(pendingCheck)} ${pendingCheck.file}`;
 };
 
 /**
  * The stage that runs the workflow and Job checks before the canary gets users. It comes after all checks that fail
  * faster.
  */
-export const workflows: StageRule = stage('workflows', 'check-failed', {
+export const workflowsStage: StageDefinition = defineStage('workflows', 'check-failed', {
   applies: (rollout) => listRequiredChecks(rollout).length > 0,
-  waitingFor: untested,
+  waitingFor: describePendingWorkflowCheck,
   // The stage needs no deadline, because each check has its own, which a GitHub rate limit extends.
   deadlineMs: () => Number.POSITIVE_INFINITY,
 });
@@ -52,14 +58,14 @@ const canStartChecks = ({ stage: { name }, checks, paused }: Rollout): boolean =
   name === 'workflows' || (name === 'bake' && !(checks && paused !== null));
 
 /** Adds the workflow and Job checks that must start now to the state, as requested. */
-export const withRequested = (rollout: Rollout, now: Ms): Rollout => {
+export const withDueChecksRequested = (rollout: Rollout, now: Ms): Rollout => {
   const dueChecks = canStartChecks(rollout)
     ? listRequiredChecks(rollout).filter((plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null)
     : [];
   if (dueChecks.length === 0) return rollout;
   const { step, workflows: before = [] } = rollout;
   const newChecks = dueChecks.map(
-    ({ file }): AskedWorkflow => ({
+    ({ file }): RequestedCheck => ({
       file,
       step,
       askedAt: now,
@@ -73,16 +79,16 @@ export const withRequested = (rollout: Rollout, now: Ms): Rollout => {
   return { ...rollout, workflows: [...before, ...newChecks], revision: rollout.revision + 1 };
 };
 
-const isEffectForCheck = (check: AskedWorkflow, effect: Effect): boolean =>
+const isEffectForCheck = (check: RequestedCheck, effect: Effect): boolean =>
   effect.kind === 'workflow' && effect.file === check.file && effect.step === check.step;
 
-const listChecksToPoll = ({ workflows: checks = [], open }: Rollout): readonly AskedWorkflow[] =>
+const listChecksToPoll = ({ workflows: checks = [], open }: Rollout): readonly RequestedCheck[] =>
   checks.filter((check) => check.endedAt === null && !open.some((effect) => isEffectForCheck(check, effect)));
 
 export type WorkflowRequest = Omit<Extract<Effect, { kind: 'workflow' }>, 'id' | 'since'>;
 
 /** Returns the checks to start, poll or cancel now. A check whose result is not needed any more is cancelled. */
-export const workflowRequests = (rollout: Rollout, now: Ms): readonly WorkflowRequest[] =>
+export const listDueCheckRequests = (rollout: Rollout, now: Ms): readonly WorkflowRequest[] =>
   listChecksToPoll(rollout)
     .filter((check) => check.nextAt <= now || findRequiredCheck(rollout, check) === null)
     .map((check) => ({
@@ -93,10 +99,10 @@ export const workflowRequests = (rollout: Rollout, now: Ms): readonly WorkflowRe
     }));
 
 /** Returns the time from which a check's `within` limit counts. Time lost to GitHub's rate limit is excluded. */
-const getCheckTimeoutStart = ({ askedAt, rateLimitedMs = 0 }: AskedWorkflow): Ms => askedAt + rateLimitedMs;
+const getCheckTimeoutStart = ({ askedAt, rateLimitedMs = 0 }: RequestedCheck): Ms => askedAt + rateLimitedMs;
 
 /** Returns the times at which a check must be polled next, or will time out. */
-export const workflowInstants = (rollout: Rollout): readonly Ms[] => [
+export const listCheckWakeUpTimes = (rollout: Rollout): readonly Ms[] => [
   ...listChecksToPoll(rollout).map(({ nextAt }) => nextAt),
   ...listRequiredChecks(rollout).flatMap((plannedCheck) => {
     const check = findRequestedCheck(rollout, plannedCheck);
@@ -142,8 +148,8 @@ const CONCLUSION_TEXT: Readonly<Record<string, string>> = {
   action_required: 'requires manual action',
 };
 
-const withCheckOutcome = (check: AskedWorkflow, outcome: WorkflowOutcome, now: Ms): AskedWorkflow => {
-  const nextAt = now + (isJob(check) ? getJobPollIntervalMs : getWorkflowPollIntervalMs)(now - check.askedAt);
+const withCheckOutcome = (check: RequestedCheck, outcome: WorkflowOutcome, now: Ms): RequestedCheck => {
+  const nextAt = now + (isJobCheck(check) ? getJobPollIntervalMs : getWorkflowPollIntervalMs)(now - check.askedAt);
   switch (outcome.kind) {
     case 'job': {
       const { state, why } = outcome;
@@ -162,7 +168,7 @@ const withCheckOutcome = (check: AskedWorkflow, outcome: WorkflowOutcome, now: M
     case 'unasked': {
       const { why, final, retryAt } = outcome;
       if (final) return { ...check, state: 'unasked', why, endedAt: now };
-      const unreachedCheck: AskedWorkflow = {
+      const unreachedCheck: RequestedCheck = {
         ...check,
         state: check.state === 'asked' ? 'asked' : 'unheard',
         why,
@@ -181,7 +187,7 @@ const withCheckOutcome = (check: AskedWorkflow, outcome: WorkflowOutcome, now: M
   }
 };
 
-export const recordWorkflow = (
+export const recordCheckOutcome = (
   rollout: Rollout,
   { file, step, cancels }: WorkflowRequest,
   outcome: WorkflowOutcome,
@@ -205,14 +211,14 @@ export const recordWorkflow = (
 /** A workflow run must appear within this time after it was requested from GitHub. */
 const RUN_APPEAR_TIMEOUT_MS: Ms = 180_000;
 
-const formatRunUrlSuffix = ({ run }: AskedWorkflow): string => (run === null ? '' : `: ${run.url}`);
+const formatRunUrlSuffix = ({ run }: RequestedCheck): string => (run === null ? '' : `: ${run.url}`);
 
-const describeCheckFailure = (plannedCheck: PlannedWorkflow, check: AskedWorkflow, now: Ms): string | null => {
-  const name = `${testKind(plannedCheck)} ${plannedCheck.file}`;
+const describeCheckFailure = (plannedCheck: PlannedWorkflow, check: RequestedCheck, now: Ms): string | null => {
+  const name = `${describeCheckKind(plannedCheck)} ${plannedCheck.file}`;
   if (check.state === 'failed') return `Check failed: ${name} ${check.why}${formatRunUrlSuffix(check)}`;
   if (check.state === 'unasked') return `Check could not run (${name}): ${check.why}`;
   if (check.endedAt !== null) return null;
-  const isRunMissing = check.state === 'started' && check.run === null && !isJob(check);
+  const isRunMissing = check.state === 'started' && check.run === null && !isJobCheck(check);
   if (isRunMissing && now - getCheckTimeoutStart(check) >= RUN_APPEAR_TIMEOUT_MS)
     return `Check could not run (${name}): ${check.why}`;
   if (now - getCheckTimeoutStart(check) < plannedCheck.withinMs) return null;
@@ -228,7 +234,7 @@ const describeCheckFailure = (plannedCheck: PlannedWorkflow, check: AskedWorkflo
  * Returns the failure of the first required workflow or Job check that failed, timed out or could not run. Returns null
  * if there is none.
  */
-export const badWorkflow = (rollout: Rollout, now: Ms): Reason | null => {
+export const findCheckFailureReason = (rollout: Rollout, now: Ms): Reason | null => {
   for (const plannedCheck of listRequiredChecks(rollout)) {
     const check = findRequestedCheck(rollout, plannedCheck);
     const text = check === null ? null : describeCheckFailure(plannedCheck, check, now);
@@ -241,7 +247,7 @@ export const badWorkflow = (rollout: Rollout, now: Ms): Reason | null => {
  * Returns the workflow or Job check that failed in the current step. It also works during the rollback, when no check
  * is required any more.
  */
-export const failedWorkflow = (rollout: Rollout, now: Ms): AskedWorkflow | null => {
+export const findFailedCheck = (rollout: Rollout, now: Ms): RequestedCheck | null => {
   for (const plannedCheck of rollout.plan.workflows ?? []) {
     const check = findRequestedCheck(rollout, plannedCheck);
     if (check !== null && describeCheckFailure(plannedCheck, check, now) !== null) return check;
@@ -250,7 +256,7 @@ export const failedWorkflow = (rollout: Rollout, now: Ms): AskedWorkflow | null 
 };
 
 /** Extends the deadlines of unfinished checks after a takeover by `gapMs`, the time in which no job could poll them. */
-export const takenUp = ({ workflows: checks }: Rollout, gapMs: Ms, now: Ms): Pick<Rollout, 'workflows'> =>
+export const extendCheckDeadlines = ({ workflows: checks }: Rollout, gapMs: Ms, now: Ms): Pick<Rollout, 'workflows'> =>
   checks === undefined
     ? {}
     : {

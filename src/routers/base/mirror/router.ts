@@ -1,26 +1,26 @@
-import { type Finding, finding } from '../../../findings/finding.ts';
-import type { Operation } from '../../../kube/objects/json-patch.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, refText } from '../../../kube/objects/objects.ts';
+import { createFinding, type Finding } from '../../../findings/finding.ts';
+import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
+import { formatObjectRef, type KubeObject, type ObjectCache, type ObjectRef } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, ok } from '../../../util/units.ts';
-import { existingRoutes } from '../kinds.ts';
-import { joined, tokenTest, unchanged } from '../patches.ts';
+import { listExistingRoutes } from '../kinds.ts';
+import { buildFencingTokenTest, buildUnchangedSpecTests, mergeOperationsIntoPatch } from '../patches.ts';
 
 /** A route rule that targets stable, with the share of its requests that is mirrored to the canary. */
 interface MirroredRule {
   /** The share of requests that is mirrored to the canary. Null if the rule has no mirror entry for the canary. */
   readonly share: BasisPoints | null;
   /** JSON Patch tests that the canary's mirror entry has not moved. */
-  readonly identity: readonly Operation[];
+  readonly identity: readonly PatchOperation[];
   /** Builds the operations that add the canary's mirror entry or change its share. */
-  readonly put: (share: BasisPoints) => readonly Operation[];
-  readonly remove: readonly Operation[];
+  readonly put: (share: BasisPoints) => readonly PatchOperation[];
+  readonly remove: readonly PatchOperation[];
 }
 
 /** Describes how one route kind mirrors requests to the canary. Its functions are pure. */
-export interface MirrorRules {
+export interface MirrorAdapter {
   /** Explains why the route cannot mirror requests. Returns null if it can. */
   readonly cannot: (object: KubeObject, service: string) => string | null;
   readonly rules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
@@ -33,10 +33,10 @@ interface MirroredRoute {
 }
 
 const buildMirrorUnsupportedFinding = (ref: ObjectRef, reason: string): Finding =>
-  finding(
+  createFinding(
     'mirror-route-unsupported',
-    refText(ref),
-    `${refText(ref)} cannot mirror requests to the canary: ${reason}`,
+    formatObjectRef(ref),
+    `${formatObjectRef(ref)} cannot mirror requests to the canary: ${reason}`,
     'Leave `mirror` out.',
   );
 
@@ -44,16 +44,19 @@ const buildMirrorUnsupportedFinding = (ref: ObjectRef, reason: string): Finding 
  * Adds traffic mirroring to a router. Mirror entries are added at 0% from the start, so that any later run can find and
  * disable them.
  */
-export const withMirror = (router: TrafficRouter, adapter: MirrorRules): TrafficRouter => {
+export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapter): TrafficRouter => {
   const listMirroredRoutes = (cache: ObjectCache, target: Target): readonly MirroredRoute[] => {
     const { service, canaryService } = target;
     if (target.mirrors !== true || service === null || canaryService === null) return [];
-    return existingRoutes(cache, target).map((route) => ({
+    return listExistingRoutes(cache, target).map((route) => ({
       ...route,
       rules: adapter.rules(route.object, service, canaryService),
     }));
   };
-  const buildStopMirroringOperations = (rules: readonly MirroredRule[], isDeferred: boolean): readonly Operation[] =>
+  const buildStopMirroringOperations = (
+    rules: readonly MirroredRule[],
+    isDeferred: boolean,
+  ): readonly PatchOperation[] =>
     rules.flatMap((rule) =>
       rule.share === null || (rule.share === 0 && !isDeferred) ? [] : [...rule.identity, ...rule.put(0)],
     );
@@ -64,7 +67,7 @@ export const withMirror = (router: TrafficRouter, adapter: MirrorRules): Traffic
       ...router.check(cache, target, original),
       ...(original !== undefined || target.mirrors !== true
         ? []
-        : existingRoutes(cache, target).flatMap(({ ref, object }) => {
+        : listExistingRoutes(cache, target).flatMap(({ ref, object }) => {
             const reason = adapter.cannot(object, target.service ?? '');
             return reason === null ? [] : [buildMirrorUnsupportedFinding(ref, reason)];
           })),
@@ -82,27 +85,42 @@ export const withMirror = (router: TrafficRouter, adapter: MirrorRules): Traffic
           const operations = rules.flatMap((rule) =>
             rule.share === desiredTraffic.mirror ? [] : rule.put(desiredTraffic.mirror),
           );
-          return joined(requests, ref, [...unchanged(object), tokenTest(ref, guard.holder)], operations);
+          return mergeOperationsIntoPatch(
+            requests,
+            ref,
+            [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)],
+            operations,
+          );
         }, weightRequests.value),
       );
     },
     wayBack: (cache, target, guard, original) =>
       listMirroredRoutes(cache, target).reduce(
         (requests, { ref, rules }) =>
-          joined(requests, ref, [tokenTest(ref, guard.wayBack)], buildStopMirroringOperations(rules, false)),
+          mergeOperationsIntoPatch(
+            requests,
+            ref,
+            [buildFencingTokenTest(ref, guard.wayBack)],
+            buildStopMirroringOperations(rules, false),
+          ),
         router.wayBack(cache, target, guard, original),
       ),
     returns: (cache, target, guard) =>
       listMirroredRoutes(cache, target).reduce(
         (requests, { ref, rules }) =>
-          joined(requests, ref, [tokenTest(ref, guard.wayBack)], buildStopMirroringOperations(rules, true)),
+          mergeOperationsIntoPatch(
+            requests,
+            ref,
+            [buildFencingTokenTest(ref, guard.wayBack)],
+            buildStopMirroringOperations(rules, true),
+          ),
         router.returns(cache, target, guard),
       ),
     restore: (cache, target, original, guard) =>
       listMirroredRoutes(cache, target).reduce(
         (requests, { ref, rules }) => {
           const operations = rules.flatMap((rule) => (rule.share === null ? [] : [...rule.identity, ...rule.remove]));
-          return joined(requests, ref, [tokenTest(ref, guard.holder)], operations);
+          return mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
         },
         router.restore(cache, target, original, guard),
       ),
@@ -114,7 +132,7 @@ export const withMirror = (router: TrafficRouter, adapter: MirrorRules): Traffic
         ? router.verify(cache, target, { ...desiredTraffic, mirror: 0 }, original)
         : {
             kind: 'pending',
-            waitingFor: `${refText(pendingRoute.ref)} to mirror ${formatWeight(desiredTraffic.mirror)} of requests`,
+            waitingFor: `${formatObjectRef(pendingRoute.ref)} to mirror ${formatWeight(desiredTraffic.mirror)} of requests`,
           };
     },
   };

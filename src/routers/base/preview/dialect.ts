@@ -1,46 +1,46 @@
-import type { Operation } from '../../../kube/objects/json-patch.ts';
-import type { Made } from '../../../kube/objects/managed.ts';
+import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
+import type { ManagedObjectContent } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { PreviewCapability } from '../../../ports/traffic-router.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
-import { canonical, type Fields, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
-import type { Main } from '../sibling/dialect.ts';
-import type { Sides } from '../weighted/dialect.ts';
+import type { UserRoute } from '../sibling/dialect.ts';
+import type { ServiceNames } from '../weighted/dialect.ts';
 
 /** Returns the host and path at which a route exposes the Service, or null if the route has no host. */
-export type Address = PreviewCapability['address'];
+export type FindPublicAddress = PreviewCapability['address'];
 
 /**
  * A field that references a Service: its JSON Pointer, its current value, and a function that builds the value for
  * another Service.
  */
-export type ServiceName = readonly [pointer: string, name: string, naming?: (service: string) => Json];
+export type ServiceNameField = readonly [pointer: string, name: string, naming?: (service: string) => Json];
 
 /**
  * Describes how to build a preview route: a sibling of the user's route that takes precedence for preview requests and
  * ignores all others. Its functions are pure.
  */
-export interface PreviewRoute {
+export interface PreviewRouteAdapter {
   /** Returns true if this adapter handles the route's kind and API group. */
   readonly isOf: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
   /**
    * Copies the rules that route to the Service, and adds the preview condition to each. The copy still routes to that
    * Service.
    */
-  readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<Made, string>;
-  readonly address?: Address;
+  readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<ManagedObjectContent, string>;
+  readonly address?: FindPublicAddress;
   /**
    * Describes a conflict between the preview route and other routes in the namespace. Returns null if there is none.
    */
-  readonly cannot?: (userRoute: Main, cohort: Cohort) => string | null;
+  readonly cannot?: (userRoute: UserRoute, cohort: Cohort) => string | null;
   /**
    * The annotation that holds the preview condition, if the spec has no field for it. Without that annotation, the
    * preview route would match all requests.
    */
   readonly boundBy?: string;
   /** Lists the fields of a preview route that reference a Service. */
-  readonly names: (copy: KubeObject) => readonly ServiceName[];
+  readonly names: (copy: KubeObject) => readonly ServiceNameField[];
   /** Reads the preview route's status. Returns null if the route is accepted or has no status. */
   readonly status?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
 }
@@ -53,13 +53,13 @@ export interface PreviewRule {
    */
   readonly service: string | null;
   /** JSON Patch tests that the preview rule has not moved. */
-  readonly identity: readonly Operation[];
-  readonly point: (service: string) => readonly Operation[];
-  readonly remove: readonly Operation[];
+  readonly identity: readonly PatchOperation[];
+  readonly point: (service: string) => readonly PatchOperation[];
+  readonly remove: readonly PatchOperation[];
 }
 
 /** Describes how to insert preview rules into the user's own route. Its functions are pure. */
-export interface PreviewRules {
+export interface PreviewRulesAdapter {
   /**
    * Builds the operations that add a preview rule ahead of each rule for `service`. It has the same conditions plus the
    * cohort's, and routes to `previewService`. Fails with a reason if that is impossible.
@@ -69,8 +69,8 @@ export interface PreviewRules {
     service: string,
     previewService: string,
     cohort: Cohort,
-  ) => Result<readonly Operation[], string>;
-  readonly address?: Address;
+  ) => Result<readonly PatchOperation[], string>;
+  readonly address?: FindPublicAddress;
   /**
    * Set if the preview rules are written together with the canary backend, initially routing to stable. The proxy then
    * knows their Service before it gets traffic.
@@ -86,7 +86,7 @@ export interface PreviewRules {
 }
 
 /** Builds the `ServiceNames` needed to read only a route's preview rules. */
-export const previewSides = ({ metadata }: KubeObject, service: string, preview: string): Sides => ({
+export const toPreviewServiceNames = ({ metadata }: KubeObject, service: string, preview: string): ServiceNames => ({
   namespace: metadata.namespace ?? '',
   service,
   canaryService: null,
@@ -95,24 +95,25 @@ export const previewSides = ({ metadata }: KubeObject, service: string, preview:
 });
 
 /** Formats a public address such as `shop.example/pay`. Returns null if the host is missing or a wildcard. */
-export const publicAddress = (host: unknown, path: unknown): string | null => {
-  const hostname = textOf(host) ?? '';
-  const pathPrefix = (textOf(path) ?? '').replace(/[*].*$/s, '');
+export const formatPublicAddress = (host: unknown, path: unknown): string | null => {
+  const hostname = asString(host) ?? '';
+  const pathPrefix = (asString(path) ?? '').replace(/[*].*$/s, '');
   return hostname === '' || hostname.includes('*')
     ? null
     : `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
 };
 
 /** Returns the first non-empty string among the named fields, or null if there is none. */
-export const firstText = (fields: Fields, ...members: readonly string[]): string | null =>
-  members.flatMap((member) => textOf(fields[member]) ?? []).find((text) => text !== '') ?? null;
+export const findFirstStringField = (fields: UnknownRecord, ...members: readonly string[]): string | null =>
+  members.flatMap((member) => asString(fields[member]) ?? []).find((text) => text !== '') ?? null;
 
 const MATCH_ALL_PATHS = { type: 'PathPrefix', value: '/' };
 
-export const matchesIn = (rules: readonly Fields[]): readonly Fields[] =>
-  rules.flatMap(({ matches }) => (listOf(matches).length === 0 ? [{}] : listOf(matches).map(fieldsOf)));
+export const listRuleMatches = (rules: readonly UnknownRecord[]): readonly UnknownRecord[] =>
+  rules.flatMap(({ matches }) => (asArray(matches).length === 0 ? [{}] : asArray(matches).map(asRecord)));
 
-const countMatchConditions = (match: Fields, list: 'headers' | 'queryParams'): number => listOf(match[list]).length;
+const countMatchConditions = (match: UnknownRecord, list: 'headers' | 'queryParams'): number =>
+  asArray(match[list]).length;
 
 /**
  * Returns true if `match` takes precedence over stable's match, but not over its preview copy, which has one more
@@ -121,8 +122,13 @@ const countMatchConditions = (match: Fields, list: 'headers' | 'queryParams'): n
  * The Gateway API ranks matches by path, method, number of headers, number of query parameters, and then the older
  * route: https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
  */
-export const wouldLose = (match: Fields, stableMatch: Fields, winsTies: boolean): boolean => {
-  const toPathAndMethodKey = ({ path, method }: Fields): string => canonical([path ?? MATCH_ALL_PATHS, method ?? null]);
+export const wouldPreviewOverrideMatch = (
+  match: UnknownRecord,
+  stableMatch: UnknownRecord,
+  winsTies: boolean,
+): boolean => {
+  const toPathAndMethodKey = ({ path, method }: UnknownRecord): string =>
+    toCanonicalJson([path ?? MATCH_ALL_PATHS, method ?? null]);
   const extraHeaders = countMatchConditions(match, 'headers') - countMatchConditions(stableMatch, 'headers');
   const extraParameters = countMatchConditions(match, 'queryParams') - countMatchConditions(stableMatch, 'queryParams');
   const outranksStableMatch = extraHeaders > 0 || (extraHeaders === 0 && extraParameters > 0);
@@ -131,4 +137,5 @@ export const wouldLose = (match: Fields, stableMatch: Fields, winsTies: boolean)
   return toPathAndMethodKey(match) === toPathAndMethodKey(stableMatch) && outranksStableMatch && !outranksPreviewMatch;
 };
 
-export const LOSES = 'an equally specific rule for another backend would lose requests that match both rules';
+export const OVERLAPPING_RULE_REASON =
+  'an equally specific rule for another backend would lose requests that match both rules';

@@ -1,62 +1,64 @@
-import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
-import { addAt, removeAt, valueAt } from '../../../kube/objects/json-patch.ts';
-import { isMade } from '../../../kube/objects/managed.ts';
+import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
+import { buildAddOperation, buildRemoveOperation, getValueAtPointer } from '../../../kube/objects/json-patch.ts';
+import { isCreatedByRollout } from '../../../kube/objects/managed.ts';
 import {
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  type Request,
-  refText,
+  type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Cohort } from '../../../rollout/model/traffic.ts';
 import { ok } from '../../../util/units.ts';
-import { cannotPreview } from '../findings.ts';
-import { joined, tokenTest } from '../patches.ts';
-import type { Held } from '../sibling/dialect.ts';
-import type { Address } from './dialect.ts';
+import { buildPreviewUnsupportedFinding } from '../findings.ts';
+import { buildFencingTokenTest, mergeOperationsIntoPatch } from '../patches.ts';
+import type { RouteFieldValue } from '../sibling/dialect.ts';
+import type { FindPublicAddress } from './dialect.ts';
 
 /**
  * Describes the fields on the canary's own route object that send preview requests to the canary. Its functions are
  * pure.
  */
-export interface PreviewFields {
-  readonly open: (cohort: Cohort) => readonly Held[];
+export interface PreviewFieldsAdapter {
+  readonly open: (cohort: Cohort) => readonly RouteFieldValue[];
   /** Returns field values that match no request. They can safely overwrite any current value. */
-  readonly closed: (cohort: Cohort) => readonly Held[];
-  readonly address?: Address;
+  readonly closed: (cohort: Cohort) => readonly RouteFieldValue[];
+  readonly address?: FindPublicAddress;
   /** Explains why the router cannot match this cohort's header or cookie. Returns null if it can. */
   readonly cannot: (cohort: Cohort) => string | null;
 }
 
-const hasFieldValues = (object: KubeObject | null, fields: readonly Held[]): boolean =>
-  object !== null && fields.every(([pointer, value]) => (valueAt(object, pointer) ?? null) === value);
+const hasFieldValues = (object: KubeObject | null, fields: readonly RouteFieldValue[]): boolean =>
+  object !== null && fields.every(([pointer, value]) => (getValueAtPointer(object, pointer) ?? null) === value);
 
 /**
  * Adds previews to a router that allows only one canary object for each route. The preview condition is set on that
  * object.
  */
-export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFields): TrafficRouter => {
+export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsAdapter): TrafficRouter => {
   const listCanaryCopies = (
     cache: ObjectCache,
     target: Target,
   ): readonly { readonly ref: ObjectRef; readonly made: KubeObject | null }[] =>
     target.preview === undefined
       ? []
-      : (router.creates?.(target) ?? []).map((ref) => ({ ref, made: objectIn(cache, ref) }));
+      : (router.creates?.(target) ?? []).map((ref) => ({ ref, made: getCachedObject(cache, ref) }));
   const addPreviewRollback = (
-    requests: readonly Request[],
-    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: Guard },
+    requests: readonly WriteRequest[],
+    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
-  ): readonly Request[] =>
+  ): readonly WriteRequest[] =>
     listCanaryCopies(cache, target).reduce((mergedRequests, { ref, made: copy }) => {
       const disabledFields = target.preview === undefined ? [] : adapter.closed(target.preview.cohort);
       const shouldDisable =
-        copy !== null && isMade(copy, guard) && (isDeferred || !hasFieldValues(copy, disabledFields));
-      const operations = shouldDisable ? disabledFields.map(([pointer, value]) => addAt(pointer, value)) : [];
-      return joined(mergedRequests, ref, [tokenTest(ref, guard.wayBack)], operations);
+        copy !== null && isCreatedByRollout(copy, guard) && (isDeferred || !hasFieldValues(copy, disabledFields));
+      const operations = shouldDisable
+        ? disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value))
+        : [];
+      return mergeOperationsIntoPatch(mergedRequests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
     }, requests);
   return {
     ...router,
@@ -66,7 +68,9 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFields)
       const cohort = original === undefined ? target.preview?.cohort : undefined;
       const reason = cohort === undefined ? null : adapter.cannot(cohort);
       const previewFindings =
-        cohort === undefined || reason === null ? [] : target.routes.map((ref) => cannotPreview(ref, reason, cohort));
+        cohort === undefined || reason === null
+          ? []
+          : target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort));
       return [...router.check(cache, target, original), ...previewFindings];
     },
     current: (cache, target, original) => {
@@ -85,11 +89,11 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFields)
       const desiredFields = desiredTraffic.cohort === null ? adapter.closed(cohort) : adapter.open(cohort);
       const requests = listCanaryCopies(cache, target).reduce((mergedRequests, { ref, made: copy }) => {
         const operations = desiredFields.flatMap(([pointer, value]) => {
-          const currentValue = copy === null ? null : (valueAt(copy, pointer) ?? null);
+          const currentValue = copy === null ? null : (getValueAtPointer(copy, pointer) ?? null);
           if (currentValue === value) return [];
-          return [value === null ? removeAt(pointer) : addAt(pointer, value)];
+          return [value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value)];
         });
-        return joined(mergedRequests, ref, [tokenTest(ref, guard.holder)], operations);
+        return mergeOperationsIntoPatch(mergedRequests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
       }, weightRequests.value);
       return ok(requests);
     },
@@ -104,7 +108,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFields)
       );
       return pendingCopy === undefined
         ? router.verify(cache, target, { ...desiredTraffic, cohort: null }, original)
-        : { kind: 'pending', waitingFor: `${refText(pendingCopy.ref)} to route preview traffic to the canary` };
+        : { kind: 'pending', waitingFor: `${formatObjectRef(pendingCopy.ref)} to route preview traffic to the canary` };
     },
   };
 };

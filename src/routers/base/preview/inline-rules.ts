@@ -1,21 +1,26 @@
-import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
-import type { Operation } from '../../../kube/objects/json-patch.ts';
+import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
+import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import {
+  formatObjectRef,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  type Request,
-  refKey,
-  refText,
+  toCacheKey,
+  type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
-import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
+import { findCohortService, hasMatchCohort } from '../../../rollout/model/cohort.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { ok, problem } from '../../../util/units.ts';
-import { cannotPreview, isClaimed } from '../findings.ts';
-import { existingRoutes } from '../kinds.ts';
-import { afterWrites, joined, tokenTest, unchanged } from '../patches.ts';
-import type { PreviewRule, PreviewRules } from './dialect.ts';
+import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
+import { listExistingRoutes } from '../kinds.ts';
+import {
+  applyPendingPatches,
+  buildFencingTokenTest,
+  buildUnchangedSpecTests,
+  mergeOperationsIntoPatch,
+} from '../patches.ts';
+import type { PreviewRule, PreviewRulesAdapter } from './dialect.ts';
 
 interface RouteWithPreviewRules {
   readonly ref: ObjectRef;
@@ -23,16 +28,20 @@ interface RouteWithPreviewRules {
   readonly rules: readonly PreviewRule[];
 }
 
-const readPreviewRules = (adapter: PreviewRules, object: KubeObject, target: Target): RouteWithPreviewRules['rules'] =>
-  adapter.rules(object, target.service ?? '', cohortService(target) ?? '', target.preview?.cohort);
+const readPreviewRules = (
+  adapter: PreviewRulesAdapter,
+  object: KubeObject,
+  target: Target,
+): RouteWithPreviewRules['rules'] =>
+  adapter.rules(object, target.service ?? '', findCohortService(target) ?? '', target.preview?.cohort);
 
 const readRoutesWithPreviewRules = (
-  adapter: PreviewRules,
+  adapter: PreviewRulesAdapter,
   cache: ObjectCache,
   target: Target,
 ): readonly RouteWithPreviewRules[] => {
-  if (cohortService(target) === null || target.service === null) return [];
-  return existingRoutes(cache, target).map((route) => ({
+  if (findCohortService(target) === null || target.service === null) return [];
+  return listExistingRoutes(cache, target).map((route) => ({
     ...route,
     rules: readPreviewRules(adapter, route.object, target),
   }));
@@ -42,7 +51,7 @@ const buildRetargetRulesOperations = (
   rules: readonly PreviewRule[],
   service: string,
   isDeferred = false,
-): readonly Operation[] =>
+): readonly PatchOperation[] =>
   rules.flatMap((rule) =>
     rule.service === null || (rule.service === service && !isDeferred)
       ? []
@@ -56,38 +65,48 @@ const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: str
  * Adds previews to a router that cannot use a sibling route. Each preview rule is inserted into the user's route, ahead
  * of the rule that it copies.
  */
-export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): TrafficRouter => {
+export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAdapter): TrafficRouter => {
   const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] =>
     readRoutesWithPreviewRules(adapter, cache, target);
   const readRulesAfterPatches = (
-    requests: readonly Request[],
+    requests: readonly WriteRequest[],
     route: RouteWithPreviewRules,
     target: Target,
-  ): RouteWithPreviewRules['rules'] => readPreviewRules(adapter, afterWrites(requests, route), target);
+  ): RouteWithPreviewRules['rules'] => readPreviewRules(adapter, applyPendingPatches(requests, route), target);
   const addPreviewRuleRemoval = (
-    requests: readonly Request[],
+    requests: readonly WriteRequest[],
     cache: ObjectCache,
     target: Target,
-    guard: Guard,
-  ): readonly Request[] =>
+    guard: FencingGuard,
+  ): readonly WriteRequest[] =>
     readRoutes(cache, target).reduce((mergedRequests, route) => {
       const operations = readRulesAfterPatches(mergedRequests, route, target)
         .toReversed()
         .flatMap((rule) => [...rule.identity, ...rule.remove]);
-      return joined(mergedRequests, route.ref, [tokenTest(route.ref, guard.holder)], operations);
+      return mergeOperationsIntoPatch(
+        mergedRequests,
+        route.ref,
+        [buildFencingTokenTest(route.ref, guard.holder)],
+        operations,
+      );
     }, requests);
   const addPreviewRollback = (
-    requests: readonly Request[],
-    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: Guard },
+    requests: readonly WriteRequest[],
+    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
-  ): readonly Request[] =>
+  ): readonly WriteRequest[] =>
     readRoutes(cache, target).reduce((mergedRequests, route) => {
       const operations = buildRetargetRulesOperations(
         readRulesAfterPatches(mergedRequests, route, target),
         target.service ?? '',
         isDeferred,
       );
-      return joined(mergedRequests, route.ref, [tokenTest(route.ref, guard.wayBack)], operations);
+      return mergeOperationsIntoPatch(
+        mergedRequests,
+        route.ref,
+        [buildFencingTokenTest(route.ref, guard.wayBack)],
+        operations,
+      );
     }, requests);
   return {
     ...router,
@@ -99,14 +118,14 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): 
         ? []
         : readRoutes(cache, target).flatMap(({ ref, object }) => {
             const { preview, service } = target;
-            if (preview === undefined || service === null || isClaimed({ object }, target)) return [];
+            if (preview === undefined || service === null || isClaimedByRollout({ object }, target)) return [];
             const insertion = adapter.open(object, service, service, preview.cohort);
-            return insertion.ok ? [] : [cannotPreview(ref, insertion.problem, preview.cohort)];
+            return insertion.ok ? [] : [buildPreviewUnsupportedFinding(ref, insertion.problem, preview.cohort)];
           })),
     ],
     current: (cache, target, original) => {
       const traffic = router.current(cache, target, original);
-      const previewService = cohortService(target);
+      const previewService = findCohortService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = readRoutes(cache, target).every((route) => doesPreviewTargetService(route, previewService));
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
@@ -114,11 +133,11 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): 
     plan: (cache, target, desiredTraffic, guard, original) => {
       const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
-      const previewService = cohortService(target);
+      const previewService = findCohortService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // With `match`, the rules are removed. A rule that sent the cohort to stable would exclude those users from the
       // weighted split.
-      if (desiredTraffic.cohort === null && hasMatch(target))
+      if (desiredTraffic.cohort === null && hasMatchCohort(target))
         return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
       const cohort =
         desiredTraffic.cohort ??
@@ -126,13 +145,13 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): 
       let requests = weightRequests.value;
       for (const route of readRoutes(cache, target)) {
         const { ref, object, rules } = route;
-        const guards = [...unchanged(object), tokenTest(ref, guard.holder)];
+        const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
         const insertion =
           cohort === undefined || rules.length > 0 ? ok([]) : adapter.open(object, service, previewService, cohort);
-        if (!insertion.ok) return problem(`${refText(ref)}: ${insertion.problem}`);
-        requests = joined(requests, ref, guards, insertion.value);
+        if (!insertion.ok) return problem(`${formatObjectRef(ref)}: ${insertion.problem}`);
+        requests = mergeOperationsIntoPatch(requests, ref, guards, insertion.value);
         if (desiredTraffic.cohort !== null && rules.length === 0) continue;
-        requests = joined(
+        requests = mergeOperationsIntoPatch(
           requests,
           ref,
           guards,
@@ -153,18 +172,18 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRules): 
     fields: (cache, target) => {
       const weightFields = router.fields(cache, target);
       const fieldsByRoute = readRoutes(cache, target).map(({ ref, object }) => {
-        const key = refKey(ref);
+        const key = toCacheKey(ref);
         return [key, [...(weightFields[key] ?? []), ...adapter.fields(object, target.service ?? '')]] as const;
       });
       return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },
     verify: (cache, target, desiredTraffic, original) => {
-      const previewService = cohortService(target);
+      const previewService = findCohortService(target);
       const pendingRoute = readRoutes(cache, target).find(
         (route) => previewService !== null && !doesPreviewTargetService(route, previewService),
       );
       return desiredTraffic.cohort !== null && pendingRoute !== undefined
-        ? { kind: 'pending', waitingFor: `${refText(pendingRoute.ref)} to route to Service ${previewService}` }
+        ? { kind: 'pending', waitingFor: `${formatObjectRef(pendingRoute.ref)} to route to Service ${previewService}` }
         : router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
     },
   };

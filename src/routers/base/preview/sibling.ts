@@ -1,35 +1,53 @@
 import type { Finding } from '../../../findings/finding.ts';
-import { type FencingToken, fitName, type Guard, markPath } from '../../../kube/objects/fencing-tokens.ts';
-import { addAt, annotationPath, jsonPatch, type Operation, testOf } from '../../../kube/objects/json-patch.ts';
-import { isMade, MANAGED_BY, MANAGER, type Made, makeRequest, unmakeRequest } from '../../../kube/objects/managed.ts';
 import {
-  groupOf,
+  buildFencingTokenPath,
+  type FencingGuard,
+  type FencingToken,
+  truncateNameWithHash,
+} from '../../../kube/objects/fencing-tokens.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildJsonPatchRequest,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../../kube/objects/json-patch.ts';
+import {
+  buildManagedCreateRequest,
+  buildManagedDeleteRequest,
+  isCreatedByRollout,
+  MANAGED_BY_LABEL,
+  MANAGED_BY_VALUE,
+  type ManagedObjectContent,
+} from '../../../kube/objects/managed.ts';
+import {
+  formatObjectRef,
+  getApiGroup,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
   type Permission,
-  type Request,
-  refKey,
-  refText,
+  toCacheKey,
+  type WriteRequest,
 } from '../../../kube/objects/objects.ts';
-import { copiedAnnotations } from '../../../kube/objects/tracking.ts';
-import type { RouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
-import { cohortService, hasMatch } from '../../../rollout/model/cohort.ts';
+import { buildAnnotationsForCopy } from '../../../kube/objects/tracking.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
+import { findCohortService, hasMatchCohort } from '../../../rollout/model/cohort.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
-import { cannotPreview, isClaimed } from '../findings.ts';
-import type { Pair as SiblingPair } from '../sibling/copies.ts';
-import { mainOf } from '../sibling/copies.ts';
-import { leastSure } from '../status.ts';
-import type { PreviewRoute } from './dialect.ts';
+import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
+import type { SiblingPair } from '../sibling/copies.ts';
+import { readUserRoute } from '../sibling/copies.ts';
+import { selectWeakestVerification } from '../status.ts';
+import type { PreviewRouteAdapter } from './dialect.ts';
 
 const MAX_NAME_LENGTH = 253;
 
 /** A user's route paired with its preview route. */
 interface PreviewPair extends SiblingPair {
-  readonly dialect: PreviewRoute;
+  readonly dialect: PreviewRouteAdapter;
 }
 
 /**
@@ -38,10 +56,13 @@ interface PreviewPair extends SiblingPair {
  */
 const buildPreviewRouteRef = (ref: ObjectRef, service: string | null): ObjectRef => ({
   ...ref,
-  name: fitName(`preview-${ref.name}${service === null || ref.name === service ? '' : `-${service}`}`, MAX_NAME_LENGTH),
+  name: truncateNameWithHash(
+    `preview-${ref.name}${service === null || ref.name === service ? '' : `-${service}`}`,
+    MAX_NAME_LENGTH,
+  ),
 });
 
-const findPreviewAdapter = (adapters: readonly PreviewRoute[], ref: ObjectRef): PreviewRoute | null =>
+const findPreviewAdapter = (adapters: readonly PreviewRouteAdapter[], ref: ObjectRef): PreviewRouteAdapter | null =>
   adapters.find(({ isOf }) => isOf(ref)) ?? null;
 
 /**
@@ -49,18 +70,26 @@ const findPreviewAdapter = (adapters: readonly PreviewRoute[], ref: ObjectRef): 
  * is then empty.
  */
 const listPreviewPairs = (
-  adapters: readonly PreviewRoute[],
+  adapters: readonly PreviewRouteAdapter[],
   cache: ObjectCache,
   target: Target,
 ): readonly PreviewPair[] =>
-  cohortService(target) === null
+  findCohortService(target) === null
     ? []
     : target.routes.flatMap((ref) => {
         const adapter = findPreviewAdapter(adapters, ref);
         const copyRef = buildPreviewRouteRef(ref, target.service);
         return adapter === null
           ? []
-          : [{ dialect: adapter, ref, main: objectIn(cache, ref), madeRef: copyRef, made: objectIn(cache, copyRef) }];
+          : [
+              {
+                dialect: adapter,
+                ref,
+                main: getCachedObject(cache, ref),
+                madeRef: copyRef,
+                made: getCachedObject(cache, copyRef),
+              },
+            ];
       });
 
 const doesPreviewTargetService = ({ dialect: adapter, made: copy }: PreviewPair, service: string): boolean => {
@@ -74,11 +103,11 @@ const doesPreviewTargetService = ({ dialect: adapter, made: copy }: PreviewPair,
  */
 const buildConditionAnnotationTests = (
   { dialect: adapter }: PreviewPair,
-  annotations: Made['annotations'],
-): readonly Operation[] | null =>
+  annotations: ManagedObjectContent['annotations'],
+): readonly PatchOperation[] | null =>
   adapter.boundBy === undefined
     ? null
-    : [testOf(annotationPath(adapter.boundBy), annotations?.[adapter.boundBy] ?? 'nothing')];
+    : [buildTestOperation(buildAnnotationPointer(adapter.boundBy), annotations?.[adapter.boundBy] ?? 'nothing')];
 
 const hasPreviewCondition = ({ dialect: adapter, made: copy }: PreviewPair): boolean =>
   adapter.boundBy === undefined || copy?.metadata.annotations?.[adapter.boundBy] !== undefined;
@@ -89,12 +118,12 @@ const buildRetargetPreviewPatch = (
   copy: KubeObject,
   service: string,
   token: FencingToken,
-  condition: readonly Operation[] | null = null,
-): Request =>
-  jsonPatch(copyRef, [
-    testOf(markPath(copyRef.kind, token), token.value),
+  condition: readonly PatchOperation[] | null = null,
+): WriteRequest =>
+  buildJsonPatchRequest(copyRef, [
+    buildTestOperation(buildFencingTokenPath(copyRef.kind, token), token.value),
     ...(condition ?? []),
-    ...adapter.names(copy).map(([pointer, , naming]) => addAt(pointer, naming?.(service) ?? service)),
+    ...adapter.names(copy).map(([pointer, , naming]) => buildAddOperation(pointer, naming?.(service) ?? service)),
   ]);
 
 /**
@@ -105,23 +134,23 @@ const planPreviewRoute = (
   pair: PreviewPair,
   target: Target,
   { service, to, cohort }: { readonly service: string; readonly to: string; readonly cohort: Cohort },
-  guard: Guard,
-): Result<readonly Request[], string> => {
+  guard: FencingGuard,
+): Result<readonly WriteRequest[], string> => {
   const { dialect: adapter, ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
   if (copy !== null) {
-    if (!hasPreviewCondition(pair)) return problem(`${refText(copyRef)} lost its match condition`);
+    if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
     const condition = buildConditionAnnotationTests(pair, copy.metadata.annotations);
     return ok(
       doesPreviewTargetService(pair, to) ? [] : [buildRetargetPreviewPatch(pair, copy, to, guard.holder, condition)],
     );
   }
-  if (userRoute === null) return problem(`${refText(ref)} does not exist`);
+  if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
   const content = adapter.copy(userRoute, service, cohort);
-  if (!content.ok) return problem(`${refText(ref)}: ${content.problem}`);
+  if (!content.ok) return problem(`${formatObjectRef(ref)}: ${content.problem}`);
   // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
-  const createRequest = makeRequest(
+  const createRequest = buildManagedCreateRequest(
     copyRef,
-    { annotations: copiedAnnotations(userRoute), ...content.value },
+    { annotations: buildAnnotationsForCopy(userRoute), ...content.value },
     target,
     guard,
   );
@@ -135,46 +164,48 @@ const planPreviewRoute = (
 const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
   const { dialect: adapter, madeRef: copyRef, made: copy } = pair;
   if (copy === null || !doesPreviewTargetService(pair, service))
-    return { kind: 'pending', waitingFor: `${refText(copyRef)} to route to Service ${service}` };
+    return { kind: 'pending', waitingFor: `${formatObjectRef(copyRef)} to route to Service ${service}` };
   return adapter.status?.({ ref: copyRef, object: copy }) ?? null;
 };
 
 const listPreviewPermissions = (
-  kinds: readonly RouteKind[],
-  adapters: readonly PreviewRoute[],
+  kinds: readonly SupportedRouteKind[],
+  adapters: readonly PreviewRouteAdapter[],
 ): readonly Permission[] =>
   kinds
     .filter((kind) => adapters.some(({ isOf }) => isOf(kind)))
     .map((kind) => ({
-      group: groupOf(kind),
+      group: getApiGroup(kind),
       resource: kind.plural,
       verbs: ['get', 'create', 'patch', 'delete'],
       why: 'create and delete the preview route',
     }));
 
 /** Adds previews to a router by creating a preview route next to each of the user's routes. */
-export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRoute[]): TrafficRouter => {
+export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly PreviewRouteAdapter[]): TrafficRouter => {
   const listPairs = (cache: ObjectCache, target: Target): readonly PreviewPair[] =>
     listPreviewPairs(adapters, cache, target);
   const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] =>
-    cohortService(target) === null
+    findCohortService(target) === null
       ? []
       : target.routes
           .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
           .map((ref) => buildPreviewRouteRef(ref, target.service));
-  const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: Guard): readonly Request[] =>
-    listPreviewRouteRefs(target).flatMap((ref) => unmakeRequest(cache, ref, guard) ?? []);
+  const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[] =>
+    listPreviewRouteRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []);
   /** Points the preview routes back at stable. The patches test the same fencing token as the rollback patch. */
   const planPreviewRollback = (
     cache: ObjectCache,
     target: Target,
-    guard: Guard,
+    guard: FencingGuard,
     isDeferred: boolean,
-  ): readonly Request[] => {
+  ): readonly WriteRequest[] => {
     const { service } = target;
     if (service === null) return [];
     return listPairs(cache, target).flatMap((pair) =>
-      pair.made !== null && isMade(pair.made, guard) && (isDeferred || !doesPreviewTargetService(pair, service))
+      pair.made !== null &&
+      isCreatedByRollout(pair.made, guard) &&
+      (isDeferred || !doesPreviewTargetService(pair, service))
         ? [buildRetargetPreviewPatch(pair, pair.made, service, guard.wayBack)]
         : [],
     );
@@ -190,7 +221,7 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
     // Auto-detection skips routes that this action created, because an orphaned preview route also routes to stable.
     candidates: (objects, service) =>
       router.candidates(
-        objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY] !== MANAGER),
+        objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE),
         service,
       ),
     creates: (target) => [...(router.creates?.(target) ?? []), ...listPreviewRouteRefs(target)],
@@ -203,7 +234,7 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
     ],
     current: (cache, target, original) => {
       const traffic = router.current(cache, target, original);
-      const previewService = cohortService(target);
+      const previewService = findCohortService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = listPairs(cache, target).every(
         (pair) => doesPreviewTargetService(pair, previewService) && hasPreviewCondition(pair),
@@ -213,11 +244,11 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
     plan: (cache, target, desiredTraffic, guard, original) => {
       const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
-      const previewService = cohortService(target);
+      const previewService = findCohortService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // With `match`, the preview route is deleted. A route that sent the cohort to stable would exclude those users
       // from the weighted split.
-      if (desiredTraffic.cohort === null && hasMatch(target))
+      if (desiredTraffic.cohort === null && hasMatchCohort(target))
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.cohort === null) {
         const activePairs = listPairs(cache, target).filter(
@@ -228,7 +259,7 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
         );
         return ok([...disableRequests, ...weightRequests.value]);
       }
-      const requests: Request[] = [];
+      const requests: WriteRequest[] = [];
       for (const pair of listPairs(cache, target)) {
         const previewRequests = planPreviewRoute(
           pair,
@@ -255,30 +286,30 @@ export const withPreview = (router: TrafficRouter, adapters: readonly PreviewRou
     ],
     verify: (cache, target, desiredTraffic, original) => {
       const weightVerification = router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
-      const previewService = cohortService(target);
+      const previewService = findCohortService(target);
       if (desiredTraffic.cohort === null || previewService === null) return weightVerification;
       const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
-      return leastSure([...verifications, weightVerification]) ?? weightVerification;
+      return selectWeakestVerification([...verifications, weightVerification]) ?? weightVerification;
     },
     fields: (cache, target) => ({
       ...router.fields(cache, target),
-      ...Object.fromEntries(listPreviewRouteRefs(target).map((ref) => [refKey(ref), ['spec']])),
+      ...Object.fromEntries(listPreviewRouteRefs(target).map((ref) => [toCacheKey(ref), ['spec']])),
     }),
   };
 };
 
 const checkPreviewSupport = (
-  adapters: readonly PreviewRoute[],
+  adapters: readonly PreviewRouteAdapter[],
   cache: ObjectCache,
   target: Target,
   cohort: Cohort,
 ): readonly Finding[] =>
   target.routes.flatMap((ref) => {
     const adapter = findPreviewAdapter(adapters, ref);
-    if (adapter === null) return [cannotPreview(ref, `${ref.kind} cannot match on headers`, cohort)];
-    const object = objectIn(cache, ref);
-    if (object === null || isClaimed({ object }, target)) return [];
+    if (adapter === null) return [buildPreviewUnsupportedFinding(ref, `${ref.kind} cannot match on headers`, cohort)];
+    const object = getCachedObject(cache, ref);
+    if (object === null || isClaimedByRollout({ object }, target)) return [];
     const content = adapter.copy(object, target.service ?? '', cohort);
-    const reason = content.ok ? (adapter.cannot?.(mainOf(cache, ref, object), cohort) ?? null) : content.problem;
-    return reason === null ? [] : [cannotPreview(ref, reason, cohort)];
+    const reason = content.ok ? (adapter.cannot?.(readUserRoute(cache, ref, object), cohort) ?? null) : content.problem;
+    return reason === null ? [] : [buildPreviewUnsupportedFinding(ref, reason, cohort)];
   });

@@ -1,37 +1,54 @@
 // Finds and writes the canary's copy of a route, and compares it with the user's route.
 
-import { fitName, type Guard, markOn, markPath } from '../../../kube/objects/fencing-tokens.ts';
 import {
-  addAt,
-  applied,
-  jsonPatch,
-  type Operation,
-  removeAt,
-  testAbsent,
-  testOf,
-  valueAt,
+  buildFencingTokenPath,
+  type FencingGuard,
+  readFencingToken,
+  truncateNameWithHash,
+} from '../../../kube/objects/fencing-tokens.ts';
+import {
+  applyJsonPatch,
+  buildAddOperation,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestAbsentOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
 } from '../../../kube/objects/json-patch.ts';
-import { isMade, MANAGED_BY, MANAGER, makeRequest } from '../../../kube/objects/managed.ts';
 import {
+  buildManagedCreateRequest,
+  isCreatedByRollout,
+  MANAGED_BY_LABEL,
+  MANAGED_BY_VALUE,
+} from '../../../kube/objects/managed.ts';
+import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  type Request,
-  refKey,
-  refText,
+  toCacheKey,
+  type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import { canonical, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { asArray, asRecord, asString, toCanonicalJson } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import { tokenTest } from '../patches.ts';
-import type { Held, Main, Named, Place, SiblingDialect, Tie } from './dialect.ts';
+import { buildFencingTokenTest } from '../patches.ts';
+import type {
+  RouteFieldValue,
+  RouteLocation,
+  SharedRouteField,
+  SiblingRouteAdapter,
+  TargetWithServices,
+  UserRoute,
+} from './dialect.ts';
 
 /** One of the user's routes, paired with its copy for the canary. */
-export interface Pair {
+export interface SiblingPair {
   readonly ref: ObjectRef;
   /** The user's route, or null if it does not exist. */
   readonly main: KubeObject | null;
@@ -41,7 +58,7 @@ export interface Pair {
 }
 
 /** Returns null if the target has no stable or canary Service, because a router that copies routes needs both. */
-export const named = (target: Target): Named | null => {
+export const toTargetWithServices = (target: Target): TargetWithServices | null => {
   const { service, canaryService } = target;
   return service === null || canaryService === null ? null : { ...target, service, canaryService };
 };
@@ -52,154 +69,162 @@ export const named = (target: Target): Named | null => {
  */
 const buildCanaryCopyRef = (
   ref: ObjectRef,
-  { service, canaryService }: Named,
-  { nameLimit }: SiblingDialect,
+  { service, canaryService }: TargetWithServices,
+  { nameLimit }: SiblingRouteAdapter,
 ): ObjectRef => ({
   ...ref,
-  name: fitName(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
+  name: truncateNameWithHash(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
 });
 
-export const madeRefsOf = (target: Target, adapter: SiblingDialect): readonly ObjectRef[] => {
-  const targetWithServices = named(target);
+export const listCanaryCopyRefs = (target: Target, adapter: SiblingRouteAdapter): readonly ObjectRef[] => {
+  const targetWithServices = toTargetWithServices(target);
   return targetWithServices === null
     ? []
     : targetWithServices.routes.map((ref) => buildCanaryCopyRef(ref, targetWithServices, adapter));
 };
 
-export const pairsIn = (cache: ObjectCache, target: Target, adapter: SiblingDialect): readonly Pair[] => {
-  const refs = madeRefsOf(target, adapter);
+export const listSiblingPairs = (
+  cache: ObjectCache,
+  target: Target,
+  adapter: SiblingRouteAdapter,
+): readonly SiblingPair[] => {
+  const refs = listCanaryCopyRefs(target, adapter);
   return target.routes.flatMap((ref, index) => {
     const copyRef = refs[index];
     return copyRef === undefined
       ? []
-      : [{ ref, main: objectIn(cache, ref), madeRef: copyRef, made: objectIn(cache, copyRef) }];
+      : [{ ref, main: getCachedObject(cache, ref), madeRef: copyRef, made: getCachedObject(cache, copyRef) }];
   });
 };
 
 /**
  * Lists the pairs whose canary copy belongs to this rollout. Any other object with the copy's name is never written.
  */
-export const ownPairs = (
+export const listOwnedSiblingPairs = (
   cache: ObjectCache,
   target: Target,
-  adapter: SiblingDialect,
-  guard: Guard,
+  adapter: SiblingRouteAdapter,
+  guard: FencingGuard,
 ): readonly PairWithCopy[] =>
-  pairsIn(cache, target, adapter).flatMap(({ made: copy, ...pair }) =>
-    copy !== null && isMade(copy, guard) ? [{ ...pair, made: copy }] : [],
+  listSiblingPairs(cache, target, adapter).flatMap(({ made: copy, ...pair }) =>
+    copy !== null && isCreatedByRollout(copy, guard) ? [{ ...pair, made: copy }] : [],
   );
 
-type PairWithCopy = Pair & { readonly made: KubeObject };
+type PairWithCopy = SiblingPair & { readonly made: KubeObject };
 
-export const siblingsRef = (ref: ObjectRef): ListRef => listRef(ref, ref.namespace);
+export const buildSameKindListRef = (ref: ObjectRef): ListRef => createListRef(ref, ref.namespace);
 
-export const mainOf = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): Main => ({
+export const readUserRoute = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): UserRoute => ({
   ref,
   object,
-  siblings: listIn(cache, siblingsRef(ref)).filter(
-    ({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY] !== MANAGER,
+  siblings: getCachedList(cache, buildSameKindListRef(ref)).filter(
+    ({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE,
   ),
 });
 
 /** Converts a route's locations to the JSON that is saved in the rollout's `original` state. */
-export const recordOf = (locations: readonly Place[]): Json =>
+export const serializeRouteLocations = (locations: readonly RouteLocation[]): Json =>
   locations.map(({ text, signature }) => ({ text, signature }));
 
 /**
  * Parses the locations that a route had when the rollout started. The saved state comes from the cluster, so malformed
  * entries are dropped.
  */
-export const recordedIn = (original: Json | undefined, ref: ObjectRef): readonly Place[] =>
-  listOf(fieldsOf(original)[refKey(ref)]).flatMap((value) => {
-    const signature = textOf(fieldsOf(value)['signature']);
-    return signature === null ? [] : [{ signature, text: textOf(fieldsOf(value)['text']) ?? 'a rule' }];
+export const parseSavedRouteLocations = (original: Json | undefined, ref: ObjectRef): readonly RouteLocation[] =>
+  asArray(asRecord(original)[toCacheKey(ref)]).flatMap((value) => {
+    const signature = asString(asRecord(value)['signature']);
+    return signature === null ? [] : [{ signature, text: asString(asRecord(value)['text']) ?? 'a rule' }];
   });
 
 /** Values from the cluster are cut to this many characters, to keep messages readable. */
 const MAX_QUOTED_LENGTH = 80;
 const formatFieldValue = (value: unknown): string =>
-  value == null ? 'absent' : canonical(value).slice(0, MAX_QUOTED_LENGTH);
+  value == null ? 'absent' : toCanonicalJson(value).slice(0, MAX_QUOTED_LENGTH);
 
 /**
  * Explains why the canary copy may be served by a different controller than the user's route. Returns null if nothing
  * suggests that.
  */
-export const otherReader = (
-  { ref, main: userRoute, madeRef: copyRef, made: copy }: Pair,
-  adapter: SiblingDialect,
+export const describeControllerMismatch = (
+  { ref, main: userRoute, madeRef: copyRef, made: copy }: SiblingPair,
+  adapter: SiblingRouteAdapter,
 ): string | null => {
   if (userRoute === null || copy === null) return null;
-  const differsInCopy = ({ pointer, value }: Tie): boolean =>
-    canonical(valueAt(copy, pointer) ?? null) !== canonical(value);
+  const differsInCopy = ({ pointer, value }: SharedRouteField): boolean =>
+    toCanonicalJson(getValueAtPointer(copy, pointer) ?? null) !== toCanonicalJson(value);
   const sharedField = adapter.ties(userRoute).find(differsInCopy);
   if (sharedField === undefined) return null;
   const [copyValue, userValue] = [
-    formatFieldValue(valueAt(copy, sharedField.pointer)),
+    formatFieldValue(getValueAtPointer(copy, sharedField.pointer)),
     formatFieldValue(sharedField.value),
   ];
-  return `${refText(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${refText(ref)}. A different controller may serve it`;
+  return `${formatObjectRef(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
 };
 
-const findMissingLocation = (locations: readonly Place[], expectedLocations: readonly Place[]): Place | null =>
+const findMissingLocation = (
+  locations: readonly RouteLocation[],
+  expectedLocations: readonly RouteLocation[],
+): RouteLocation | null =>
   expectedLocations.find(({ signature }) => !locations.some((location) => location.signature === signature)) ?? null;
 
 /**
  * Describes an outside edit to the user's route or its canary copy that breaks the split. Returns null if there is
  * none.
  */
-export const foreignEdit = (
-  pair: Pair,
-  target: Named,
-  adapter: SiblingDialect,
+export const describeOutsideRouteEdit = (
+  pair: SiblingPair,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
   original: Json | undefined,
 ): string | null => {
   const { ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
   const { namespace, service, canaryService } = target;
-  if (userRoute === null) return `${refText(ref)} does not exist`;
+  if (userRoute === null) return `${formatObjectRef(ref)} does not exist`;
   const locations = adapter.places(userRoute, namespace, service);
-  if (!locations.ok) return `${refText(ref)}: ${locations.problem}`;
-  const originalLocations = original === undefined ? locations.value : recordedIn(original, ref);
+  if (!locations.ok) return `${formatObjectRef(ref)}: ${locations.problem}`;
+  const originalLocations = original === undefined ? locations.value : parseSavedRouteLocations(original, ref);
   const missingInRoute = findMissingLocation(locations.value, originalLocations);
-  if (missingInRoute !== null) return `${refText(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
+  if (missingInRoute !== null)
+    return `${formatObjectRef(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
   if (copy === null) return null;
   const copyLocations = adapter.places(copy, namespace, canaryService);
-  if (!copyLocations.ok) return `${refText(copyRef)}: ${copyLocations.problem}`;
+  if (!copyLocations.ok) return `${formatObjectRef(copyRef)}: ${copyLocations.problem}`;
   const missingInCopy = findMissingLocation(copyLocations.value, originalLocations);
   if (missingInCopy !== null)
-    return `${refText(copyRef)}: ${missingInCopy.text} no longer routes to Service ${canaryService}`;
-  return otherReader(pair, adapter);
+    return `${formatObjectRef(copyRef)}: ${missingInCopy.text} no longer routes to Service ${canaryService}`;
+  return describeControllerMismatch(pair, adapter);
 };
 
 /**
  * Lists the locations that route to stable and were added during the rollout, so that the canary copy does not have
  * them.
  */
-export const addedPlaces = (
-  { ref, main: userRoute }: Pair,
-  target: Named,
-  adapter: SiblingDialect,
+export const listAddedRouteLocations = (
+  { ref, main: userRoute }: SiblingPair,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
   original: Json,
-): readonly Place[] => {
+): readonly RouteLocation[] => {
   const locations = userRoute === null ? null : adapter.places(userRoute, target.namespace, target.service);
-  const originalSignatures = new Set(recordedIn(original, ref).map(({ signature }) => signature));
+  const originalSignatures = new Set(parseSavedRouteLocations(original, ref).map(({ signature }) => signature));
   return locations?.ok === true ? locations.value.filter(({ signature }) => !originalSignatures.has(signature)) : [];
 };
 
 /** Reads the canary's weight from its copy of the route. The weight is 0 if the copy does not exist. */
-export const shareOf = (
-  { made: copy, madeRef: copyRef }: Pair,
-  adapter: SiblingDialect,
+export const readCanaryCopyWeight = (
+  { made: copy, madeRef: copyRef }: SiblingPair,
+  adapter: SiblingRouteAdapter,
 ): Result<BasisPoints, string> => {
   const share = copy === null ? 0 : adapter.read(copy);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)
-    : problem(`${refText(copyRef)}: ${adapter.field} no longer holds a weight set by this rollout`);
+    : problem(`${formatObjectRef(copyRef)}: ${adapter.field} no longer holds a weight set by this rollout`);
 };
 
 /** Builds a JSON Patch test of a field's current value, or of its absence. */
-const buildCurrentValueTest = (copy: KubeObject, pointer: string): Operation => {
-  const value = valueAt(copy, pointer);
-  return value === undefined ? testAbsent(pointer) : testOf(pointer, value as Json);
+const buildCurrentValueTest = (copy: KubeObject, pointer: string): PatchOperation => {
+  const value = getValueAtPointer(copy, pointer);
+  return value === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, value as Json);
 };
 
 /**
@@ -208,54 +233,58 @@ const buildCurrentValueTest = (copy: KubeObject, pointer: string): Operation => 
  */
 const buildSharedFieldTests = (
   userRoute: KubeObject | null,
-  adapter: SiblingDialect,
+  adapter: SiblingRouteAdapter,
   share: BasisPoints,
-): readonly Operation[] =>
-  userRoute === null || share === 0 ? [] : adapter.ties(userRoute).map(({ pointer, value }) => testOf(pointer, value));
+): readonly PatchOperation[] =>
+  userRoute === null || share === 0
+    ? []
+    : adapter.ties(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
 
 /**
  * Creates the canary copy, always with weight 0. A create cannot test the fencing token, so a delayed one must not
  * shift traffic. After the point of no return, the user's route has no rollback token, so the copy gets none either.
  */
 const buildCreateCopyRequest = (
-  pair: Pair,
+  pair: SiblingPair,
   userRoute: KubeObject,
-  target: Named,
-  adapter: SiblingDialect,
-  guard: Guard,
-): Request => {
-  const request = makeRequest(pair.madeRef, adapter.copy(userRoute, target), target, guard);
-  const canRollBack = markOn(userRoute, guard.wayBack) === guard.wayBack.value;
-  const body = applied(request.body, [
-    ...adapter.write(0).flatMap(([pointer, value]) => (value === null ? [] : [addAt(pointer, value)])),
-    ...(canRollBack ? [] : [removeAt(markPath(pair.ref.kind, guard.wayBack))]),
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
+  guard: FencingGuard,
+): WriteRequest => {
+  const request = buildManagedCreateRequest(pair.madeRef, adapter.copy(userRoute, target), target, guard);
+  const canRollBack = readFencingToken(userRoute, guard.wayBack) === guard.wayBack.value;
+  const body = applyJsonPatch(request.body, [
+    ...adapter.write(0).flatMap(([pointer, value]) => (value === null ? [] : [buildAddOperation(pointer, value)])),
+    ...(canRollBack ? [] : [buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.wayBack))]),
   ]);
   return { ...request, body };
 };
 
-const isSameJsonValue = (a: unknown, b: unknown): boolean => canonical(a ?? null) === canonical(b ?? null);
+const isSameJsonValue = (a: unknown, b: unknown): boolean => toCanonicalJson(a ?? null) === toCanonicalJson(b ?? null);
 
 /** Builds JSON Patch operations that set each field to its value, or remove the field if the value is null. */
-const buildSetFieldOperations = (changes: readonly Held[]): readonly Operation[] =>
-  changes.map(([pointer, value]) => (value === null ? removeAt(pointer) : addAt(pointer, value)));
+const buildSetFieldOperations = (changes: readonly RouteFieldValue[]): readonly PatchOperation[] =>
+  changes.map(([pointer, value]) =>
+    value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value),
+  );
 
 /**
  * Sets the canary weight. Creates the canary's copy of the route if it is missing, and otherwise patches its weight.
  */
-export const forward = (
-  pair: Pair,
-  target: Named,
-  adapter: SiblingDialect,
+export const planCanaryCopyWeight = (
+  pair: SiblingPair,
+  target: TargetWithServices,
+  adapter: SiblingRouteAdapter,
   share: BasisPoints,
-  guard: Guard,
-): Result<readonly Request[], string> => {
+  guard: FencingGuard,
+): Result<readonly WriteRequest[], string> => {
   const { ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
   if (copy === null) {
-    if (userRoute === null) return problem(`${refText(ref)} does not exist`);
+    if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
     const initialFields = new Map(adapter.write(0));
     const weightOperations = [
-      tokenTest(copyRef, guard.holder),
-      testOf(adapter.weightAt, adapter.none),
+      buildFencingTokenTest(copyRef, guard.holder),
+      buildTestOperation(adapter.weightAt, adapter.none),
       ...buildSharedFieldTests(userRoute, adapter, share),
       ...buildSetFieldOperations(
         adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
@@ -263,21 +292,30 @@ export const forward = (
     ];
     return ok([
       buildCreateCopyRequest(pair, userRoute, target, adapter, guard),
-      ...(share === 0 ? [] : [jsonPatch(copyRef, weightOperations)]),
+      ...(share === 0 ? [] : [buildJsonPatchRequest(copyRef, weightOperations)]),
     ]);
   }
-  const changes = adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(valueAt(copy, pointer), value));
+  const changes = adapter
+    .write(share)
+    .filter(([pointer, value]) => !isSameJsonValue(getValueAtPointer(copy, pointer), value));
   if (changes.length === 0) return ok([]);
   const operations = [
-    testOf('/metadata/uid', copy.metadata.uid ?? ''),
-    tokenTest(copyRef, guard.holder),
+    buildTestOperation('/metadata/uid', copy.metadata.uid ?? ''),
+    buildFencingTokenTest(copyRef, guard.holder),
     ...buildSharedFieldTests(userRoute, adapter, share),
     ...changes.map(([pointer]) => buildCurrentValueTest(copy, pointer)),
     ...buildSetFieldOperations(changes),
   ];
-  return ok([jsonPatch(copyRef, operations)]);
+  return ok([buildJsonPatchRequest(copyRef, operations)]);
 };
 
 /** Builds a patch that sets the canary copy's weight to 0, regardless of the current weight and the lock holder. */
-export const backward = ({ madeRef: copyRef }: PairWithCopy, adapter: SiblingDialect, { wayBack }: Guard): Request =>
-  jsonPatch(copyRef, [tokenTest(copyRef, wayBack), addAt(adapter.weightAt, adapter.none)]);
+export const buildCopyRollbackPatch = (
+  { madeRef: copyRef }: PairWithCopy,
+  adapter: SiblingRouteAdapter,
+  { wayBack }: FencingGuard,
+): WriteRequest =>
+  buildJsonPatchRequest(copyRef, [
+    buildFencingTokenTest(copyRef, wayBack),
+    buildAddOperation(adapter.weightAt, adapter.none),
+  ]);

@@ -1,16 +1,16 @@
 import type { Finding } from '../../../findings/finding.ts';
-import type { Made } from '../../../kube/objects/managed.ts';
+import type { ManagedObjectContent } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../../kube/objects/service-host.ts';
-import type { RouteKind } from '../../../ports/traffic-router.ts';
+import type { SupportedRouteKind } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { BasisPoints, Json, Result } from '../../../util/units.ts';
 
 /** A rollout target that has both a stable Service and a canary Service. */
-export type Named = Target & { readonly service: string; readonly canaryService: string };
+export type TargetWithServices = Target & { readonly service: string; readonly canaryService: string };
 
 /** A part of a route object, such as a host and path, that routes to a Service. */
-export interface Place {
+export interface RouteLocation {
   /** The location's name in messages, such as `checkout.example/`. */
   readonly text: string;
   /** A key that is the same for a location in the user's route and in its canary copy. */
@@ -21,7 +21,7 @@ export interface Place {
  * A field that must be equal in the user's route and its canary copy. Otherwise a different controller would serve the
  * copy.
  */
-export interface Tie {
+export interface SharedRouteField {
   /** The field's name in messages, such as `spec.ingressClassName`. */
   readonly text: string;
   /** The JSON Pointer to the shared field. */
@@ -33,10 +33,10 @@ export interface Tie {
 /**
  * The JSON Pointer and value of a field in the canary's copy of a route. A null value means that the field is absent.
  */
-export type Held = readonly [pointer: string, value: Json];
+export type RouteFieldValue = readonly [pointer: string, value: Json];
 
 /** The user's route, together with the other routes that were listed in its namespace. */
-export interface Main {
+export interface UserRoute {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   /** The other objects of the same kind in the namespace, excluding the copies that this action creates. */
@@ -47,8 +47,8 @@ export interface Main {
  * The adapter for a route kind that splits traffic through a second object. The user's route stays unchanged, while a
  * copy routes to the canary and holds the weight. Its functions are pure.
  */
-export interface SiblingDialect {
-  readonly kind: RouteKind;
+export interface SiblingRouteAdapter {
+  readonly kind: SupportedRouteKind;
   /**
    * The number of parts into which traffic can be divided: 100 for whole percentages, or 1000 for tenths of a percent.
    */
@@ -63,7 +63,7 @@ export interface SiblingDialect {
    * Lists the locations in the object that route to this Service. On failure, the message is a clause that follows the
    * object's name.
    */
-  readonly places: (object: KubeObject, namespace: string, service: string) => Result<readonly Place[], string>;
+  readonly places: (object: KubeObject, namespace: string, service: string) => Result<readonly RouteLocation[], string>;
   /** Lists the names of all the object's backends, for messages. */
   readonly backends: (object: KubeObject) => readonly string[];
   /**
@@ -72,18 +72,18 @@ export interface SiblingDialect {
    */
   readonly leads: (object: KubeObject, service: ServiceHost) => boolean | null;
   /** Builds the canary's copy of the route, without a weight. */
-  readonly copy: (object: KubeObject, target: Named) => Made;
+  readonly copy: (object: KubeObject, target: TargetWithServices) => ManagedObjectContent;
   /**
    * Lists the fields, other than its locations, that the copy must share with the user's route. The API server may fill
    * in defaults for absent ones.
    */
-  readonly ties: (object: KubeObject) => readonly Tie[];
+  readonly ties: (object: KubeObject) => readonly SharedRouteField[];
   /** The JSON Pointer to the weight in the canary copy. */
   readonly weightAt: string;
   /** The weight value that sends the canary no traffic, whatever the copy's other fields are. */
   readonly none: Json;
   /** Lists the field values that give the canary this share of traffic, with the weight last. */
-  readonly write: (share: BasisPoints) => readonly Held[];
+  readonly write: (share: BasisPoints) => readonly RouteFieldValue[];
   /**
    * Reads the canary's share of traffic from a copy. Returns null if the copy has no weight that this rollout could
    * have set.
@@ -95,5 +95,5 @@ export interface SiblingDialect {
    * Returns this kind's findings, in addition to those for all routes. It runs before the first write and again during
    * the rollout.
    */
-  readonly check: (userRoute: Main, target: Named, isRolloutStarted: boolean) => readonly Finding[];
+  readonly check: (userRoute: UserRoute, target: TargetWithServices, isRolloutStarted: boolean) => readonly Finding[];
 }

@@ -8,24 +8,24 @@
 // a value that no client has. Rule indexes therefore never move, and the watchdog's patch, which is built before the
 // first weight, stays valid.
 import type { Finding } from '../../../findings/finding.ts';
-import { addAt, type Operation, removeAt } from '../../../kube/objects/json-patch.ts';
+import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { cookiePattern } from '../../../rollout/model/cohort-text.ts';
-import { canonical, type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
+import { buildCohortCookiePattern } from '../../../rollout/model/cohort-text.ts';
+import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
-import type { Backend, Dialect, Rule } from '../weighted/dialect.ts';
-import { copyOf } from '../weighted/entries.ts';
-import { hasStable, ofRole, pairingOf } from '../weighted/rules.ts';
-import { cannotStick, type StickyDialect, type StickyRoute, type Version } from './dialect.ts';
+import type { Backend, RouteAdapter, RouteRule } from '../weighted/dialect.ts';
+import { cloneJsonWithChanges } from '../weighted/entries.ts';
+import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
+import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute, type StickyVersion } from './dialect.ts';
 
 /** A rule in the user's route that has stable as a backend. */
 export interface SourceRule {
-  readonly rule: Rule;
-  readonly fields: Fields;
+  readonly rule: RouteRule;
+  readonly fields: UnknownRecord;
 }
 
 /** Describes how one route kind writes the rules that route by the sticky session cookie. Its functions are pure. */
-export interface CookieRules {
+export interface CookieRuleFormat {
   readonly kinds: string;
   /** The field of `spec` that lists the rules. `matches` is the field of a rule that lists its matches. */
   readonly list: string;
@@ -37,9 +37,9 @@ export interface CookieRules {
    * the end.
    */
   readonly position: 'before' | 'end';
-  readonly rules: Dialect['rules'];
+  readonly rules: RouteAdapter['rules'];
   /** Builds a copy of the rule that also matches the `Cookie` header against the pattern, and has only this backend. */
-  readonly copy: (route: StickyRoute, rule: Fields, pattern: string, backend: Fields) => Fields;
+  readonly copy: (route: StickyRoute, rule: UnknownRecord, pattern: string, backend: UnknownRecord) => UnknownRecord;
   /**
    * Returns the backend's `headers` field with this `Set-Cookie` value, or without one if it is null. Returns undefined
    * if the field would be empty.
@@ -51,30 +51,30 @@ export interface CookieRules {
   /** Returns the field path of the cookie rules, for display in a plan. */
   readonly field: (route: StickyRoute) => string;
   /** Returns the field path of a rule's backend, for display in a plan. */
-  readonly backendField: (rule: Rule, backend: Backend) => string;
+  readonly backendField: (rule: RouteRule, backend: Backend) => string;
 }
 
-const VERSIONS: readonly Version[] = ['canary', 'stable'];
+const VERSIONS: readonly StickyVersion[] = ['canary', 'stable'];
 
-const buildVersionCookiePattern = ({ cookie }: StickyRoute, version: Version, shouldPin: boolean): string =>
-  cookiePattern({ kind: 'cookie', name: cookie.name, value: shouldPin ? version : `${version}-released` });
+const buildVersionCookiePattern = ({ cookie }: StickyRoute, version: StickyVersion, shouldPin: boolean): string =>
+  buildCohortCookiePattern({ kind: 'cookie', name: cookie.name, value: shouldPin ? version : `${version}-released` });
 
-const formatSetCookieHeader = ({ cookie }: StickyRoute, version: Version): string =>
+const formatSetCookieHeader = ({ cookie }: StickyRoute, version: StickyVersion): string =>
   `${cookie.name}=${version}; Path=/; Max-Age=${cookie.maxAge}; HttpOnly`;
 
 const jsonContainsText = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
 
 interface CookieRule {
   readonly index: number;
-  readonly fields: Fields;
-  readonly version: Version;
+  readonly fields: UnknownRecord;
+  readonly version: StickyVersion;
   readonly pins: boolean;
 }
 
-const listSpecRules = ({ list }: CookieRules, { object }: StickyRoute): readonly Fields[] =>
-  listOf(fieldsOf(object['spec'])[list]).map(fieldsOf);
+const listSpecRules = ({ list }: CookieRuleFormat, { object }: StickyRoute): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])[list]).map(asRecord);
 
-const listCookieRules = (format: CookieRules, route: StickyRoute): readonly CookieRule[] =>
+const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly CookieRule[] =>
   listSpecRules(format, route).flatMap((fields, index) =>
     VERSIONS.filter((version) => jsonContainsText(fields[format.matches], `${route.cookie.name}=${version}`)).map(
       (version) => ({
@@ -88,40 +88,44 @@ const listCookieRules = (format: CookieRules, route: StickyRoute): readonly Cook
  * Hides the cookie rules by replacing them with empty rules, so that other rules keep their indexes. Those at the end
  * of the list are dropped.
  */
-const withoutCookieRules = (format: CookieRules, route: StickyRoute): KubeObject => {
+const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeObject => {
   const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));
   if (cookieRuleIndexes.size === 0) return route.object;
-  const specRules = listOf(fieldsOf(route.object['spec'])[format.list]);
+  const specRules = asArray(asRecord(route.object['spec'])[format.list]);
   const rules = specRules
     .slice(0, specRules.findLastIndex((_, index) => !cookieRuleIndexes.has(index)) + 1)
     .map((rule, index) => (cookieRuleIndexes.has(index) ? {} : rule));
-  return { ...route.object, spec: copyOf({ ...fieldsOf(route.object['spec']), [format.list]: rules }) };
+  return { ...route.object, spec: cloneJsonWithChanges({ ...asRecord(route.object['spec']), [format.list]: rules }) };
 };
 
-const readWeightedRules = (format: CookieRules, object: KubeObject, { target }: StickyRoute): readonly Rule[] => {
+const readWeightedRules = (
+  format: CookieRuleFormat,
+  object: KubeObject,
+  { target }: StickyRoute,
+): readonly RouteRule[] => {
   const rules = format.rules(object, target);
   return rules.ok ? rules.value.filter(({ backends }) => backends[0]?.at.startsWith(`/spec/${format.list}/`)) : [];
 };
 
-const listStableSourceRules = (format: CookieRules, route: StickyRoute): readonly SourceRule[] =>
+const listStableSourceRules = (format: CookieRuleFormat, route: StickyRoute): readonly SourceRule[] =>
   readWeightedRules(format, withoutCookieRules(format, route), route)
-    .filter(hasStable)
+    .filter(hasStableBackend)
     .map((rule) => ({ rule, fields: listSpecRules(format, route)[rule.index] ?? {} }));
 
-type SplitRule = SourceRule & Readonly<Record<Version, Backend>>;
+type SplitRule = SourceRule & Readonly<Record<StickyVersion, Backend>>;
 
 /**
  * Lists the rules that have both a stable and a canary backend. A rule that was added during the rollout has no canary
  * backend, and stays on stable.
  */
-const listSplitRules = (format: CookieRules, route: StickyRoute): readonly SplitRule[] =>
+const listSplitRules = (format: CookieRuleFormat, route: StickyRoute): readonly SplitRule[] =>
   listStableSourceRules(format, route).flatMap((source) => {
-    const [{ stable = null, canary = null } = {}] = pairingOf(source.rule).pairs;
+    const [{ stable = null, canary = null } = {}] = pairStableAndCanaryBackends(source.rule).pairs;
     return stable === null || canary === null ? [] : [{ ...source, stable, canary }];
   });
 
 const buildBackendHeaders = (
-  format: CookieRules,
+  format: CookieRuleFormat,
   route: StickyRoute,
   { fields }: Backend,
   setCookie: string | null,
@@ -134,21 +138,23 @@ const buildBackendHeaders = (
 };
 
 const buildSetCookieOperations = (
-  format: CookieRules,
+  format: CookieRuleFormat,
   route: StickyRoute,
   backend: Backend,
   value: string | null,
-): readonly Operation[] => {
+): readonly PatchOperation[] => {
   const [pointer, desiredHeaders] = [
     `${backend.at}/${format.headers}`,
     buildBackendHeaders(format, route, backend, value),
   ];
-  if (canonical(desiredHeaders ?? null) === canonical(backend.fields[format.headers] ?? null)) return [];
-  return [desiredHeaders === undefined ? removeAt(pointer) : addAt(pointer, desiredHeaders as Json)];
+  if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.headers] ?? null)) return [];
+  return [
+    desiredHeaders === undefined ? buildRemoveOperation(pointer) : buildAddOperation(pointer, desiredHeaders as Json),
+  ];
 };
 
 const buildCookieRules = (
-  format: CookieRules,
+  format: CookieRuleFormat,
   route: StickyRoute,
   split: SplitRule,
   shouldPin: boolean,
@@ -159,14 +165,16 @@ const buildCookieRules = (
       ...split[version].fields,
       [format.headers]: buildBackendHeaders(format, route, split[version], cookie),
     };
-    return copyOf(format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend));
+    return cloneJsonWithChanges(
+      format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend),
+    );
   });
 
 type IndexedRule = readonly [index: number, rule: Json];
 
 /** Builds the cookie rules with their final indexes, in ascending order. */
 const buildIndexedCookieRules = (
-  format: CookieRules,
+  format: CookieRuleFormat,
   route: StickyRoute,
   shouldPin: boolean,
 ): readonly IndexedRule[] => {
@@ -183,29 +191,32 @@ const buildIndexedCookieRules = (
   });
 };
 
-const buildRemoveCookieRulesOperations = (format: CookieRules, route: StickyRoute): readonly Operation[] =>
+const buildRemoveCookieRulesOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
   listCookieRules(format, route)
     .toReversed()
-    .map(({ index }) => removeAt(`/spec/${format.list}/${index}`));
+    .map(({ index }) => buildRemoveOperation(`/spec/${format.list}/${index}`));
 
 const buildStickySessionOperations = (
-  format: CookieRules,
+  format: CookieRuleFormat,
   route: StickyRoute,
   shouldPin: boolean,
-): readonly Operation[] => {
+): readonly PatchOperation[] => {
   const cookieOperations = listSplitRules(format, route).flatMap((split) =>
     VERSIONS.flatMap((version) =>
       buildSetCookieOperations(format, route, split[version], shouldPin ? formatSetCookieHeader(route, version) : null),
     ),
   );
   const desiredRules = buildIndexedCookieRules(format, route, shouldPin);
-  if (canonical(desiredRules) === canonical(listCookieRules(format, route).map(({ index, fields }) => [index, fields])))
+  if (
+    toCanonicalJson(desiredRules) ===
+    toCanonicalJson(listCookieRules(format, route).map(({ index, fields }) => [index, fields]))
+  )
     return cookieOperations;
-  const addOperations = desiredRules.map(([index, rule]) => addAt(`/spec/${format.list}/${index}`, rule));
+  const addOperations = desiredRules.map(([index, rule]) => buildAddOperation(`/spec/${format.list}/${index}`, rule));
   return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
 };
 
-const buildRemoveStickinessOperations = (format: CookieRules, route: StickyRoute): readonly Operation[] => [
+const buildRemoveStickinessOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] => [
   ...readWeightedRules(format, withoutCookieRules(format, route), route).flatMap(({ backends }) =>
     backends.flatMap((backend) => buildSetCookieOperations(format, route, backend, null)),
   ),
@@ -213,7 +224,7 @@ const buildRemoveStickinessOperations = (format: CookieRules, route: StickyRoute
 ];
 
 /** Stops routing by the canary's cookie. An affected client gets stable's cookie with its next response. */
-const buildUnpinCanaryOperations = (format: CookieRules, route: StickyRoute): readonly Operation[] =>
+const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
   listCookieRules(format, route)
     .filter(({ version }) => version === 'canary')
     .flatMap(({ index, fields }) => {
@@ -223,31 +234,34 @@ const buildUnpinCanaryOperations = (format: CookieRules, route: StickyRoute): re
       const disabledMatches = JSON.stringify(fields[format.matches])
         .split(buildVersionCookiePattern(route, 'canary', true))
         .join(buildVersionCookiePattern(route, 'canary', false));
-      return [...backends.flatMap(({ identity }) => identity), addAt(pointer, JSON.parse(disabledMatches))];
+      return [...backends.flatMap(({ identity }) => identity), buildAddOperation(pointer, JSON.parse(disabledMatches))];
     });
 
-const isRouteFullyPinned = (format: CookieRules, route: StickyRoute): boolean => {
+const isRouteFullyPinned = (format: CookieRuleFormat, route: StickyRoute): boolean => {
   const splits = listSplitRules(format, route);
-  const isVersionPinned = (version: Version): boolean =>
+  const isVersionPinned = (version: StickyVersion): boolean =>
     listCookieRules(format, route).filter((copy) => copy.pins && copy.version === version).length === splits.length &&
     splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(route, version)));
   return splits.length > 0 && VERSIONS.every(isVersionPinned);
 };
 
 const checkRuleSupportsStickiness = (
-  format: CookieRules,
+  format: CookieRuleFormat,
   route: StickyRoute,
   { rule, fields }: SourceRule,
 ): readonly Finding[] => {
   const rejectRule = (reason: string, advice: string): readonly Finding[] => [
-    cannotStick(route, `${rule.text} ${reason}`, advice),
+    buildStickyUnsupportedFinding(route, `${rule.text} ${reason}`, advice),
   ];
   const mentionsHeader = (value: unknown, header: string): boolean =>
-    canonical(value ?? null)
+    toCanonicalJson(value ?? null)
       .toLowerCase()
       .includes(`"${header}"`);
   // A third backend would set no cookie, so its clients would gradually move to the backends that do.
-  if (ofRole(rule, 'stable').length > 1 || ofRole(rule, 'foreign').some(({ weight }) => weight > 0))
+  if (
+    listBackendsByRole(rule, 'stable').length > 1 ||
+    listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0)
+  )
     return rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
   if (mentionsHeader(fields[format.matches], 'cookie'))
     return rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
@@ -256,7 +270,7 @@ const checkRuleSupportsStickiness = (
     : [];
 };
 
-export const cookieRules = (format: CookieRules): StickyDialect => ({
+export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapter => ({
   kinds: format.kinds,
   check: (route) => {
     const sources = listStableSourceRules(format, route);
@@ -273,7 +287,7 @@ export const cookieRules = (format: CookieRules): StickyDialect => ({
   remove: (route) => buildRemoveStickinessOperations(format, route),
   fields: (route) => [
     ...listStableSourceRules(format, route).flatMap(({ rule }) =>
-      ofRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
+      listBackendsByRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
     ),
     format.field(route),
   ],

@@ -1,12 +1,12 @@
 import type { Finding } from '../../../findings/finding.ts';
-import type { Operation } from '../../../kube/objects/json-patch.ts';
+import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { StickyCookie } from '../../../rollout/model/sticky.ts';
 import type { Json } from '../../../util/units.ts';
-import { routeFinding } from '../findings.ts';
+import { createRouteFinding } from '../findings.ts';
 
-export type Version = 'stable' | 'canary';
+export type StickyVersion = 'stable' | 'canary';
 
 /** A route of a rollout that has `sticky: true`, together with the cookie that pins clients to a version. */
 export interface StickyRoute {
@@ -19,7 +19,7 @@ export interface StickyRoute {
 }
 
 /** Describes how one router pins a client to stable or the canary with a cookie. Its functions are pure. */
-export interface StickyDialect {
+export interface StickyAdapter {
   /** The route kinds that support sticky sessions, as text for messages. */
   readonly kinds: string;
   /** Checks that the route supports sticky sessions, before the first write. */
@@ -32,25 +32,28 @@ export interface StickyDialect {
   /** Returns the user's original value of a field that `write` replaces. */
   readonly original?: (route: StickyRoute) => Json;
   /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
-  readonly held: (route: StickyRoute) => readonly Version[];
+  readonly held: (route: StickyRoute) => readonly StickyVersion[];
   /** Returns true if every rule sets the cookie and routes by it, for both versions. */
   readonly isPinned: (route: StickyRoute) => boolean;
   /**
    * Builds the operations that start or stop pinning clients, or none if nothing has to change. The route already has
    * its new weights.
    */
-  readonly write: (route: StickyRoute, shouldPin: boolean) => readonly Operation[];
+  readonly write: (route: StickyRoute, shouldPin: boolean) => readonly PatchOperation[];
   /**
    * Builds the operations that unpin clients from the canary in a rollback. They stay valid after any later `write`,
    * and test the positions that they rely on.
    */
-  readonly release: (route: StickyRoute) => readonly Operation[];
+  readonly release: (route: StickyRoute) => readonly PatchOperation[];
   /** Builds the operations that remove all sticky session settings that `write` added. */
-  readonly remove: (route: StickyRoute) => readonly Operation[];
+  readonly remove: (route: StickyRoute) => readonly PatchOperation[];
   /** Lists the fields that `write` changes, for display in a plan. */
   readonly fields: (route: StickyRoute) => readonly string[];
 }
 
 /** Reports a route that does not support sticky sessions. `reason` is a clause. */
-export const cannotStick = (route: Pick<StickyRoute, 'ref'>, reason: string, advice: string): Finding =>
-  routeFinding('sticky-route-unsupported', route, ` does not support \`sticky\`: ${reason}`, advice);
+export const buildStickyUnsupportedFinding = (
+  route: Pick<StickyRoute, 'ref'>,
+  reason: string,
+  advice: string,
+): Finding => createRouteFinding('sticky-route-unsupported', route, ` does not support \`sticky\`: ${reason}`, advice);

@@ -1,25 +1,30 @@
-import type { Guard } from '../../../kube/objects/fencing-tokens.ts';
-import type { Operation } from '../../../kube/objects/json-patch.ts';
-import { type ObjectCache, type Request, refKey, refText } from '../../../kube/objects/objects.ts';
+import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
+import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
+import { formatObjectRef, type ObjectCache, toCacheKey, type WriteRequest } from '../../../kube/objects/objects.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Traffic } from '../../../rollout/model/traffic.ts';
-import { fieldsOf } from '../../../util/shape.ts';
+import { asRecord } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import { isClaimed } from '../findings.ts';
-import { existingRoutes } from '../kinds.ts';
-import { afterWrites, joined, tokenTest, unchanged } from '../patches.ts';
-import type { StickyDialect, StickyRoute } from './dialect.ts';
+import { isClaimedByRollout } from '../findings.ts';
+import { listExistingRoutes } from '../kinds.ts';
+import {
+  applyPendingPatches,
+  buildFencingTokenTest,
+  buildUnchangedSpecTests,
+  mergeOperationsIntoPatch,
+} from '../patches.ts';
+import type { StickyAdapter, StickyRoute } from './dialect.ts';
 
 /** Returns the key under which a route's original sticky session settings are saved, next to its original weights. */
-const toStickyStateKey = ({ ref }: Pick<StickyRoute, 'ref'>): string => `sticky ${refKey(ref)}`;
+const toStickyStateKey = ({ ref }: Pick<StickyRoute, 'ref'>): string => `sticky ${toCacheKey(ref)}`;
 
 const listStickyRoutes = (cache: ObjectCache, target: Target, original?: Json): readonly StickyRoute[] => {
   const { sticky: cookie } = target;
   if (cookie === undefined) return [];
-  return existingRoutes(cache, target).map((route) => ({
+  return listExistingRoutes(cache, target).map((route) => ({
     ...{ ...route, target, cookie },
-    original: (fieldsOf(original)[toStickyStateKey(route)] ?? null) as Json,
+    original: (asRecord(original)[toStickyStateKey(route)] ?? null) as Json,
   }));
 };
 
@@ -30,7 +35,7 @@ const withoutStickiness = ({ sticky: _sticky, ...traffic }: Traffic): Traffic =>
  * only some rules.
  */
 const readStickySessionState = (
-  adapter: StickyDialect,
+  adapter: StickyAdapter,
   routes: readonly StickyRoute[],
   canary: BasisPoints,
 ): Result<boolean, string> => {
@@ -42,31 +47,31 @@ const readStickySessionState = (
     adapter.held(route).some((version) => version === 'canary' || canary > 0),
   );
   return overridesWeights
-    ? problem(`${refText(unpinnedRoute.ref)}: its sticky session settings were changed`)
+    ? problem(`${formatObjectRef(unpinnedRoute.ref)}: its sticky session settings were changed`)
     : ok(false);
 };
 
 /** Adds operations to each route's weight patch, so that no proxy sees new weights with old sticky session settings. */
 const mergeIntoForwardPatches = (
-  requests: readonly Request[],
+  requests: readonly WriteRequest[],
   routes: readonly StickyRoute[],
-  guard: Guard,
-  buildOperations: (route: StickyRoute) => readonly Operation[],
-): readonly Request[] =>
+  guard: FencingGuard,
+  buildOperations: (route: StickyRoute) => readonly PatchOperation[],
+): readonly WriteRequest[] =>
   routes.reduce((mergedRequests, route) => {
-    const guards = [...unchanged(route.object), tokenTest(route.ref, guard.holder)];
-    return joined(
+    const guards = [...buildUnchangedSpecTests(route.object), buildFencingTokenTest(route.ref, guard.holder)];
+    return mergeOperationsIntoPatch(
       mergedRequests,
       route.ref,
       guards,
-      buildOperations({ ...route, object: afterWrites(mergedRequests, route) }),
+      buildOperations({ ...route, object: applyPendingPatches(mergedRequests, route) }),
     );
   }, requests);
 
-const hideCookieRulesInCache = ({ hide }: StickyDialect, cache: ObjectCache, target: Target): ObjectCache => {
+const hideCookieRulesInCache = ({ hide }: StickyAdapter, cache: ObjectCache, target: Target): ObjectCache => {
   const routes = listStickyRoutes(cache, target);
   if (hide === undefined || routes.length === 0) return cache;
-  const filteredRoutes = routes.map((route) => [refKey(route.ref), hide(route)] as const);
+  const filteredRoutes = routes.map((route) => [toCacheKey(route.ref), hide(route)] as const);
   return { ...cache, objects: new Map([...cache.objects, ...filteredRoutes]) };
 };
 
@@ -74,17 +79,22 @@ const hideCookieRulesInCache = ({ hide }: StickyDialect, cache: ObjectCache, tar
  * Adds support for `sticky: true` to a router. This must be the outermost wrapper, because the other wrappers must not
  * see its cookie rules.
  */
-export const withSticky = (router: TrafficRouter, adapter: StickyDialect): TrafficRouter => {
+export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter): TrafficRouter => {
   const withoutCookieRules = (cache: ObjectCache, target: Target): ObjectCache =>
     hideCookieRulesInCache(adapter, cache, target);
   const addUnpinOperations = (
-    requests: readonly Request[],
+    requests: readonly WriteRequest[],
     routes: readonly StickyRoute[],
-    guard: Guard,
-  ): readonly Request[] =>
+    guard: FencingGuard,
+  ): readonly WriteRequest[] =>
     routes.reduce(
       (mergedRequests, route) =>
-        joined(mergedRequests, route.ref, [tokenTest(route.ref, guard.wayBack)], adapter.release(route)),
+        mergeOperationsIntoPatch(
+          mergedRequests,
+          route.ref,
+          [buildFencingTokenTest(route.ref, guard.wayBack)],
+          adapter.release(route),
+        ),
       requests,
     );
   const readCurrentTraffic: TrafficRouter['current'] = (cache, target, original) => {
@@ -100,7 +110,9 @@ export const withSticky = (router: TrafficRouter, adapter: StickyDialect): Traff
     current: readCurrentTraffic,
     check: (cache, target, original) => [
       ...router.check(withoutCookieRules(cache, target), target, original),
-      ...listStickyRoutes(cache, target).flatMap((route) => (isClaimed(route, target) ? [] : adapter.check(route))),
+      ...listStickyRoutes(cache, target).flatMap((route) =>
+        isClaimedByRollout(route, target) ? [] : adapter.check(route),
+      ),
     ],
     original: (cache, target) => {
       const originalWeights = router.original(withoutCookieRules(cache, target), target);
@@ -110,7 +122,7 @@ export const withSticky = (router: TrafficRouter, adapter: StickyDialect): Traff
       ]);
       return stickyOriginals.length === 0
         ? originalWeights
-        : { ...fieldsOf(originalWeights), ...Object.fromEntries(stickyOriginals) };
+        : { ...asRecord(originalWeights), ...Object.fromEntries(stickyOriginals) };
     },
     plan: (cache, target, desiredTraffic, guard, original) => {
       const weightRequests = router.plan(
@@ -163,7 +175,7 @@ export const withSticky = (router: TrafficRouter, adapter: StickyDialect): Traff
     fields: (cache, target) => {
       const weightFields = router.fields(withoutCookieRules(cache, target), target);
       const fieldsByRoute = listStickyRoutes(cache, target).map((route) => {
-        const key = refKey(route.ref);
+        const key = toCacheKey(route.ref);
         return [key, [...(weightFields[key] ?? []), ...adapter.fields(route)]] as const;
       });
       return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };

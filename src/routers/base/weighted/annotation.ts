@@ -1,19 +1,19 @@
 import {
-  addAt,
-  annotationPath,
-  applied,
-  type Operation,
-  removeAt,
-  testAbsent,
-  testOf,
+  applyJsonPatch,
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildRemoveOperation,
+  buildTestAbsentOperation,
+  buildTestOperation,
+  type PatchOperation,
 } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { canonical, isFields } from '../../../util/shape.ts';
+import { isRecord, toCanonicalJson } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
-import type { Backend, Recorded } from './dialect.ts';
+import type { Backend, OriginalWeight } from './dialect.ts';
 
 /** The JSON Pointer prefix for content that was parsed from an annotation, as in `/decoded/forwardConfig`. */
-export const DECODED = '/decoded';
+export const DECODED_POINTER_PREFIX = '/decoded';
 
 /**
  * The nesting limit for JSON in annotations. Real annotations are shallower, and the limit bounds the recursion of code
@@ -29,7 +29,7 @@ const isWithinNestingDepth = (value: unknown, depth: number): boolean =>
 const parseJsonObject = (text: string | null): { readonly [name: string]: Json } | null => {
   try {
     const value: unknown = JSON.parse(text ?? 'null');
-    return isFields(value) && isWithinNestingDepth(value, MAX_JSON_DEPTH)
+    return isRecord(value) && isWithinNestingDepth(value, MAX_JSON_DEPTH)
       ? (value as { readonly [name: string]: Json })
       : null;
   } catch {
@@ -40,13 +40,13 @@ const parseJsonObject = (text: string | null): { readonly [name: string]: Json }
 /**
  * Parses the JSON object in an annotation. Returns null if the annotation is missing or does not hold a JSON object.
  */
-export const decodedFrom = (object: KubeObject, key: string): { readonly [name: string]: Json } | null =>
+export const parseAnnotationObject = (object: KubeObject, key: string): { readonly [name: string]: Json } | null =>
   parseJsonObject(object.metadata.annotations?.[key] ?? null);
 
 /**
  * Parses the JSON array in an annotation. A missing annotation gives an empty array, and any other content gives null.
  */
-export const listFrom = ({ metadata }: KubeObject, key: string): readonly Json[] | null => {
+export const parseAnnotationList = ({ metadata }: KubeObject, key: string): readonly Json[] | null => {
   const text = metadata.annotations?.[key];
   const list = text === undefined ? [] : parseJsonObject(`{"list":${text}}`)?.['list'];
   return Array.isArray(list) ? list : null;
@@ -56,54 +56,62 @@ export const listFrom = ({ metadata }: KubeObject, key: string): readonly Json[]
  * Builds the operations that restore a backend's original weight. If it had no weight field, the field is removed
  * again.
  */
-export const weightBack = (backend: Backend, { written }: Recorded): readonly Operation[] => {
-  if (written !== null) return [addAt(backend.weightAt, written)];
-  return backend.written === null ? [] : [removeAt(backend.weightAt)];
+export const buildOriginalWeightOperations = (
+  backend: Backend,
+  { written }: OriginalWeight,
+): readonly PatchOperation[] => {
+  if (written !== null) return [buildAddOperation(backend.weightAt, written)];
+  return backend.written === null ? [] : [buildRemoveOperation(backend.weightAt)];
 };
 
 /**
  * Restores an annotation's exact original text, or removes the annotation if `before` is null. Returns null if applying
  * `changes` to the JSON at `root` does not give the original content, which means that there were other edits.
  */
-export const textBack = (
+export const buildRestoreAnnotationOperations = (
   object: KubeObject,
   { key, root, before }: { readonly key: string; readonly root: string; readonly before: string | null },
-  changes: readonly Operation[],
-): readonly Operation[] | null => {
+  changes: readonly PatchOperation[],
+): readonly PatchOperation[] | null => {
   const currentText = object.metadata.annotations?.[key];
   if (currentText === undefined) return null;
   const contentOperations = changes.map((operation) => ({ ...operation, path: operation.path.slice(root.length) }));
   if (
-    canonical(applied(parseJsonObject(currentText) ?? {}, contentOperations)) !==
-    canonical(parseJsonObject(before) ?? {})
+    toCanonicalJson(applyJsonPatch(parseJsonObject(currentText) ?? {}, contentOperations)) !==
+    toCanonicalJson(parseJsonObject(before) ?? {})
   )
     return null;
-  const pointer = annotationPath(key);
-  return [testOf(pointer, currentText), before === null ? removeAt(pointer) : addAt(pointer, before)];
+  const pointer = buildAnnotationPointer(key);
+  return [
+    buildTestOperation(pointer, currentText),
+    before === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, before),
+  ];
 };
 
 /**
  * Folds the operations on `/decoded` into one change of the annotation's text. Annotations do not bump the generation,
  * so the patch tests the old text instead. That test is skipped for a rollback patch that is sent much later.
  */
-export const encodeAnnotation = (
+export const encodeAnnotationOperations = (
   object: KubeObject,
   key: string,
-  operations: readonly Operation[],
+  operations: readonly PatchOperation[],
   shouldTestOldText: boolean,
-): readonly Operation[] => {
-  const targetsDecodedContent = ({ path }: Operation): boolean => path.startsWith(`${DECODED}/`);
+): readonly PatchOperation[] => {
+  const targetsDecodedContent = ({ path }: PatchOperation): boolean => path.startsWith(`${DECODED_POINTER_PREFIX}/`);
   const otherOperations = operations.filter((operation) => !targetsDecodedContent(operation));
   const contentOperations = operations
     .filter((operation) => targetsDecodedContent(operation) && operation.op !== 'test')
-    .map((operation) => ({ ...operation, path: operation.path.slice(DECODED.length) }));
+    .map((operation) => ({ ...operation, path: operation.path.slice(DECODED_POINTER_PREFIX.length) }));
   if (contentOperations.length === 0) return otherOperations;
   const text = object.metadata.annotations?.[key];
-  const pointer = annotationPath(key);
-  const oldTextTests = shouldTestOldText ? [text === undefined ? testAbsent(pointer) : testOf(pointer, text)] : [];
+  const pointer = buildAnnotationPointer(key);
+  const oldTextTests = shouldTestOldText
+    ? [text === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, text)]
+    : [];
   // There is nothing to remove from an absent annotation.
   if (text === undefined && contentOperations.every(({ op }) => op === 'remove'))
     return [...oldTextTests, ...otherOperations];
-  const newText = JSON.stringify(applied(decodedFrom(object, key) ?? {}, contentOperations));
-  return [...oldTextTests, ...otherOperations, addAt(pointer, newText)];
+  const newText = JSON.stringify(applyJsonPatch(parseAnnotationObject(object, key) ?? {}, contentOperations));
+  return [...oldTextTests, ...otherOperations, buildAddOperation(pointer, newText)];
 };

@@ -1,23 +1,23 @@
 import type { Finding } from '../../../findings/finding.ts';
-import type { Operation } from '../../../kube/objects/json-patch.ts';
+import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
-import type { RouteKind } from '../../../ports/traffic-router.ts';
+import type { SupportedRouteKind } from '../../../ports/traffic-router.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import type { Verification } from '../../../rollout/model/traffic.ts';
-import type { Fields } from '../../../util/shape.ts';
+import type { UnknownRecord } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
 
 /** The namespace and Service names that distinguish stable and canary backends from all others. */
-export type Sides = Pick<
+export type ServiceNames = Pick<
   Target,
   'namespace' | 'service' | 'canaryService' | 'companions' | 'preview' | 'mirrors' | 'sticky' | 'subsets'
 >;
 
-export type Role = 'stable' | 'canary' | 'foreign';
+export type BackendRole = 'stable' | 'canary' | 'foreign';
 
 /** One destination of a route rule. */
 export interface Backend {
-  readonly role: Role;
+  readonly role: BackendRole;
   /** The backend's name in messages. */
   readonly name: string;
   /** The JSON Pointer to the backend's entry in the route. `weightAt` points to its weight. */
@@ -32,12 +32,12 @@ export interface Backend {
   /** A key that is equal for a stable backend and its canary copy. It is usually the port. */
   readonly pair: string;
   /** JSON Patch tests that the backend's entry has not moved. */
-  readonly identity: readonly Operation[];
-  readonly fields: Fields;
+  readonly identity: readonly PatchOperation[];
+  readonly fields: UnknownRecord;
 }
 
 /** A part of a route object that splits requests between a list of backends. */
-export interface Rule {
+export interface RouteRule {
   readonly index: number;
   /** The rule's location for messages, such as `spec.rules[0]`. */
   readonly text: string;
@@ -50,17 +50,17 @@ export interface Rule {
   readonly form: Json;
 }
 
-export interface Route {
+export interface WeightedRoute {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
-  readonly rules: readonly Rule[];
+  readonly rules: readonly RouteRule[];
 }
 
 /**
  * A backend's weight before the first write. `written` is the value in the route, or null if it was omitted. `counts`
  * is the effective weight.
  */
-export interface Recorded {
+export interface OriginalWeight {
   readonly written: number | null;
   readonly counts: number;
 }
@@ -77,8 +77,8 @@ export interface RuleRecord {
    */
   readonly factor: number | null;
   /** The original weights of stable's backends, in order. `pair` is null if the saved state does not have it. */
-  readonly stable: readonly (Recorded & { readonly pair: string | null })[];
-  readonly foreign: readonly (Recorded & { readonly key: string })[];
+  readonly stable: readonly (OriginalWeight & { readonly pair: string | null })[];
+  readonly foreign: readonly (OriginalWeight & { readonly key: string })[];
   readonly form: Json;
 }
 
@@ -126,24 +126,24 @@ export interface SumLimits extends BackendCountLimit {
 }
 
 /** The constraints that a route kind places on its weights. */
-export type Limits = RelativeLimits | SumLimits;
+export type WeightLimits = RelativeLimits | SumLimits;
 
 /**
  * Describes how one route kind reads and writes its weights. Its functions are pure. `entries.ts` has implementations
  * for the usual case, a list of backends that each have a `weight`.
  */
-export interface Dialect {
-  readonly kind: RouteKind;
-  readonly limits: Limits;
+export interface RouteAdapter {
+  readonly kind: SupportedRouteKind;
+  readonly limits: WeightLimits;
   /** Overrides `limits` if the route's status or class identifies a specific implementation. */
-  readonly limitsOf?: (object: KubeObject) => Limits;
+  readonly limitsOf?: (object: KubeObject) => WeightLimits;
   /** True if a canary backend stays in the route at weight 0. Otherwise setting weight 0 removes it. */
   readonly zeroWeightEntry: boolean;
   /**
    * Parses every rule of the route that can split requests. On failure, the message is a clause that follows the
    * object's name.
    */
-  readonly rules: (object: KubeObject, serviceNames: Sides) => Result<readonly Rule[], string>;
+  readonly rules: (object: KubeObject, serviceNames: ServiceNames) => Result<readonly RouteRule[], string>;
   /**
    * Returns true if the object's class or annotations assign it to this router. It is needed if several routers use the
    * same kind.
@@ -153,25 +153,25 @@ export interface Dialect {
    * Returns whether the object routes to stable outside its weighted rules. Unset if the kind cannot do that. If it
    * returns null, a route that cannot be parsed is assumed to route to every Service that it names.
    */
-  readonly leads?: (object: KubeObject, serviceNames: Sides) => boolean | null;
+  readonly leads?: (object: KubeObject, serviceNames: ServiceNames) => boolean | null;
   /**
    * Builds the operations that insert a canary backend next to this stable backend. Indexes refer to the list before
    * the first insertion.
    */
   readonly insert: (
-    rule: Rule,
+    rule: RouteRule,
     stable: Backend,
     weights: Weights,
-    serviceNames: Sides,
+    serviceNames: ServiceNames,
     object: KubeObject,
-  ) => readonly Operation[];
+  ) => readonly PatchOperation[];
   /** Builds the operations that remove a backend from a rule. */
-  readonly remove: (rule: Rule, backend: Backend, object: KubeObject) => readonly Operation[];
+  readonly remove: (rule: RouteRule, backend: Backend, object: KubeObject) => readonly PatchOperation[];
   /**
    * Restores the original form of a rule that was not a plain list of backends, instead of only removing the canary
    * backend. Returns null if there were other edits, so that the current form must stay.
    */
-  readonly close?: (rule: Rule, record: RuleRecord, object: KubeObject) => readonly Operation[] | null;
+  readonly close?: (rule: RouteRule, record: RuleRecord, object: KubeObject) => readonly PatchOperation[] | null;
   /**
    * True if a backend without a weight gets no traffic when the rule has other backends. Restoring the route then keeps
    * explicit weights if backends were added.
@@ -181,46 +181,47 @@ export interface Dialect {
    * Returns true if `insert` also writes stable's weight. That is the case if a rule with one destination has no weight
    * field.
    */
-  readonly opens?: (rule: Rule) => boolean;
+  readonly opens?: (rule: RouteRule) => boolean;
   /**
    * Builds the operations that point a canary backend at stable's Service, for a rule that has lost its stable backend.
    */
-  readonly rename: (backend: Backend, serviceNames: Sides) => readonly Operation[];
+  readonly rename: (backend: Backend, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
    * Builds the operations that add definitions which the canary backends need elsewhere in the object, such as an
    * upstream.
    */
-  readonly define?: (route: Route, serviceNames: Sides) => readonly Operation[];
+  readonly define?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
    * Builds the operations that remove the definitions added by `define`, with tests of their positions. Returns none if
    * they are already gone.
    */
-  readonly undefine?: (route: Route, serviceNames: Sides) => readonly Operation[];
+  readonly undefine?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
    * Translates operations on the parsed rules into operations on the object, for weights that are stored as text in an
    * annotation. With `shouldTestOldText`, the patch fails if that text has changed.
    */
   readonly encode?: (
-    route: Route,
-    operations: readonly Operation[],
+    route: WeightedRoute,
+    operations: readonly PatchOperation[],
     shouldTestOldText: boolean,
-  ) => readonly Operation[];
+  ) => readonly PatchOperation[];
   /**
    * Returns this kind's findings, in addition to those for all routes. It runs before the first write and again during
    * the rollout.
    */
-  readonly check?: (route: Route, serviceNames: Sides, isRolloutStarted: boolean) => readonly Finding[];
+  readonly check?: (route: WeightedRoute, serviceNames: ServiceNames, isRolloutStarted: boolean) => readonly Finding[];
   /**
    * Reads the controller's status for the route. Returns null if the route is accepted or has no status. A `reached`
    * result sets a lower verification level than the router's default.
    */
-  readonly status?: (route: Route) => Verification | null;
+  readonly status?: (route: WeightedRoute) => Verification | null;
   /** Lists the paths of the fields that the rollout writes in a rule, for display in a plan. */
-  readonly fields: (rule: Rule, serviceNames: Sides, isScaled: boolean) => readonly string[];
+  readonly fields: (rule: RouteRule, serviceNames: ServiceNames, isScaled: boolean) => readonly string[];
 }
 
 /** Finds a route's adapter by kind and API group, because several groups use the same kind names. */
-export type DialectOf = (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => Dialect | null;
+export type FindRouteAdapter = (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => RouteAdapter | null;
 
 /** Returns the weight limits for this route object, which may depend on its controller. */
-export const limitsFor = ({ limits, limitsOf }: Dialect, object: KubeObject): Limits => limitsOf?.(object) ?? limits;
+export const getWeightLimits = ({ limits, limitsOf }: RouteAdapter, object: KubeObject): WeightLimits =>
+  limitsOf?.(object) ?? limits;

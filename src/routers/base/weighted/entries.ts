@@ -1,15 +1,21 @@
-import { addAt, type Operation, removeAt, testOf, valueAt } from '../../../kube/objects/json-patch.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../kube/objects/json-patch.ts';
 import type { ServiceHost } from '../../../kube/objects/service-host.ts';
-import { type Fields, isFields } from '../../../util/shape.ts';
+import { isRecord, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
-import type { Backend, Dialect, Role, Rule, Sides } from './dialect.ts';
-import { weightIn } from './rules.ts';
+import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './dialect.ts';
+import { parseBackendWeight } from './rules.ts';
 
 /** The role, name and keys of one backend, as determined by a route adapter. */
-export interface Described {
+export interface BackendDescription {
   /** Whether the backend is stable, the canary or another Service. */
-  readonly role: Role;
+  readonly role: BackendRole;
   /** The backend's name in messages. */
   readonly name: string;
   /**
@@ -29,7 +35,7 @@ export interface Described {
   readonly identity: readonly string[];
 }
 
-export interface Listing {
+export interface BackendListFormat {
   /** The name of the backend's field that holds its weight. */
   readonly weight: string;
   /** Returns the effective weight of a backend that has no weight field, given the explicit weights in its list. */
@@ -44,42 +50,45 @@ export interface Listing {
  * Classifies a backend as stable, canary or foreign by its Service. A backend without an identifiable Service is
  * foreign.
  */
-export const roleOf = (service: ServiceHost | null, serviceNames: Sides): Role => {
+export const classifyBackendService = (service: ServiceHost | null, serviceNames: ServiceNames): BackendRole => {
   if (service === null || service.namespace !== serviceNames.namespace) return 'foreign';
   if (service.name === serviceNames.service) return 'stable';
   return service.name === serviceNames.canaryService ? 'canary' : 'foreign';
 };
 
 /** Builds JSON Patch tests that the backend at this position is still the one that was read. */
-export const identityTests = (
-  entry: Fields,
+export const buildBackendIdentityTests = (
+  entry: UnknownRecord,
   entryPointer: string,
-  identity: Described['identity'],
-): readonly Operation[] =>
+  identity: BackendDescription['identity'],
+): readonly PatchOperation[] =>
   identity.flatMap((pointer) => {
-    const value = valueAt(entry, pointer) ?? '';
-    return value === '' ? [] : [testOf(`${entryPointer}${pointer}`, value as Json)];
+    const value = getValueAtPointer(entry, pointer) ?? '';
+    return value === '' ? [] : [buildTestOperation(`${entryPointer}${pointer}`, value as Json)];
   });
 
 /** A list format in which a backend without a weight has weight 1. */
-export const ONE_IF_ABSENT: Listing = { weight: 'weight', absent: () => 1 };
+export const DEFAULT_WEIGHT_ONE: BackendListFormat = { weight: 'weight', absent: () => 1 };
 /** A list format in which a backend without a weight gets all traffic if it is the only one, and otherwise none. */
-export const NONE_IF_ABSENT: Listing = { weight: 'weight', absent: (written) => (written.length === 1 ? 1 : 0) };
+export const DEFAULT_WEIGHT_ZERO_UNLESS_ALONE: BackendListFormat = {
+  weight: 'weight',
+  absent: (written) => (written.length === 1 ? 1 : 0),
+};
 
 /**
  * Parses the list of backends at a JSON Pointer. Returns null if the value is not a list, or if a backend or its weight
  * is invalid.
  */
-export const readEntries = (
+export const parseBackendList = (
   list: unknown,
   listPointer: string,
-  describeBackend: (entry: Fields) => Described | null,
-  { weight, absent, decimals }: Listing = ONE_IF_ABSENT,
+  describeBackend: (entry: UnknownRecord) => BackendDescription | null,
+  { weight, absent, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
 ): readonly Backend[] | null => {
-  if (!Array.isArray(list) || !list.every(isFields)) return null;
+  if (!Array.isArray(list) || !list.every(isRecord)) return null;
   const weights = list.map((entry) => entry[weight] ?? null);
-  if (!weights.every((value) => value === null || weightIn(value, decimals) !== null)) return null;
-  const writtenWeights = weights.map((value) => weightIn(value, decimals));
+  if (!weights.every((value) => value === null || parseBackendWeight(value, decimals) !== null)) return null;
+  const writtenWeights = weights.map((value) => parseBackendWeight(value, decimals));
   const occurrencesByKey = new Map<string, number>();
   const backends: Backend[] = [];
   for (const [index, fields] of list.entries()) {
@@ -98,7 +107,7 @@ export const readEntries = (
       weight: writtenWeights[index] ?? absent(writtenWeights),
       written: writtenWeights[index] ?? null,
       key: `${key}#${occurrence}`,
-      identity: identityTests(fields, entryPointer, identity),
+      identity: buildBackendIdentityTests(fields, entryPointer, identity),
       fields,
     });
   }
@@ -109,46 +118,49 @@ export const readEntries = (
  * Parses a list of route rules, and fails with the first error. `parseRule` returns a rule, an error message, or null
  * for an item to skip.
  */
-export const readRules = <Item>(
+export const parseRouteRules = <Item>(
   list: readonly Item[],
-  parseRule: (item: Item, index: number) => Rule | string | null,
-): Result<readonly Rule[], string> => {
+  parseRule: (item: Item, index: number) => RouteRule | string | null,
+): Result<readonly RouteRule[], string> => {
   const results = list.map(parseRule);
   const errorMessage = results.find((result) => typeof result === 'string');
   return errorMessage === undefined
-    ? ok(results.filter((result): result is Rule => result !== null))
+    ? ok(results.filter((result): result is RouteRule => result !== null))
     : problem(errorMessage);
 };
 
 /** Makes a deep copy with some fields replaced. Objects from the API server hold only JSON, so nothing is lost. */
-export const copyOf = (fields: Fields, changes: Readonly<Record<string, Json>> = {}): Json =>
+export const cloneJsonWithChanges = (fields: UnknownRecord, changes: Readonly<Record<string, Json>> = {}): Json =>
   JSON.parse(JSON.stringify({ ...fields, ...changes }));
 
 /** Builds a JSON Patch operation that inserts a value directly after a list entry. */
-export const addAfter = ({ at }: Pick<Backend, 'at'>, value: Json): Operation => {
+export const buildInsertAfterOperation = ({ at }: Pick<Backend, 'at'>, value: Json): PatchOperation => {
   const lastSlash = at.lastIndexOf('/');
-  return addAt(`${at.slice(0, lastSlash)}/${Number(at.slice(lastSlash + 1)) + 1}`, value);
+  return buildAddOperation(`${at.slice(0, lastSlash)}/${Number(at.slice(lastSlash + 1)) + 1}`, value);
 };
 
 /** Removes a backend from a plain list, which needs only one JSON Patch operation. */
-export const removeEntry: Dialect['remove'] = (_rule, { at }) => [removeAt(at)];
+export const buildRemoveBackendOperations: RouteAdapter['remove'] = (_rule, { at }) => [buildRemoveOperation(at)];
 
 /**
  * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
  * `formatListPath` returns the list's path for display.
  */
-export const namedEntries = (
+export const createBackendListWriters = (
   serviceField: string,
-  formatListPath: (rule: Rule) => string,
-): Pick<Dialect, 'insert' | 'remove' | 'rename' | 'fields'> => {
+  formatListPath: (rule: RouteRule) => string,
+): Pick<RouteAdapter, 'insert' | 'remove' | 'rename' | 'fields'> => {
   const formatEntrySelector = (name: string | null): string =>
     serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
   return {
     insert: (_rule, stable, { canary }, { canaryService }) => [
-      addAfter(stable, copyOf(stable.fields, { [serviceField]: canaryService, weight: canary })),
+      buildInsertAfterOperation(
+        stable,
+        cloneJsonWithChanges(stable.fields, { [serviceField]: canaryService, weight: canary }),
+      ),
     ],
-    remove: removeEntry,
-    rename: ({ at }, { service }) => (service === null ? [] : [addAt(`${at}/${serviceField}`, service)]),
+    remove: buildRemoveBackendOperations,
+    rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/${serviceField}`, service)]),
     fields: (rule, { service, canaryService }, isScaled) => {
       const list = formatListPath(rule);
       return [

@@ -1,10 +1,28 @@
 // Records a route's original weights for the saved state, and reads the canary's current share of traffic.
-import { refKey, refText } from '../../../kube/objects/objects.ts';
+import { formatObjectRef, toCacheKey } from '../../../kube/objects/objects.ts';
 import { formatWeight } from '../../../util/format.ts';
-import { countOf, fieldsOf, listOf, textOf } from '../../../util/shape.ts';
+import { asArray, asCount, asRecord, asString } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import type { Backend, Limits, Recorded, Role, Route, Rule, RuleRecord, Sides, Weights } from './dialect.ts';
-import { exact, hasStable, ofRole, pairingOf, partsOf, stepsOf, weightIn } from './rules.ts';
+import type {
+  Backend,
+  BackendRole,
+  OriginalWeight,
+  RouteRule,
+  RuleRecord,
+  ServiceNames,
+  WeightedRoute,
+  WeightLimits,
+  Weights,
+} from './dialect.ts';
+import {
+  countIncrementsPerWeightUnit,
+  getWeightResolution,
+  hasStableBackend,
+  listBackendsByRole,
+  pairStableAndCanaryBackends,
+  parseBackendWeight,
+  roundWeight,
+} from './rules.ts';
 
 const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
 
@@ -12,36 +30,36 @@ const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : g
  * Computes the factor that makes stable's weights divisible into `parts`, counting in the smallest weight increments.
  * Returns null if the rule needs no scaling.
  */
-const computeWeightScaleFactor = (rule: Rule, parts: number, steps: number): number | null => {
-  const weights = ofRole(rule, 'stable').map(({ weight }) => Math.round(weight * steps));
-  const hasOtherWeightedBackends = ofRole(rule, 'foreign').some(({ weight }) => weight > 0);
+const computeWeightScaleFactor = (rule: RouteRule, parts: number, steps: number): number | null => {
+  const weights = listBackendsByRole(rule, 'stable').map(({ weight }) => Math.round(weight * steps));
+  const hasOtherWeightedBackends = listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0);
   if (!hasOtherWeightedBackends && new Set(weights).size === 1) return null;
   return parts / weights.reduce(greatestCommonDivisor, parts);
 };
 
-const toOriginalWeight = ({ written, weight }: Backend): Recorded => ({ written, counts: weight });
+const toOriginalWeight = ({ written, weight }: Backend): OriginalWeight => ({ written, counts: weight });
 
-export const recordOf = (rule: Rule, limits: Limits): RuleRecord => {
+export const recordOriginalRuleWeights = (rule: RouteRule, limits: WeightLimits): RuleRecord => {
   const record = {
     index: rule.index,
     text: rule.text,
     signature: rule.signature,
-    factor: computeWeightScaleFactor(rule, partsOf(limits), stepsOf(limits)),
-    stable: ofRole(rule, 'stable').map((backend) => ({ ...toOriginalWeight(backend), pair: backend.pair })),
-    foreign: ofRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...toOriginalWeight(backend) })),
+    factor: computeWeightScaleFactor(rule, getWeightResolution(limits), countIncrementsPerWeightUnit(limits)),
+    stable: listBackendsByRole(rule, 'stable').map((backend) => ({ ...toOriginalWeight(backend), pair: backend.pair })),
+    foreign: listBackendsByRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...toOriginalWeight(backend) })),
     form: rule.form,
   };
-  if (limits.relative?.coarser === undefined || fits(record, limits)) return record;
+  if (limits.relative?.coarser === undefined || fitsWeightLimits(record, limits)) return record;
   const coarserRecord = { ...record, factor: computeWeightScaleFactor(rule, limits.relative.coarser, 1) };
-  return fits(coarserRecord, limits) ? coarserRecord : record;
+  return fitsWeightLimits(coarserRecord, limits) ? coarserRecord : record;
 };
 
 /** Returns true if the rule's scaled integer weights cannot express tenths of a percent. */
-export const isCoarse = ({ factor, stable }: RuleRecord): boolean =>
+export const supportsOnlyWholePercents = ({ factor, stable }: RuleRecord): boolean =>
   factor !== null && stable.some(({ counts }) => (counts * factor) % 1000 !== 0);
 
 /** Returns true if the rule's scaled weights stay within the limits that the API accepts. */
-export const fits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }: Limits): boolean => {
+export const fitsWeightLimits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }: WeightLimits): boolean => {
   if (factor === null) return true;
   if (sum !== undefined && factor !== 1) return false;
   const largest = relative?.largest ?? sum?.total ?? 0;
@@ -52,26 +70,29 @@ export const fits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }:
  * Computes the weights of a stable and canary backend pair that give the canary its share of stable's traffic.
  * `original` is stable's weight before the first write.
  */
-export const weightsOf = (
+export const computeBackendPairWeights = (
   record: RuleRecord,
-  original: Recorded | undefined,
+  original: OriginalWeight | undefined,
   canary: BasisPoints,
-  limits: Limits,
+  limits: WeightLimits,
 ): Weights => {
-  const steps = stepsOf(limits);
-  const defaultTotal = limits.sum?.total ?? (canary % 100 === 0 ? 100 : partsOf(limits));
+  const steps = countIncrementsPerWeightUnit(limits);
+  const defaultTotal = limits.sum?.total ?? (canary % 100 === 0 ? 100 : getWeightResolution(limits));
   const total = record.factor === null ? defaultTotal : (original?.counts ?? 1) * record.factor;
   const canaryWeight = Math.round((total * steps * canary) / 10_000) / steps;
-  return { stable: exact(total - canaryWeight), canary: canaryWeight };
+  return { stable: roundWeight(total - canaryWeight), canary: canaryWeight };
 };
 
 /**
  * Finds the original weight of each stable backend, first by pair key and then by position. The result is undefined for
  * a backend that was added later.
  */
-export const originalsOf = (record: RuleRecord, stables: readonly Backend[]): readonly (Recorded | undefined)[] => {
+export const matchOriginalStableWeights = (
+  record: RuleRecord,
+  stables: readonly Backend[],
+): readonly (OriginalWeight | undefined)[] => {
   const unmatchedOriginals = [...record.stable];
-  const takeOriginalAt = (index: number): Recorded | undefined =>
+  const takeOriginalAt = (index: number): OriginalWeight | undefined =>
     index < 0 ? undefined : unmatchedOriginals.splice(index, 1)[0];
   const matchesByPair = stables.map((stable) =>
     takeOriginalAt(unmatchedOriginals.findIndex(({ pair }) => pair === stable.pair)),
@@ -83,7 +104,10 @@ export const originalsOf = (record: RuleRecord, stables: readonly Backend[]): re
  * Reports whether another Service's backend has its original weight, the scaled weight or an edited one. Returns null
  * if the backend was added during the rollout.
  */
-export const foreignState = (record: RuleRecord, backend: Backend): 'original' | 'multiplied' | 'changed' | null => {
+export const classifyOtherBackendWeight = (
+  record: RuleRecord,
+  backend: Backend,
+): 'original' | 'multiplied' | 'changed' | null => {
   const originalWeight = record.foreign.find(({ key }) => key === backend.key);
   if (originalWeight === undefined) return null;
   if (backend.weight === originalWeight.counts * (record.factor ?? 1)) return 'multiplied';
@@ -91,34 +115,39 @@ export const foreignState = (record: RuleRecord, backend: Backend): 'original' |
 };
 
 /** Converts a route's weights to the JSON that is saved in the rollout's `original` state. */
-export const recordsOf = (route: Route, limits: Limits): Json =>
-  route.rules.filter(hasStable).map((rule) => JSON.parse(JSON.stringify(recordOf(rule, limits))));
+export const serializeOriginalWeights = (route: WeightedRoute, limits: WeightLimits): Json =>
+  route.rules
+    .filter(hasStableBackend)
+    .map((rule) => JSON.parse(JSON.stringify(recordOriginalRuleWeights(rule, limits))));
 
-const parseOriginalWeight = (value: unknown): Recorded => {
-  const { written, counts } = fieldsOf(value);
-  return { written: weightIn(written, 2), counts: weightIn(counts, 2) ?? 1 };
+const parseOriginalWeight = (value: unknown): OriginalWeight => {
+  const { written, counts } = asRecord(value);
+  return { written: parseBackendWeight(written, 2), counts: parseBackendWeight(counts, 2) ?? 1 };
 };
 
 /** Parses a route's saved rule records. The saved state comes from the cluster, so malformed records are dropped. */
-export const recordsIn = (original: Json | undefined, { ref }: Pick<Route, 'ref'>): readonly RuleRecord[] =>
-  listOf(fieldsOf(original)[refKey(ref)]).flatMap((value) => {
-    const { index, text, signature, factor, stable, foreign, form } = fieldsOf(value);
-    const [ruleIndex, ruleSignature] = [countOf(index), textOf(signature)];
-    const scaleFactor = factor === null ? null : countOf(factor);
+export const parseSavedRuleRecords = (
+  original: Json | undefined,
+  { ref }: Pick<WeightedRoute, 'ref'>,
+): readonly RuleRecord[] =>
+  asArray(asRecord(original)[toCacheKey(ref)]).flatMap((value) => {
+    const { index, text, signature, factor, stable, foreign, form } = asRecord(value);
+    const [ruleIndex, ruleSignature] = [asCount(index), asString(signature)];
+    const scaleFactor = factor === null ? null : asCount(factor);
     if (ruleIndex === null || ruleSignature === null || scaleFactor === 0) return [];
-    const foreignWeights = listOf(foreign).flatMap((entry) => {
-      const key = textOf(fieldsOf(entry)['key']);
+    const foreignWeights = asArray(foreign).flatMap((entry) => {
+      const key = asString(asRecord(entry)['key']);
       return key === null ? [] : [{ key, ...parseOriginalWeight(entry) }];
     });
     return [
       {
         index: ruleIndex,
-        text: textOf(text) ?? `rule ${ruleIndex}`,
+        text: asString(text) ?? `rule ${ruleIndex}`,
         signature: ruleSignature,
         factor: scaleFactor,
-        stable: listOf(stable).map((entry) => ({
+        stable: asArray(stable).map((entry) => ({
           ...parseOriginalWeight(entry),
-          pair: textOf(fieldsOf(entry)['pair']),
+          pair: asString(asRecord(entry)['pair']),
         })),
         foreign: foreignWeights,
         form: (form ?? null) as Json,
@@ -126,22 +155,22 @@ export const recordsIn = (original: Json | undefined, { ref }: Pick<Route, 'ref'
     ];
   });
 
-export interface Located {
-  readonly ours: readonly { readonly record: RuleRecord; readonly rule: Rule | null }[];
+export interface RuleMatchResult {
+  readonly ours: readonly { readonly record: RuleRecord; readonly rule: RouteRule | null }[];
   /** Rules that were added during the rollout and have a stable backend but no canary backend. */
-  readonly added: readonly Rule[];
+  readonly added: readonly RouteRule[];
   /** Rules that got a canary backend through an outside edit, such as copying a rule. */
-  readonly strange: readonly Rule[];
+  readonly strange: readonly RouteRule[];
 }
 
 /**
  * Matches each saved record to a current rule, even if outside edits have moved it. Rules are matched by their
  * conditions first, and then by their canary backend.
  */
-export const locate = (route: Route, records: readonly RuleRecord[]): Located => {
-  const hasBackendRole = (role: Role) => (rule: Rule) => ofRole(rule, role).length > 0;
-  const rulesByRecord = new Map<RuleRecord, Rule>();
-  const assignMatchingRules = (isMatch: (record: RuleRecord, rule: Rule) => boolean): void => {
+export const matchRecordsToRules = (route: WeightedRoute, records: readonly RuleRecord[]): RuleMatchResult => {
+  const hasBackendRole = (role: BackendRole) => (rule: RouteRule) => listBackendsByRole(rule, role).length > 0;
+  const rulesByRecord = new Map<RuleRecord, RouteRule>();
+  const assignMatchingRules = (isMatch: (record: RuleRecord, rule: RouteRule) => boolean): void => {
     for (const record of records.filter((candidate) => !rulesByRecord.has(candidate))) {
       const assignedRules = new Set(rulesByRecord.values());
       const rule = route.rules.find((candidate) => !assignedRules.has(candidate) && isMatch(record, candidate));
@@ -162,7 +191,7 @@ export const locate = (route: Route, records: readonly RuleRecord[]): Located =>
 
 /** Computes the canary's share of traffic from a rule's weights. Returns 'absent' if the rule has no canary backend. */
 const computeCanaryShareOfPairs = (
-  rule: Rule,
+  rule: RouteRule,
   record: RuleRecord | null,
   pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[],
 ): Result<BasisPoints | 'absent', string> => {
@@ -171,13 +200,13 @@ const computeCanaryShareOfPairs = (
   const originals =
     record === null
       ? []
-      : originalsOf(
+      : matchOriginalStableWeights(
           record,
           pairs.map(({ stable }) => stable),
         );
   for (const [index, { stable, canary }] of pairs.entries()) {
     if (canary === null) return problem(`${rule.text} lost a canary backend`);
-    const total = exact(stable.weight + canary.weight);
+    const total = roundWeight(stable.weight + canary.weight);
     const expectedTotal = record?.factor == null ? null : (originals[index]?.counts ?? 1) * record.factor;
     if (expectedTotal !== null && expectedTotal !== total)
       return problem(`${rule.text}: the stable and canary weights add up to ${total} instead of ${expectedTotal}`);
@@ -194,10 +223,10 @@ type CanaryShare = BasisPoints | 'absent';
  * Describes an outside edit to another backend's scaled weight, which distorts the rule's proportions. Returns null if
  * there is none.
  */
-const describeOtherBackendWeightEdit = (rule: Rule, record: RuleRecord | null): string | null => {
+const describeOtherBackendWeightEdit = (rule: RouteRule, record: RuleRecord | null): string | null => {
   if (record === null || (record.factor ?? 1) === 1) return null;
-  const editedBackend = ofRole(rule, 'foreign').find((backend) => {
-    const state = foreignState(record, backend);
+  const editedBackend = listBackendsByRole(rule, 'foreign').find((backend) => {
+    const state = classifyOtherBackendWeight(record, backend);
     return state === 'original' || state === 'changed';
   });
   return editedBackend === undefined
@@ -206,11 +235,11 @@ const describeOtherBackendWeightEdit = (rule: Rule, record: RuleRecord | null): 
 };
 
 const readRuleCanaryShare = (
-  rule: Rule,
+  rule: RouteRule,
   record: RuleRecord | null,
-  serviceNames: Sides,
+  serviceNames: ServiceNames,
 ): Result<CanaryShare, string> => {
-  const { pairs, strays } = pairingOf(rule);
+  const { pairs, strays } = pairStableAndCanaryBackends(rule);
   if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${serviceNames.service}`);
   if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
   const share = computeCanaryShareOfPairs(rule, record, pairs);
@@ -220,14 +249,17 @@ const readRuleCanaryShare = (
 };
 
 const listRulesWithRecords = (
-  route: Route,
+  route: WeightedRoute,
   original: Json | undefined,
-): readonly { readonly record: RuleRecord | null; readonly rule: Rule | null }[] => {
+): readonly { readonly record: RuleRecord | null; readonly rule: RouteRule | null }[] => {
   if (original === undefined)
     return route.rules
-      .filter((rule) => ofRole(rule, 'stable').length + ofRole(rule, 'canary').length > 0)
+      .filter((rule) => listBackendsByRole(rule, 'stable').length + listBackendsByRole(rule, 'canary').length > 0)
       .map((rule) => ({ record: null, rule }));
-  const { ours: recordedRules, strange: copiedRules } = locate(route, recordsIn(original, route));
+  const { ours: recordedRules, strange: copiedRules } = matchRecordsToRules(
+    route,
+    parseSavedRuleRecords(original, route),
+  );
   return [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
 };
 
@@ -238,14 +270,14 @@ const formatCanaryShare = (share: CanaryShare): string =>
  * Reads the canary's share of traffic across all routes, which is 0 if none has a canary backend. Fails with a message
  * that names a rule broken by an outside edit, or two rules that disagree.
  */
-export const currentShare = (
-  routes: readonly { readonly route: Route }[],
-  serviceNames: Sides,
+export const readCurrentCanaryShare = (
+  routes: readonly { readonly route: WeightedRoute }[],
+  serviceNames: ServiceNames,
   original: Json | undefined,
 ): Result<BasisPoints, string> => {
   const shares = new Map<CanaryShare, string>();
   for (const { route } of routes) {
-    const where = refText(route.ref);
+    const where = formatObjectRef(route.ref);
     for (const { record, rule } of listRulesWithRecords(route, original)) {
       if (rule === null) return problem(`${where}: the rule originally at ${record?.text} was removed`);
       const share = readRuleCanaryShare(rule, record, serviceNames);

@@ -1,81 +1,88 @@
-import { addAt, type Operation, removeAt } from '../../../kube/objects/json-patch.ts';
-import { canonical } from '../../../util/shape.ts';
+import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../kube/objects/json-patch.ts';
+import { toCanonicalJson } from '../../../util/shape.ts';
 import {
   type Backend,
-  type Dialect,
-  limitsFor,
-  type Route,
-  type Rule,
+  getWeightLimits,
+  type RouteAdapter,
+  type RouteRule,
   type RuleRecord,
-  type Sides,
+  type ServiceNames,
+  type WeightedRoute,
 } from './dialect.ts';
-import { multipliedIn, type RuleChange, removals, returnFor, setWeight } from './patch.ts';
-import { foreignState, originalsOf } from './record.ts';
-import { ofRole, pairingOf } from './rules.ts';
+import {
+  buildRemoveCanaryBackendOperations,
+  listOtherBackendsToScale,
+  planRuleRollback,
+  type RuleChange,
+  setWeightIfChanged,
+} from './patch.ts';
+import { classifyOtherBackendWeight, matchOriginalStableWeights } from './record.ts';
+import { listBackendsByRole, pairStableAndCanaryBackends } from './rules.ts';
 
 const restoreBackendWeight = (
   backend: Backend,
   { written, counts }: { readonly written: number | null; readonly counts: number },
   shouldOmitAgain: boolean,
-): readonly Operation[] => {
+): readonly PatchOperation[] => {
   const isSame = written === null ? !shouldOmitAgain : (backend.written ?? written) === written;
   if (backend.weight === counts && isSame) return [];
-  if (written !== null) return [addAt(backend.weightAt, written)];
-  return backend.written === null ? [] : [removeAt(backend.weightAt)];
+  if (written !== null) return [buildAddOperation(backend.weightAt, written)];
+  return backend.written === null ? [] : [buildRemoveOperation(backend.weightAt)];
 };
 
 /**
  * Plans the removal of a rule's canary backends and restores its original weights. If another backend's scaled weight
  * was edited, the rule stays scaled, because that keeps its proportions correct.
  */
-export const restoreFor = (
-  route: Route,
-  rule: Rule,
+export const planRuleRestore = (
+  route: WeightedRoute,
+  rule: RouteRule,
   record: RuleRecord | null,
-  { dialect: adapter, sides: serviceNames }: { readonly dialect: Dialect; readonly sides: Sides },
+  { dialect: adapter, sides: serviceNames }: { readonly dialect: RouteAdapter; readonly sides: ServiceNames },
 ): RuleChange => {
-  const canaries = ofRole(rule, 'canary');
-  const stables = ofRole(rule, 'stable');
+  const canaries = listBackendsByRole(rule, 'canary');
+  const stables = listBackendsByRole(rule, 'stable');
   if (stables.length === 0)
     return {
       relies: canaries,
       operations: canaries.flatMap((backend) => adapter.rename(backend, serviceNames)),
       hasCanary: false,
     };
-  const testedBackends = [...stables, ...canaries, ...multipliedIn(rule, record)];
-  const hasFormChanged = record !== null && record.form !== null && canonical(rule.form) !== canonical(record.form);
+  const testedBackends = [...stables, ...canaries, ...listOtherBackendsToScale(rule, record)];
+  const hasFormChanged =
+    record !== null && record.form !== null && toCanonicalJson(rule.form) !== toCanonicalJson(record.form);
   const formOperations = hasFormChanged ? (adapter.close?.(rule, record, route.object) ?? null) : null;
   if (formOperations !== null) return { relies: testedBackends, operations: formOperations, hasCanary: false };
   // If the weights have a fixed total, stable's original weight may not fit it any more.
-  const isRelative = limitsFor(adapter, route.object).sum === undefined;
+  const isRelative = getWeightLimits(adapter, route.object).sum === undefined;
   const weightOperations =
     record !== null && isRelative && !areAllOriginalWeightsZero(rule, record)
       ? restoreOriginalRuleWeights(rule, record, adapter)
       : buildStableRollbackOperations(route, rule, { dialect: adapter, sides: serviceNames });
   return {
     relies: testedBackends,
-    operations: [...weightOperations, ...removals(route, rule, adapter)],
+    operations: [...weightOperations, ...buildRemoveCanaryBackendOperations(route, rule, adapter)],
     hasCanary: false,
   };
 };
 
 const buildStableRollbackOperations = (
-  route: Route,
-  rule: Rule,
-  context: { readonly dialect: Dialect; readonly sides: Sides },
-): readonly Operation[] =>
-  returnFor(route, rule, context).operations.filter(({ path }) =>
-    ofRole(rule, 'stable').some(({ weightAt }) => path === weightAt),
+  route: WeightedRoute,
+  rule: RouteRule,
+  context: { readonly dialect: RouteAdapter; readonly sides: ServiceNames },
+): readonly PatchOperation[] =>
+  planRuleRollback(route, rule, context).operations.filter(({ path }) =>
+    listBackendsByRole(rule, 'stable').some(({ weightAt }) => path === weightAt),
   );
 
 /**
  * Returns true if restoring the original weights would leave every backend at weight 0. That happens if an outside edit
  * removed all backends that got traffic at the start.
  */
-const areAllOriginalWeightsZero = (rule: Rule, record: RuleRecord): boolean => {
-  const stables = ofRole(rule, 'stable');
-  const originals = originalsOf(record, stables);
-  const foreignWeights = ofRole(rule, 'foreign').map(
+const areAllOriginalWeightsZero = (rule: RouteRule, record: RuleRecord): boolean => {
+  const stables = listBackendsByRole(rule, 'stable');
+  const originals = matchOriginalStableWeights(record, stables);
+  const foreignWeights = listBackendsByRole(rule, 'foreign').map(
     (backend) => record.foreign.find(({ key }) => key === backend.key)?.counts ?? backend.weight,
   );
   const weights = [...stables.map((stable, index) => originals[index]?.counts ?? stable.weight), ...foreignWeights];
@@ -86,32 +93,40 @@ const areAllOriginalWeightsZero = (rule: Rule, record: RuleRecord): boolean => {
  * Returns true if backends would lose traffic when their weights are omitted again. That happens if the rule relied on
  * default weights, and another backend was added during the rollout.
  */
-const wouldOmittedWeightsLoseTraffic = (rule: Rule, record: RuleRecord, { noneIfAbsent }: Dialect): boolean =>
+const wouldOmittedWeightsLoseTraffic = (rule: RouteRule, record: RuleRecord, { noneIfAbsent }: RouteAdapter): boolean =>
   noneIfAbsent === true &&
-  (ofRole(rule, 'stable').length > record.stable.length ||
-    ofRole(rule, 'foreign').some(({ key }) => !record.foreign.some((originalWeight) => originalWeight.key === key))) &&
+  (listBackendsByRole(rule, 'stable').length > record.stable.length ||
+    listBackendsByRole(rule, 'foreign').some(
+      ({ key }) => !record.foreign.some((originalWeight) => originalWeight.key === key),
+    )) &&
   [...record.stable, ...record.foreign].some(({ written, counts }) => counts > (written ?? 0));
 
 /** Sets stable's weight to the current sum of the stable and canary weights. */
-const mergeCanaryWeightIntoStable = (rule: Rule, index: number): readonly Operation[] => {
-  const pair = pairingOf(rule).pairs[index];
+const mergeCanaryWeightIntoStable = (rule: RouteRule, index: number): readonly PatchOperation[] => {
+  const pair = pairStableAndCanaryBackends(rule).pairs[index];
   if (pair === undefined || pair.stable.written === null) return [];
-  return setWeight(pair.stable, pair.stable.weight + (pair.canary?.weight ?? 0));
+  return setWeightIfChanged(pair.stable, pair.stable.weight + (pair.canary?.weight ?? 0));
 };
 
 /**
  * Restores a rule's original weights. If the rule has a canary backend, a weight that was omitted is removed again,
  * even if its value equals the default.
  */
-const restoreOriginalRuleWeights = (rule: Rule, record: RuleRecord, adapter: Dialect): readonly Operation[] => {
-  const shouldOmitAgain = ofRole(rule, 'canary').length > 0;
-  const scaledBackends = multipliedIn(rule, record);
-  const isForeignWeightEdited = scaledBackends.some((backend) => foreignState(record, backend) === 'changed');
+const restoreOriginalRuleWeights = (
+  rule: RouteRule,
+  record: RuleRecord,
+  adapter: RouteAdapter,
+): readonly PatchOperation[] => {
+  const shouldOmitAgain = listBackendsByRole(rule, 'canary').length > 0;
+  const scaledBackends = listOtherBackendsToScale(rule, record);
+  const isForeignWeightEdited = scaledBackends.some(
+    (backend) => classifyOtherBackendWeight(record, backend) === 'changed',
+  );
   const scaleFactor = isForeignWeightEdited ? (record.factor ?? 1) : 1;
   if (wouldOmittedWeightsLoseTraffic(rule, record, adapter))
-    return ofRole(rule, 'stable').flatMap((_, index) => mergeCanaryWeightIntoStable(rule, index));
-  const stables = ofRole(rule, 'stable');
-  const originals = originalsOf(record, stables);
+    return listBackendsByRole(rule, 'stable').flatMap((_, index) => mergeCanaryWeightIntoStable(rule, index));
+  const stables = listBackendsByRole(rule, 'stable');
+  const originals = matchOriginalStableWeights(record, stables);
   const stableOperations = stables.flatMap((backend, index) => {
     const original = originals[index] ?? record.stable.at(-1) ?? { written: null, counts: 1 };
     const counts = original.counts * scaleFactor;

@@ -1,44 +1,45 @@
 // Looks up the Kubernetes objects of stable and of the canary in the object cache.
-import { asKind } from '../../../kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
 import {
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
   ENDPOINT_SLICE,
+  getCachedList,
+  getCachedObject,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectIn,
-  objectRef,
   POD,
   REPLICA_SET,
   type ReadRef,
-  refKey,
   SERVICE,
+  toCacheKey,
 } from '../../../kube/objects/objects.ts';
-import { previewObjects } from '../../../kube/objects/preview-objects.ts';
+import { listPreviewObjectRefs } from '../../../kube/objects/preview-objects.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
-import type { Arm } from '../../../util/units.ts';
-import { ownedBy, podsOf } from '../read/discovery.ts';
-import { CANARY_DEPLOYMENT_LIMIT } from '../read/labels.ts';
-import { type Deployment, deploymentOf } from '../read/shape.ts';
-import { isNewVersion, isSameTemplate, templateOf } from '../read/template.ts';
-import { autoscalerReads } from '../scaling.ts';
-import { copiedResourceReads } from './copied-resources.ts';
+import type { VersionRole } from '../../../util/units.ts';
+import { listDeploymentPods, listOwnedReplicaSets } from '../read/discovery.ts';
+import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH } from '../read/labels.ts';
+import { type Deployment, parseDeployment } from '../read/shape.ts';
+import { arePodTemplatesEqual, hasReleasedVersion, readReplicaSetTemplate } from '../read/template.ts';
+import { listAutoscalerReads } from '../scaling.ts';
+import { listCopiedAutoscalerReads } from './copied-resources.ts';
 
 const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
-export const deploymentRef = (target: Target, version: Arm): ObjectRef =>
-  objectRef(DEPLOYMENT, target.namespace, version === 'stable' ? target.deployment : target.canaryDeployment);
+export const getDeploymentRef = (target: Target, version: VersionRole): ObjectRef =>
+  createObjectRef(DEPLOYMENT, target.namespace, version === 'stable' ? target.deployment : target.canaryDeployment);
 
-export const serviceRef = (target: Target, name: string): ObjectRef => objectRef(SERVICE, target.namespace, name);
+export const getServiceRef = (target: Target, name: string): ObjectRef =>
+  createObjectRef(SERVICE, target.namespace, name);
 
 /** True if there is no canary Service. Both versions then share stable's Service, if there is one. */
 const isServiceShared = (target: Target): boolean => target.canaryService === null;
 
 /** Returns the name of the Service whose endpoints include this version's pods, or null if there is no Service. */
-export const serviceOf = (target: Target, version: Arm): string | null =>
+export const getVersionServiceName = (target: Target, version: VersionRole): string | null =>
   version === 'stable' || isServiceShared(target) ? target.service : target.canaryService;
 
 /**
@@ -60,12 +61,13 @@ const buildSelectorForBothVersions = (target: Target): string =>
  * If the API server may truncate pod names, a neighbouring Deployment's pods can be distinguished only by listing them.
  * All pods in the namespace are then read.
  */
-const canPodNamesBeTruncated = (target: Target): boolean => target.deployment.length > CANARY_DEPLOYMENT_LIMIT;
+const canPodNamesBeTruncated = (target: Target): boolean =>
+  target.deployment.length > MAX_CANARY_DEPLOYMENT_NAME_LENGTH;
 
 const buildReplicaSetListRef = (target: Target): ListRef =>
-  listRef(REPLICA_SET, target.namespace, buildSelectorForBothVersions(target));
+  createListRef(REPLICA_SET, target.namespace, buildSelectorForBothVersions(target));
 const buildPodListRef = (target: Target): ListRef =>
-  listRef(POD, target.namespace, canPodNamesBeTruncated(target) ? '' : buildSelectorForBothVersions(target));
+  createListRef(POD, target.namespace, canPodNamesBeTruncated(target) ? '' : buildSelectorForBothVersions(target));
 
 const buildEndpointSliceListRef = (target: Target): ListRef => {
   const services = [target.service, target.canaryService].filter((name) => name !== null);
@@ -74,33 +76,37 @@ const buildEndpointSliceListRef = (target: Target): ListRef => {
     others.length === 0
       ? `${SERVICE_NAME_LABEL}=${firstService ?? ''}`
       : `${SERVICE_NAME_LABEL} in (${services.join(',')})`;
-  return listRef(ENDPOINT_SLICE, target.namespace, selector);
+  return createListRef(ENDPOINT_SLICE, target.namespace, selector);
 };
 
 /**
  * Lists the objects that `plan`, `progress`, `observe` and `podsExpression` need. The basic set is six reads, or seven
  * with pods.
  */
-export const reads = (target: Target, includePods: boolean): readonly ReadRef[] => [
-  deploymentRef(target, 'stable'),
-  deploymentRef(target, 'canary'),
-  ...[target.service, target.canaryService].filter((name) => name !== null).map((name) => serviceRef(target, name)),
+export const listWorkloadReads = (target: Target, includePods: boolean): readonly ReadRef[] => [
+  getDeploymentRef(target, 'stable'),
+  getDeploymentRef(target, 'canary'),
+  ...[target.service, target.canaryService].filter((name) => name !== null).map((name) => getServiceRef(target, name)),
   ...(target.service === null ? [] : [buildEndpointSliceListRef(target)]),
   buildReplicaSetListRef(target),
-  ...copiedResourceReads(target),
-  ...previewObjects(target),
-  ...autoscalerReads(target),
+  ...listCopiedAutoscalerReads(target),
+  ...listPreviewObjectRefs(target),
+  ...listAutoscalerReads(target),
   ...(includePods || canPodNamesBeTruncated(target) ? [buildPodListRef(target)] : []),
 ];
 
-export const deploymentIn = (cache: ObjectCache, target: Target, version: Arm): Deployment | null => {
-  const object = objectIn(cache, deploymentRef(target, version));
-  return object === null ? null : deploymentOf(object);
+export const findVersionDeployment = (cache: ObjectCache, target: Target, version: VersionRole): Deployment | null => {
+  const object = getCachedObject(cache, getDeploymentRef(target, version));
+  return object === null ? null : parseDeployment(object);
 };
 
 /** Returns the EndpointSlices of a Service, or null if they were not read. */
-export const slicesIn = (cache: ObjectCache, target: Target, service: string): readonly KubeObject[] | null => {
-  const list = cache.lists.get(refKey(buildEndpointSliceListRef(target)));
+export const listCachedEndpointSlices = (
+  cache: ObjectCache,
+  target: Target,
+  service: string,
+): readonly KubeObject[] | null => {
+  const list = cache.lists.get(toCacheKey(buildEndpointSliceListRef(target)));
   return list === undefined ? null : list.filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === service);
 };
 
@@ -108,28 +114,35 @@ export const slicesIn = (cache: ObjectCache, target: Target, service: string): r
  * Lists a version's ReplicaSets. For a user-owned canary Deployment, only ReplicaSets of the new version count. Its
  * earlier ones belong to neither version.
  */
-export const replicaSetsIn = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] => {
-  const deployment = deploymentIn(cache, target, version);
-  const replicaSets = deployment === null ? [] : ownedBy(deployment, listIn(cache, buildReplicaSetListRef(target)));
+export const listVersionReplicaSets = (
+  cache: ObjectCache,
+  target: Target,
+  version: VersionRole,
+): readonly KubeObject[] => {
+  const deployment = findVersionDeployment(cache, target, version);
+  const replicaSets =
+    deployment === null ? [] : listOwnedReplicaSets(deployment, getCachedList(cache, buildReplicaSetListRef(target)));
   if (deployment === null || version === 'stable' || target.pair === null) return replicaSets;
-  return isNewVersion(deployment, target)
-    ? replicaSets.filter((replicaSet) => isSameTemplate(templateOf(replicaSet), deployment.template))
+  return hasReleasedVersion(deployment, target)
+    ? replicaSets.filter((replicaSet) => arePodTemplatesEqual(readReplicaSetTemplate(replicaSet), deployment.template))
     : [];
 };
 
 /** Lists every pod that was read, including the pods of other workloads. */
-export const allPods = (cache: ObjectCache, target: Target): readonly KubeObject[] =>
-  listIn(cache, buildPodListRef(target));
+export const listAllCachedPods = (cache: ObjectCache, target: Target): readonly KubeObject[] =>
+  getCachedList(cache, buildPodListRef(target));
 
 /** True if this poll read the pods. If it did not, an empty pod list means unknown. */
-export const podsWereRead = (cache: ObjectCache, target: Target): boolean =>
-  cache.lists.has(refKey(buildPodListRef(target)));
+export const hasCachedPodList = (cache: ObjectCache, target: Target): boolean =>
+  cache.lists.has(toCacheKey(buildPodListRef(target)));
 
 /** Lists the cached pods of stable or of the canary, newest first. */
-export const podsIn = (cache: ObjectCache, target: Target, version: Arm): readonly KubeObject[] => {
-  const deployment = deploymentIn(cache, target, version);
+export const listVersionPods = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] => {
+  const deployment = findVersionDeployment(cache, target, version);
   if (deployment === null) return [];
-  return [...podsOf(deployment, replicaSetsIn(cache, target, version), allPods(cache, target))].sort(
+  return [
+    ...listDeploymentPods(deployment, listVersionReplicaSets(cache, target, version), listAllCachedPods(cache, target)),
+  ].sort(
     (a, b) =>
       compareStrings(getCreationTimestamp(b), getCreationTimestamp(a)) ||
       compareStrings(a.metadata.name, b.metadata.name),
@@ -140,22 +153,24 @@ const getCreationTimestamp = ({ metadata }: KubeObject): string => metadata.crea
 const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** Returns a ReplicaSet's revision number, or 0 if the annotation is missing. */
-export const revisionOf = ({ metadata }: KubeObject): number =>
+export const getReplicaSetRevision = ({ metadata }: KubeObject): number =>
   Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0) || 0;
 
 /**
  * Finds the ReplicaSet with the highest revision. The Deployment controller raises the revision on every template
  * change, so this ReplicaSet has the current template.
  */
-export const currentReplicaSet = (replicaSets: readonly KubeObject[]): KubeObject | null => {
+export const findCurrentReplicaSet = (replicaSets: readonly KubeObject[]): KubeObject | null => {
   const [newest] = [...replicaSets].sort(
-    (a, b) => revisionOf(b) - revisionOf(a) || compareStrings(getCreationTimestamp(b), getCreationTimestamp(a)),
+    (a, b) =>
+      getReplicaSetRevision(b) - getReplicaSetRevision(a) ||
+      compareStrings(getCreationTimestamp(b), getCreationTimestamp(a)),
   );
   return newest ?? null;
 };
 
 /** True if a ReplicaSet has pods, or is scaled above zero. */
-export const isInUse = (replicaSet: KubeObject): boolean => {
-  const { spec, status } = asKind('ReplicaSet', replicaSet);
+export const isReplicaSetActive = (replicaSet: KubeObject): boolean => {
+  const { spec, status } = asBuiltInKind('ReplicaSet', replicaSet);
   return (spec?.replicas ?? 1) > 0 || (status?.replicas ?? 0) > 0;
 };

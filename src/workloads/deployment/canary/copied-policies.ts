@@ -1,17 +1,23 @@
-import { ATTACHED_KINDS } from '../../../kube/objects/attached-kinds.ts';
-import { COPIED } from '../../../kube/objects/copied-kinds.ts';
-import { fitName } from '../../../kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, objectRef } from '../../../kube/objects/objects.ts';
+import { ATTACHED_POLICY_KINDS } from '../../../kube/objects/attached-kinds.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import { truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
+import { createObjectRef, type KubeObject, type ObjectRef } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../../util/shape.ts';
-import { matches } from '../read/selectors.ts';
-import { selectorOf, texts, without } from '../read/shape.ts';
-import { type ArmLabels, type Coverage, coverageOf } from './coverage.ts';
-import { type ArmServices, hostCoverage } from './destination-rules.ts';
-import { ciliumCoverage, ciliumRules, missingPeers, selectsPods } from './network-policies.ts';
+import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
+import { matchesLabelSelector } from '../read/selectors.ts';
+import { asStringMap, omitKeys, parseKubeLabelSelector } from '../read/shape.ts';
+import { type Coverage, computeVersionCoverage, type LabelsByVersion } from './coverage.ts';
+import { getDestinationRuleCoverage, type ServiceNamesByVersion } from './destination-rules.ts';
+import {
+  buildCanaryCiliumRules,
+  findRulesMissingCanaryPeer,
+  getCiliumPolicyCoverage,
+  networkPolicySelectsPods,
+} from './network-policies.ts';
 
-export const isAttached = (kind: CopiedKind): boolean => ATTACHED_KINDS.some((attachedKind) => attachedKind === kind);
+export const isAttachedPolicyKind = (kind: CopiedKind): boolean =>
+  ATTACHED_POLICY_KINDS.some((attachedKind) => attachedKind === kind);
 
 /**
  * The paths at which an Istio policy lists the labels of the pods that it applies to:
@@ -23,9 +29,9 @@ const ISTIO_SELECTOR_PATHS = [
 ] as const;
 
 const findWorkloadSelector = (
-  spec: Fields,
+  spec: UnknownRecord,
 ): { readonly place: (typeof ISTIO_SELECTOR_PATHS)[number]; readonly labels: Labels } | null =>
-  ISTIO_SELECTOR_PATHS.map((place) => ({ place, labels: texts(fieldsOf(spec[place[0]])[place[1]]) })).find(
+  ISTIO_SELECTOR_PATHS.map((place) => ({ place, labels: asStringMap(asRecord(spec[place[0]])[place[1]]) })).find(
     ({ labels }) => Object.keys(labels).length > 0,
   ) ?? null;
 
@@ -33,11 +39,11 @@ const findWorkloadSelector = (
  * Returns the pod labels that a policy selects. Returns null if the policy applies to the whole namespace or to a named
  * target.
  */
-export const selectedLabels = (policy: KubeObject): Labels | null =>
-  findWorkloadSelector(fieldsOf(policy['spec']))?.labels ?? null;
+export const getPolicySelectorLabels = (policy: KubeObject): Labels | null =>
+  findWorkloadSelector(asRecord(policy['spec']))?.labels ?? null;
 
 /** Returns the name of the referenced Service, or null if the reference is to another kind or another namespace. */
-const getLocalServiceName = (ref: Fields, namespace: string): string | null => {
+const getLocalServiceName = (ref: UnknownRecord, namespace: string): string | null => {
   const isService = ['', 'core', undefined].includes(ref['group'] as string | undefined) && ref['kind'] === 'Service';
   const isSameNamespace = ref['namespace'] === undefined || ref['namespace'] === namespace;
   return isService && isSameNamespace && typeof ref['name'] === 'string' ? ref['name'] : null;
@@ -49,25 +55,29 @@ const SINGLE_TARGET_FIELDS = ['targetRef', 'targetReference'] as const;
  * Lists the Services in the policy's namespace that it is attached to, through `targetRef`, `targetReference` or
  * `targetRefs`.
  */
-export const targetServices = (policy: KubeObject, namespace: string): readonly string[] => {
-  const spec = fieldsOf(policy['spec']);
-  return [...SINGLE_TARGET_FIELDS.map((field) => spec[field]), ...listOf(spec['targetRefs'])]
-    .filter(isFields)
+export const listPolicyTargetServices = (policy: KubeObject, namespace: string): readonly string[] => {
+  const spec = asRecord(policy['spec']);
+  return [...SINGLE_TARGET_FIELDS.map((field) => spec[field]), ...asArray(spec['targetRefs'])]
+    .filter(isRecord)
     .flatMap((ref) => getLocalServiceName(ref, namespace) ?? []);
 };
 
-export interface Arms {
+export interface PolicyTargets {
   readonly namespace: string;
-  readonly pods: ArmLabels;
+  readonly pods: LabelsByVersion;
   /** The Service names of stable and the canary. Null if both versions share a Service, or have none. */
-  readonly hosts: ArmServices | null;
+  readonly hosts: ServiceNamesByVersion | null;
 }
 
-const getAttachedPolicyCoverage = (policy: KubeObject, { namespace, pods, hosts }: Arms): Coverage => {
-  if (policy.kind === COPIED.CiliumNetworkPolicy.kind) return ciliumCoverage(policy, pods);
-  const matchLabels = selectedLabels(policy);
-  if (matchLabels !== null) return coverageOf((labels) => matches({ matchLabels, matchExpressions: [] }, labels), pods);
-  const names = targetServices(policy, namespace);
+const getAttachedPolicyCoverage = (policy: KubeObject, { namespace, pods, hosts }: PolicyTargets): Coverage => {
+  if (policy.kind === COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind) return getCiliumPolicyCoverage(policy, pods);
+  const matchLabels = getPolicySelectorLabels(policy);
+  if (matchLabels !== null)
+    return computeVersionCoverage(
+      (labels) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, labels),
+      pods,
+    );
+  const names = listPolicyTargetServices(policy, namespace);
   if (hosts === null || !names.includes(hosts.stable))
     return hosts !== null && names.includes(hosts.canary) ? 'canary' : 'neither';
   return names.includes(hosts.canary) ? 'both' : 'stable';
@@ -76,83 +86,98 @@ const getAttachedPolicyCoverage = (policy: KubeObject, { namespace, pods, hosts 
 /**
  * Builds a copy of the policy that applies only to the canary. `labels` must select the canary's pods and no others.
  */
-export const contentForAttached = (policy: KubeObject, targets: Arms, labels: Labels): Fields => {
-  if (policy.kind !== COPIED.CiliumNetworkPolicy.kind)
+export const buildAttachedPolicyCopy = (policy: KubeObject, targets: PolicyTargets, labels: Labels): UnknownRecord => {
+  if (policy.kind !== COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind)
     return { spec: buildAttachedPolicySpec(policy, targets, labels) };
-  const [firstRule, ...otherRules] = ciliumRules(policy, targets.pods, labels);
+  const [firstRule, ...otherRules] = buildCanaryCiliumRules(policy, targets.pods, labels);
   return otherRules.length === 0 ? { spec: firstRule } : { specs: [firstRule, ...otherRules] };
 };
 
-const buildAttachedPolicySpec = (policy: KubeObject, { namespace, hosts }: Arms, labels: Labels): Fields => {
-  const spec = fieldsOf(policy['spec']);
+const buildAttachedPolicySpec = (
+  policy: KubeObject,
+  { namespace, hosts }: PolicyTargets,
+  labels: Labels,
+): UnknownRecord => {
+  const spec = asRecord(policy['spec']);
   const selector = findWorkloadSelector(spec);
   if (selector !== null) {
     const [field, member] = selector.place;
-    return { ...spec, [field]: { ...fieldsOf(spec[field]), [member]: labels } };
+    return { ...spec, [field]: { ...asRecord(spec[field]), [member]: labels } };
   }
-  const isStableServiceRef = (ref: unknown): boolean => getLocalServiceName(fieldsOf(ref), namespace) === hosts?.stable;
-  const toCanaryServiceRef = (ref: unknown): Fields => ({ ...fieldsOf(ref), name: hosts?.canary });
+  const isStableServiceRef = (ref: unknown): boolean => getLocalServiceName(asRecord(ref), namespace) === hosts?.stable;
+  const toCanaryServiceRef = (ref: unknown): UnknownRecord => ({ ...asRecord(ref), name: hosts?.canary });
   const singleTargets = SINGLE_TARGET_FIELDS.filter((field) => isStableServiceRef(spec[field])).map((field) => [
     field,
     toCanaryServiceRef(spec[field]),
   ]);
   const targetList = Array.isArray(spec['targetRefs'])
-    ? { targetRefs: listOf(spec['targetRefs']).filter(isStableServiceRef).map(toCanaryServiceRef) }
+    ? { targetRefs: asArray(spec['targetRefs']).filter(isStableServiceRef).map(toCanaryServiceRef) }
     : {};
   return { ...spec, ...Object.fromEntries(singleTargets), ...targetList };
 };
 
 /** The pod labels, Service labels and Service names of both versions, by which policies and monitors select them. */
-export interface Covered {
+export interface CoverageTargets {
   readonly namespace: string;
-  readonly pods: ArmLabels;
+  readonly pods: LabelsByVersion;
   /** The labels of the stable and canary Services. Null if both versions share a Service, or have none. */
-  readonly services: ArmLabels | null;
+  readonly services: LabelsByVersion | null;
   /** The names of the stable and canary Services. Null if both versions share a Service, or have none. */
-  readonly hosts: ArmServices | null;
+  readonly hosts: ServiceNamesByVersion | null;
 }
 
 const MAX_NAME_LENGTH = 253;
 
 /** An ApisixUpstream applies to the Service with the same name, so its copy is named after the canary Service. */
-export const copyRef = (
+export const buildPolicyCopyRef = (
   kind: CopiedKind,
   original: KubeObject,
-  { namespace, hosts }: Pick<Covered, 'namespace' | 'hosts'>,
+  { namespace, hosts }: Pick<CoverageTargets, 'namespace' | 'hosts'>,
 ): ObjectRef => {
   const fixedName = kind === 'ApisixUpstream' ? hosts?.canary : undefined;
-  return objectRef(COPIED[kind], namespace, fixedName ?? fitName(`${original.metadata.name}-canary`, MAX_NAME_LENGTH));
+  return createObjectRef(
+    COPIED_RESOURCE_KINDS[kind],
+    namespace,
+    fixedName ?? truncateNameWithHash(`${original.metadata.name}-canary`, MAX_NAME_LENGTH),
+  );
 };
 
 /** Names the extra NetworkPolicy that allows the canary as a peer wherever the original allows stable. */
-export const peersRef = (original: KubeObject, namespace: string): ObjectRef =>
-  objectRef(COPIED.NetworkPolicy, namespace, fitName(`${original.metadata.name}-canary-peers`, MAX_NAME_LENGTH));
+export const buildPeerPolicyRef = (original: KubeObject, namespace: string): ObjectRef =>
+  createObjectRef(
+    COPIED_RESOURCE_KINDS.NetworkPolicy,
+    namespace,
+    truncateNameWithHash(`${original.metadata.name}-canary-peers`, MAX_NAME_LENGTH),
+  );
 
 /** A ServiceMonitor or PodMonitor watches its own namespace, unless its `namespaceSelector` lists other namespaces. */
 const monitorWatchesNamespace = (monitor: KubeObject, namespace: string): boolean => {
-  const { any, matchNames } = fieldsOf(fieldsOf(monitor['spec'])['namespaceSelector']);
-  const names = listOf(matchNames);
+  const { any, matchNames } = asRecord(asRecord(monitor['spec'])['namespaceSelector']);
+  const names = asArray(matchNames);
   return any === true || names.length === 0 || names.includes(namespace);
 };
 
-const getCoverageBySelector = (object: KubeObject, versionLabels: ArmLabels | null): Coverage => {
-  const { selector } = fieldsOf(object['spec']);
-  if (versionLabels === null || !isFields(selector)) return 'neither';
-  const labelSelector = selectorOf(selector);
-  return coverageOf((labels) => matches(labelSelector, labels), versionLabels);
+const getCoverageBySelector = (object: KubeObject, versionLabels: LabelsByVersion | null): Coverage => {
+  const { selector } = asRecord(object['spec']);
+  if (versionLabels === null || !isRecord(selector)) return 'neither';
+  const labelSelector = parseKubeLabelSelector(selector);
+  return computeVersionCoverage((labels) => matchesLabelSelector(labelSelector, labels), versionLabels);
 };
 
-const getCoverageByServiceName = ({ metadata: { name } }: KubeObject, hosts: ArmServices | null): Coverage => {
+const getCoverageByServiceName = (
+  { metadata: { name } }: KubeObject,
+  hosts: ServiceNamesByVersion | null,
+): Coverage => {
   if (name === hosts?.stable) return 'stable';
   return name === hosts?.canary ? 'canary' : 'neither';
 };
 
 /** Returns which versions a policy or monitor applies to: stable, the canary, both or neither. */
-export const coverageIn = (kind: CopiedKind, object: KubeObject, targets: Covered): Coverage => {
+export const getPolicyCoverage = (kind: CopiedKind, object: KubeObject, targets: CoverageTargets): Coverage => {
   const { namespace, pods, services, hosts } = targets;
   switch (kind) {
     case 'NetworkPolicy':
-      return coverageOf((labels) => selectsPods(object, labels), pods);
+      return computeVersionCoverage((labels) => networkPolicySelectsPods(object, labels), pods);
     case 'PodDisruptionBudget':
     case 'PodMonitoring':
       return getCoverageBySelector(object, pods);
@@ -163,7 +188,7 @@ export const coverageIn = (kind: CopiedKind, object: KubeObject, targets: Covere
     case 'VMPodScrape':
       return monitorWatchesNamespace(object, namespace) ? getCoverageBySelector(object, pods) : 'neither';
     case 'DestinationRule':
-      return hostCoverage(object, hosts, namespace);
+      return getDestinationRuleCoverage(object, hosts, namespace);
     case 'ApisixUpstream':
       return getCoverageByServiceName(object, hosts);
     default:
@@ -174,54 +199,62 @@ export const coverageIn = (kind: CopiedKind, object: KubeObject, targets: Covere
 const SELECTOR_FIELDS = new Set(['podSelector', 'selector', 'workloadSelector', 'endpointSelector']);
 
 const serializeSpecWithoutSelector = ({ spec, specs }: KubeObject): string =>
-  canonical([spec, ...listOf(specs)].map((rules) => without(fieldsOf(rules), SELECTOR_FIELDS)));
+  toCanonicalJson([spec, ...asArray(specs)].map((rules) => omitKeys(asRecord(rules), SELECTOR_FIELDS)));
 
 /** True if two distinct policies have the same rules, apart from the pods that they select. */
-export const isCounterpart = (policy: KubeObject, other: KubeObject): boolean =>
+export const areSamePolicyExceptSelector = (policy: KubeObject, other: KubeObject): boolean =>
   policy !== other && serializeSpecWithoutSelector(policy) === serializeSpecWithoutSelector(other);
 
 const listSingleVersionPolicies = (
   version: 'stable' | 'canary',
   kind: CopiedKind,
   objects: readonly KubeObject[],
-  targets: Covered,
-): readonly KubeObject[] => objects.filter((object) => coverageIn(kind, object, targets) === version);
+  targets: CoverageTargets,
+): readonly KubeObject[] => objects.filter((object) => getPolicyCoverage(kind, object, targets) === version);
 
 /**
  * Lists the objects of one kind that cover only stable and need a copy for the canary. A pod with two
  * PodDisruptionBudgets cannot be evicted, and a pod with two monitors is counted twice. For such kinds, nothing is
  * copied if any object covers the canary. Additive policies each need their own equivalent.
  */
-export const lackingCopies = (
+export const listPoliciesToCopy = (
   kind: CopiedKind,
   objects: readonly KubeObject[],
-  targets: Covered,
+  targets: CoverageTargets,
 ): readonly KubeObject[] => {
   const stableOnly = listSingleVersionPolicies('stable', kind, objects, targets);
   const canaryOnly = listSingleVersionPolicies('canary', kind, objects, targets);
   // A Service has only one policy of each kind, so any policy for the canary counts, whatever its content.
   const hasCanaryEquivalent = (object: KubeObject): boolean =>
-    canaryOnly.some((other) => isCounterpart(object, other) || targetServices(object, targets.namespace).length > 0);
-  if (kind === 'NetworkPolicy' || isAttached(kind)) return stableOnly.filter((object) => !hasCanaryEquivalent(object));
-  const isCovered = canaryOnly.length > 0 || objects.some((object) => coverageIn(kind, object, targets) === 'both');
+    canaryOnly.some(
+      (other) =>
+        areSamePolicyExceptSelector(object, other) || listPolicyTargetServices(object, targets.namespace).length > 0,
+    );
+  if (kind === 'NetworkPolicy' || isAttachedPolicyKind(kind))
+    return stableOnly.filter((object) => !hasCanaryEquivalent(object));
+  const isCovered =
+    canaryOnly.length > 0 || objects.some((object) => getPolicyCoverage(kind, object, targets) === 'both');
   return isCovered ? [] : stableOnly;
 };
 
 /** Lists the NetworkPolicies that select only the canary's pods and have no equivalent for stable. */
-export const canaryAlone = (policies: readonly KubeObject[], targets: Covered): readonly KubeObject[] => {
+export const listCanaryOnlyNetworkPolicies = (
+  policies: readonly KubeObject[],
+  targets: CoverageTargets,
+): readonly KubeObject[] => {
   const stableOnly = listSingleVersionPolicies('stable', 'NetworkPolicy', policies, targets);
   return listSingleVersionPolicies('canary', 'NetworkPolicy', policies, targets).filter(
-    (object) => !stableOnly.some((other) => isCounterpart(object, other)),
+    (object) => !stableOnly.some((other) => areSamePolicyExceptSelector(object, other)),
   );
 };
 
 /** Lists the NetworkPolicies, for any pods, whose rules allow stable's pods as a peer but not the canary's. */
-export const lackingPeers = (
+export const listPoliciesMissingCanaryPeer = (
   policies: readonly KubeObject[],
-  { namespace, pods }: Covered,
-): readonly { readonly policy: KubeObject; readonly missing: ReturnType<typeof missingPeers> }[] =>
+  { namespace, pods }: CoverageTargets,
+): readonly { readonly policy: KubeObject; readonly missing: ReturnType<typeof findRulesMissingCanaryPeer> }[] =>
   policies
-    .map((policy) => ({ policy, missing: missingPeers(policy, policies, pods, namespace) }))
+    .map((policy) => ({ policy, missing: findRulesMissingCanaryPeer(policy, policies, pods, namespace) }))
     .filter(({ missing }) => missing.length > 0);
 
 const resolvePodCount = (value: unknown, total: number): number | null => {
@@ -234,7 +267,7 @@ const resolvePodCount = (value: unknown, total: number): number | null => {
  * Converts stable's PodDisruptionBudget into a `maxUnavailable` that allows the same fraction of canary pods to be
  * evicted. An absolute `minAvailable` sized for stable would block every eviction of the smaller canary.
  */
-export const budgetOf = (spec: Fields, replicas: number): string | number => {
+export const computeCanaryMaxUnavailable = (spec: UnknownRecord, replicas: number): string | number => {
   const { minAvailable, maxUnavailable } = spec;
   if (typeof maxUnavailable === 'string') return maxUnavailable;
   const minAvailablePods = resolvePodCount(minAvailable, replicas);

@@ -1,47 +1,47 @@
 // Builds the canary's copies of the policies and monitors that cover only stable.
-import { type Finding, finding } from '../../../findings/finding.ts';
-import { COPIED } from '../../../kube/objects/copied-kinds.ts';
-import { fitName } from '../../../kube/objects/fencing-tokens.ts';
+import { createFinding, type Finding } from '../../../findings/finding.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import { truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
 import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
   type KubeObject,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  refKey,
-  refText,
+  toCacheKey,
 } from '../../../kube/objects/objects.ts';
-import { copiedAnnotations, copiedLabels } from '../../../kube/objects/tracking.ts';
+import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import type { CopiedResource, UnroutedTarget } from '../../../rollout/model/plan.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
-import { type Fields, fieldsOf, listOf } from '../../../util/shape.ts';
-import { asCanary } from '../preview/pod.ts';
-import { isOfRollout } from '../read/discovery.ts';
-import { type Deployment, texts, toJson, without } from '../read/shape.ts';
-import { withNewTemplate } from '../read/template.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
+import { withPreviewAsCanary } from '../preview/pod.ts';
+import { isCreatedByThisRollout } from '../read/discovery.ts';
+import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
+import { withReleasedTemplate } from '../read/template.ts';
 import {
-  budgetOf,
-  type Covered,
-  contentForAttached,
-  copyRef,
-  isAttached,
-  lackingCopies,
-  lackingPeers,
-  peersRef,
+  buildAttachedPolicyCopy,
+  buildPeerPolicyRef,
+  buildPolicyCopyRef,
+  type CoverageTargets,
+  computeCanaryMaxUnavailable,
+  isAttachedPolicyKind,
+  listPoliciesMissingCanaryPeer,
+  listPoliciesToCopy,
 } from './copied-policies.ts';
 import { MAX_COPIED_BYTES } from './copied-resources.ts';
-import { canaryDeploymentSelector, canaryLabels, selectorJson } from './copy.ts';
-import { specForCanaryHost } from './destination-rules.ts';
-import { specForCanary, specOfPeers } from './network-policies.ts';
+import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
+import { buildCanaryDestinationRuleSpec } from './destination-rules.ts';
+import { buildCanaryNetworkPolicySpec, buildPeerPolicySpec } from './network-policies.ts';
 
-export interface Copies {
+export interface CopyPlan {
   readonly companions: readonly CopiedResource[];
   readonly findings: readonly Finding[];
 }
 
 const MAX_COPIES = 50;
-export const LONGEST_NAME = 253;
+export const MAX_COPY_NAME_LENGTH = 253;
 
 type CopyTarget = UnroutedTarget;
 
@@ -58,16 +58,16 @@ export interface CopySources {
   readonly service: KubeObject | null;
 }
 
-const buildCoverageTargets = ({ target, stable, canary, service }: CopySources): Covered => ({
+const buildCoverageTargets = ({ target, stable, canary, service }: CopySources): CoverageTargets => ({
   namespace: target.namespace,
   pods: {
     stable: stable.labels,
-    canary: canary?.labels ?? canaryLabels(withNewTemplate(stable, target).labels, target.relabel),
+    canary: canary?.labels ?? buildCanaryPodLabels(withReleasedTemplate(stable, target).labels, target.relabel),
   },
   services:
     service === null || target.canaryService === null
       ? null
-      : { stable: service.metadata.labels ?? {}, canary: copiedLabels(service) },
+      : { stable: service.metadata.labels ?? {}, canary: buildLabelsForCopy(service) },
   hosts:
     target.service === null || target.canaryService === null
       ? null
@@ -77,22 +77,24 @@ const buildCoverageTargets = ({ target, stable, canary, service }: CopySources):
 /**
  * Builds a copy with the original's labels and annotations. `content` holds its other top-level fields, such as `spec`.
  */
-export const copiedResource = (ref: ObjectRef, original: KubeObject, content: Fields): CopiedResource => ({
+export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, content: UnknownRecord): CopiedResource => ({
   ref,
   body: toJson({
     apiVersion: ref.apiVersion,
     kind: ref.kind,
-    metadata: { labels: copiedLabels(original), annotations: copiedAnnotations(original) },
+    metadata: { labels: buildLabelsForCopy(original), annotations: buildAnnotationsForCopy(original) },
     ...content,
   }),
 });
 
 /** Returns the canary Deployment's selector, which matches the canary's pods and is known to match no others. */
-const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): Fields =>
-  selectorJson(canary?.selector ?? canaryDeploymentSelector(withNewTemplate(stable, target), target.relabel));
+const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): UnknownRecord =>
+  toLabelSelectorJson(
+    canary?.selector ?? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel),
+  );
 
 /** A NetworkPolicy that allows the canary's pods must also allow the preview pod, so the selector matches both. */
-const buildNetworkPolicyPodSelector = (sources: CopySources): Fields => {
+const buildNetworkPolicyPodSelector = (sources: CopySources): UnknownRecord => {
   const previewPod = sources.target.preview?.own ?? null;
   const selector = buildCanaryPodSelector(sources);
   if (previewPod === null) return selector;
@@ -101,9 +103,9 @@ const buildNetworkPolicyPodSelector = (sources: CopySources): Fields => {
     previewPod.relabel[key] ?? '',
   ];
   return {
-    matchLabels: without(fieldsOf(selector['matchLabels']), new Set(Object.keys(previewPod.relabel))),
+    matchLabels: omitKeys(asRecord(selector['matchLabels']), new Set(Object.keys(previewPod.relabel))),
     matchExpressions: [
-      ...listOf(selector['matchExpressions']),
+      ...asArray(selector['matchExpressions']),
       ...Object.keys(previewPod.relabel).map((key) => ({ key, operator: 'In', values: listLabelValues(key) })),
     ],
   };
@@ -114,78 +116,91 @@ const buildCopiedResourceFields = (
   kind: CopiedKind,
   object: KubeObject,
   sources: CopySources,
-  targets: Covered,
-): Fields => {
+  targets: CoverageTargets,
+): UnknownRecord => {
   const selector = buildCanaryPodSelector(sources);
-  if (!isAttached(kind)) return { spec: buildCopiedResourceSpec(kind, object, sources, targets, selector) };
+  if (!isAttachedPolicyKind(kind)) return { spec: buildCopiedResourceSpec(kind, object, sources, targets, selector) };
   // Istio's workload selectors do not support `matchExpressions`.
-  const labels = { ...texts(selector['matchLabels']), ...sources.target.relabel };
-  return contentForAttached(object, targets, labels);
+  const labels = { ...asStringMap(selector['matchLabels']), ...sources.target.relabel };
+  return buildAttachedPolicyCopy(object, targets, labels);
 };
 
 const buildCopiedResourceSpec = (
   kind: CopiedKind,
   object: KubeObject,
   sources: CopySources,
-  targets: Covered,
-  selector: Fields,
-): Fields => {
-  const spec = fieldsOf(object['spec']);
+  targets: CoverageTargets,
+  selector: UnknownRecord,
+): UnknownRecord => {
+  const spec = asRecord(object['spec']);
   switch (kind) {
     case 'NetworkPolicy':
-      return specForCanary(object, targets.pods, buildNetworkPolicyPodSelector(sources), targets.namespace);
+      return buildCanaryNetworkPolicySpec(
+        object,
+        targets.pods,
+        buildNetworkPolicyPodSelector(sources),
+        targets.namespace,
+      );
     case 'PodDisruptionBudget':
       return {
-        ...without(spec, new Set(['minAvailable'])),
+        ...omitKeys(spec, new Set(['minAvailable'])),
         selector,
-        maxUnavailable: budgetOf(spec, sources.stable.replicas),
+        maxUnavailable: computeCanaryMaxUnavailable(spec, sources.stable.replicas),
       };
     case 'ServiceMonitor':
     case 'VMServiceScrape':
       // The monitor selects all labels of the canary Service, because a subset could also match another Service.
       return {
-        ...without(spec, new Set(['namespaceSelector'])),
+        ...omitKeys(spec, new Set(['namespaceSelector'])),
         selector: { matchLabels: targets.services?.canary ?? {} },
       };
     case 'PodMonitor':
     case 'VMPodScrape':
     case 'PodMonitoring':
-      return { ...without(spec, new Set(['namespaceSelector'])), selector };
+      return { ...omitKeys(spec, new Set(['namespaceSelector'])), selector };
     case 'DestinationRule':
       return targets.hosts === null
         ? spec
-        : specForCanaryHost(object, targets.hosts, targets.pods, sources.target.relabel);
+        : buildCanaryDestinationRuleSpec(object, targets.hosts, targets.pods, sources.target.relabel);
     default:
       return spec;
   }
 };
 
-const buildCopiesOfKind = (kind: CopiedKind, sources: CopySources, targets: Covered): readonly CopiedResource[] => {
+const buildCopiesOfKind = (
+  kind: CopiedKind,
+  sources: CopySources,
+  targets: CoverageTargets,
+): readonly CopiedResource[] => {
   const { namespace } = targets;
-  const objects = listIn(sources.cache, listRef(COPIED[kind], namespace));
+  const objects = getCachedList(sources.cache, createListRef(COPIED_RESOURCE_KINDS[kind], namespace));
   const shouldCopy = ({ metadata }: KubeObject): boolean =>
-    !sources.request.left.includes(`${COPIED[kind].kind}/${metadata.name}`);
-  const copies = lackingCopies(kind, objects, targets)
+    !sources.request.left.includes(`${COPIED_RESOURCE_KINDS[kind].kind}/${metadata.name}`);
+  const copies = listPoliciesToCopy(kind, objects, targets)
     .filter(shouldCopy)
     .map((object) =>
-      copiedResource(copyRef(kind, object, targets), object, buildCopiedResourceFields(kind, object, sources, targets)),
+      buildCopiedResource(
+        buildPolicyCopyRef(kind, object, targets),
+        object,
+        buildCopiedResourceFields(kind, object, sources, targets),
+      ),
     );
   if (kind !== 'NetworkPolicy') return copies;
   const selector = buildNetworkPolicyPodSelector(sources);
-  const peerPolicies = lackingPeers(objects, targets)
+  const peerPolicies = listPoliciesMissingCanaryPeer(objects, targets)
     .filter(({ policy }) => shouldCopy(policy))
     .map(({ policy, missing }) =>
-      copiedResource(peersRef(policy, namespace), policy, {
-        spec: specOfPeers(policy, missing, targets.pods, selector, namespace),
+      buildCopiedResource(buildPeerPolicyRef(policy, namespace), policy, {
+        spec: buildPeerPolicySpec(policy, missing, targets.pods, selector, namespace),
       }),
     );
   return [...copies, ...peerPolicies];
 };
 
 /** Derives the name of the preview's copy of a policy from the name of the canary's copy. */
-export const previewCopyRef = (ref: ObjectRef): ObjectRef => ({
+export const toPreviewCopyRef = (ref: ObjectRef): ObjectRef => ({
   ...ref,
-  name: fitName(`preview-${ref.name}`, LONGEST_NAME),
+  name: truncateNameWithHash(`preview-${ref.name}`, MAX_COPY_NAME_LENGTH),
 });
 
 /** Authentication and TLS policies that are copied for the canary must cover the preview's pod and Service too. */
@@ -195,25 +210,25 @@ const buildPreviewPolicyCopies = (
 ): readonly CopiedResource[] => {
   const previewPod = sources.target.preview?.own ?? null;
   if (previewPod === null) return [];
-  const previewSources = { ...sources, target: asCanary(sources.target, previewPod) };
+  const previewSources = { ...sources, target: withPreviewAsCanary(sources.target, previewPod) };
   return sources.request.copy
-    .filter((kind) => isAttached(kind) || kind === 'DestinationRule')
+    .filter((kind) => isAttachedPolicyKind(kind) || kind === 'DestinationRule')
     .flatMap((kind) => buildCopiesOfKind(kind, previewSources, buildCoverageTargets(previewSources)))
-    .filter(({ ref }) => canaryCopies.some((canaryCopy) => refKey(canaryCopy.ref) === refKey(ref)))
-    .map(({ ref, body }) => ({ ref: previewCopyRef(ref), body }));
+    .filter(({ ref }) => canaryCopies.some((canaryCopy) => toCacheKey(canaryCopy.ref) === toCacheKey(ref)))
+    .map(({ ref, body }) => ({ ref: toPreviewCopyRef(ref), body }));
 };
 
 const computeJsonByteSize = (copies: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(copies));
 
-export const fitsTheState = (copies: readonly CopiedResource[]): boolean =>
+export const canCopiesFitInState = (copies: readonly CopiedResource[]): boolean =>
   copies.length <= MAX_COPIES && computeJsonByteSize(copies) <= MAX_COPIED_BYTES;
 
 const checkCopiesFitInState = (copies: readonly CopiedResource[], namespace: string): readonly Finding[] => {
-  if (fitsTheState(copies)) return [];
+  if (canCopiesFitInState(copies)) return [];
   const bytes = computeJsonByteSize(copies);
   const message = `The canary needs ${copies.length} copied objects (${Math.ceil(bytes / 1024)} KiB), but the rollout's state can hold at most ${MAX_COPIES} objects and ${MAX_COPIED_BYTES / 1024} KiB.`;
   const advice = 'Copy fewer kinds, or change the large policies to select the canary too.';
-  return [finding('copies-too-large', `namespace ${namespace}`, message, advice)];
+  return [createFinding('copies-too-large', `namespace ${namespace}`, message, advice)];
 };
 
 /**
@@ -224,20 +239,20 @@ const checkPdbsAllowEviction = (copies: readonly CopiedResource[]): readonly Fin
   copies
     .filter(({ ref, body }) => ref.kind === 'PodDisruptionBudget' && hasZeroMaxUnavailable(body))
     .map(({ ref }) =>
-      finding(
+      createFinding(
         'pdb-blocks-eviction',
-        refText(ref),
-        `${refText(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
+        formatObjectRef(ref),
+        `${formatObjectRef(ref)}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`,
       ),
     );
 
 const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
-  ['0', '0%'].includes(String(fieldsOf(fieldsOf(body)['spec'])['maxUnavailable']));
+  ['0', '0%'].includes(String(asRecord(asRecord(body)['spec'])['maxUnavailable']));
 
 /**
  * Builds copies of the policies and monitors that cover stable but not the canary, for the kinds in the `copy` input.
  */
-export const copiesFor = (sources: CopySources): Copies => {
+export const buildCanaryPolicyCopies = (sources: CopySources): CopyPlan => {
   const targets = buildCoverageTargets(sources);
   const canaryCopies = sources.request.copy.flatMap((kind) => buildCopiesOfKind(kind, sources, targets));
   const copies = [...canaryCopies, ...buildPreviewPolicyCopies(sources, canaryCopies)];
@@ -247,12 +262,12 @@ export const copiesFor = (sources: CopySources): Copies => {
 };
 
 /** Finds existing objects that have the name of a planned copy and were not created by this rollout. */
-export const namesTaken = (
+export const findCopyNameConflicts = (
   { cache, request }: Pick<CopySources, 'cache' | 'request'>,
   copies: readonly CopiedResource[],
 ): readonly KubeObject[] =>
   copies.flatMap(({ ref }) =>
-    listIn(cache, listRef(ref, ref.namespace)).filter(
-      (object) => object.metadata.name === ref.name && !isOfRollout(object, request),
+    getCachedList(cache, createListRef(ref, ref.namespace)).filter(
+      (object) => object.metadata.name === ref.name && !isCreatedByThisRollout(object, request),
     ),
   );

@@ -1,40 +1,44 @@
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import { hostForService, serviceOfHost } from '../../../kube/objects/service-host.ts';
-import { type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
-import { items, texts, without } from '../read/shape.ts';
-import type { ArmLabels, Coverage } from './coverage.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../kube/objects/service-host.ts';
+import { asRecord, asString, type UnknownRecord } from '../../../util/shape.ts';
+import { asRecordArray, asStringMap, omitKeys } from '../read/shape.ts';
+import type { Coverage, LabelsByVersion } from './coverage.ts';
 
 /** The names of the stable and canary Services. Both are in the rollout's namespace. */
-export interface ArmServices {
+export interface ServiceNamesByVersion {
   readonly stable: string;
   readonly canary: string;
 }
 
-const getDestinationRuleHost = (rule: KubeObject): string => textOf(fieldsOf(rule['spec'])['host']) ?? '';
+const getDestinationRuleHost = (rule: KubeObject): string => asString(asRecord(rule['spec'])['host']) ?? '';
 
 /**
  * Returns the version whose Service is the DestinationRule's host. Wildcard hosts are ignored, because they apply to
  * both versions and an exact host overrides them.
  */
-export const hostCoverage = (rule: KubeObject, services: ArmServices | null, namespace: string): Coverage => {
-  const service = serviceOfHost(getDestinationRuleHost(rule), namespace);
+export const getDestinationRuleCoverage = (
+  rule: KubeObject,
+  services: ServiceNamesByVersion | null,
+  namespace: string,
+): Coverage => {
+  const service = parseServiceHost(getDestinationRuleHost(rule), namespace);
   if (service === null || services === null || service.namespace !== namespace) return 'neither';
   if (service.name === services.stable) return 'stable';
   return service.name === services.canary ? 'canary' : 'neither';
 };
 
 /** A DestinationRule with a wildcard host is assumed to match any Service. */
-export const hasService = (rule: KubeObject, name: string, namespace: string): boolean => {
-  const service = serviceOfHost(getDestinationRuleHost(rule), namespace);
+export const canRuleHostMatchService = (rule: KubeObject, name: string, namespace: string): boolean => {
+  const service = parseServiceHost(getDestinationRuleHost(rule), namespace);
   return getDestinationRuleHost(rule).startsWith('*') || (service?.name === name && service.namespace === namespace);
 };
 
-export const carries = (labels: Labels, requiredLabels: Labels): boolean =>
+export const includesAllLabels = (labels: Labels, requiredLabels: Labels): boolean =>
   Object.entries(requiredLabels).every(([key, value]) => labels[key] === value);
 
 /** Translates a subset's labels from stable's values to the canary's, for each label that the rollout changed. */
-const toCanarySubsetLabels = (labels: Labels, pods: ArmLabels, relabel: Labels): Labels =>
+const toCanarySubsetLabels = (labels: Labels, pods: LabelsByVersion, relabel: Labels): Labels =>
   Object.fromEntries(
     Object.entries(labels).map(([key, value]) => [
       key,
@@ -47,33 +51,33 @@ const toCanarySubsetLabels = (labels: Labels, pods: ArmLabels, relabel: Labels):
  * contain the canary's pods, because an empty subset returns 503. The subsets select only labels that both versions
  * share, because the last-resort rollback points the canary Service at stable's pods.
  */
-export const specForCanaryHost = (
+export const buildCanaryDestinationRuleSpec = (
   rule: KubeObject,
-  services: ArmServices,
-  pods: ArmLabels,
+  services: ServiceNamesByVersion,
+  pods: LabelsByVersion,
   relabel: Labels,
-): Fields => {
-  const spec = fieldsOf(rule['spec']);
-  const subsets = items(spec['subsets']).flatMap((subset) => {
-    const labels = toCanarySubsetLabels(texts(subset['labels']), pods, relabel);
-    if (!carries(pods.canary, labels)) return [];
+): UnknownRecord => {
+  const spec = asRecord(rule['spec']);
+  const subsets = asRecordArray(spec['subsets']).flatMap((subset) => {
+    const labels = toCanarySubsetLabels(asStringMap(subset['labels']), pods, relabel);
+    if (!includesAllLabels(pods.canary, labels)) return [];
     const sharedLabels = Object.entries(labels).filter(([key, value]) => pods.stable[key] === value);
     return [
       {
-        ...without(subset, new Set(['labels'])),
+        ...omitKeys(subset, new Set(['labels'])),
         ...(sharedLabels.length === 0 ? {} : { labels: Object.fromEntries(sharedLabels) }),
       },
     ];
   });
   return {
-    ...without(spec, new Set(['subsets'])),
-    host: hostForService(getDestinationRuleHost(rule), services.canary),
+    ...omitKeys(spec, new Set(['subsets'])),
+    host: replaceServiceInHost(getDestinationRuleHost(rule), services.canary),
     ...(subsets.length === 0 ? {} : { subsets }),
   };
 };
 
 /** The labels of a Service's pods before and after the release. */
-export interface Relabelled {
+export interface PodLabelChange {
   readonly service: string;
   readonly namespace: string;
   readonly now: Labels;
@@ -81,9 +85,14 @@ export interface Relabelled {
 }
 
 /** Lists the names of the DestinationRule subsets that match the pods' current labels but not their new labels. */
-export const subsetsLeft = (rule: KubeObject, { service, namespace, now, next }: Relabelled): readonly string[] => {
-  if (!hasService(rule, service, namespace)) return [];
-  return items(fieldsOf(rule['spec'])['subsets'])
-    .filter(({ labels }) => carries(now, texts(labels)) && !carries(next, texts(labels)))
-    .map(({ name }) => textOf(name) ?? '?');
+export const listSubsetsLosingPods = (
+  rule: KubeObject,
+  { service, namespace, now, next }: PodLabelChange,
+): readonly string[] => {
+  if (!canRuleHostMatchService(rule, service, namespace)) return [];
+  return asRecordArray(asRecord(rule['spec'])['subsets'])
+    .filter(
+      ({ labels }) => includesAllLabels(now, asStringMap(labels)) && !includesAllLabels(next, asStringMap(labels)),
+    )
+    .map(({ name }) => asString(name) ?? '?');
 };

@@ -1,10 +1,10 @@
-import { asKind } from '../../../kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import { canonical, type Fields, fieldsOf, isFields, listOf } from '../../../util/shape.ts';
-import { matches } from '../read/selectors.ts';
-import { items, type LabelSelector, selectorOf } from '../read/shape.ts';
-import { type ArmLabels, type Coverage, coverageOf } from './coverage.ts';
+import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
+import { matchesLabelSelector } from '../read/selectors.ts';
+import { asRecordArray, type LabelSelector, parseKubeLabelSelector } from '../read/shape.ts';
+import { type Coverage, computeVersionCoverage, type LabelsByVersion } from './coverage.ts';
 
 const stripCiliumSourcePrefix = (key: string): string => key.replace(/^(?:k8s|any)[:.]/, '');
 /** Cilium derives these labels from the namespace, node and ServiceAccount, so they are the same for both versions. */
@@ -15,7 +15,7 @@ const isCiliumDerivedLabel = (key: string): boolean => /^(?:io\.kubernetes|io\.c
  * https://docs.cilium.io/en/stable/security/policy/language/#endpoint-selectors
  */
 const parseCiliumSelector = (value: unknown): LabelSelector => {
-  const { matchLabels, matchExpressions } = selectorOf(value);
+  const { matchLabels, matchExpressions } = parseKubeLabelSelector(value);
   const labels = Object.entries(matchLabels).map(([key, label]) => [stripCiliumSourcePrefix(key), label] as const);
   return {
     matchLabels: Object.fromEntries(labels.filter(([key]) => !isCiliumDerivedLabel(key))),
@@ -25,37 +25,37 @@ const parseCiliumSelector = (value: unknown): LabelSelector => {
   };
 };
 
-const getCiliumRuleCoverage = (rule: unknown, pods: ArmLabels): Coverage => {
-  const { endpointSelector } = fieldsOf(rule);
-  if (!isFields(endpointSelector)) return 'neither';
+const getCiliumRuleCoverage = (rule: unknown, pods: LabelsByVersion): Coverage => {
+  const { endpointSelector } = asRecord(rule);
+  if (!isRecord(endpointSelector)) return 'neither';
   const selector = parseCiliumSelector(endpointSelector);
-  return coverageOf((labels) => matches(selector, labels), pods);
+  return computeVersionCoverage((labels) => matchesLabelSelector(selector, labels), pods);
 };
 
-const listCiliumRules = (policy: KubeObject): readonly unknown[] => [policy['spec'], ...listOf(policy['specs'])];
+const listCiliumRules = (policy: KubeObject): readonly unknown[] => [policy['spec'], ...asArray(policy['specs'])];
 
 /**
  * Each rule of a Cilium policy has its own endpoint selector. The first rule that selects only one version decides the
  * result.
  */
-export const ciliumCoverage = (policy: KubeObject, pods: ArmLabels): Coverage =>
+export const getCiliumPolicyCoverage = (policy: KubeObject, pods: LabelsByVersion): Coverage =>
   listCiliumRules(policy)
     .map((rule) => getCiliumRuleCoverage(rule, pods))
     .find((coverage) => coverage === 'stable' || coverage === 'canary') ?? 'neither';
 
 /** Copies the Cilium rules that select only stable's pods, and points the copies at the canary's `labels`. */
-export const ciliumRules = (
+export const buildCanaryCiliumRules = (
   policy: KubeObject,
-  pods: ArmLabels,
+  pods: LabelsByVersion,
   labels: Readonly<Record<string, string>>,
-): readonly Fields[] =>
+): readonly UnknownRecord[] =>
   listCiliumRules(policy)
     .filter((rule) => getCiliumRuleCoverage(rule, pods) === 'stable')
-    .map((rule) => ({ ...fieldsOf(rule), endpointSelector: { matchLabels: labels } }));
+    .map((rule) => ({ ...asRecord(rule), endpointSelector: { matchLabels: labels } }));
 
-export type Direction = 'ingress' | 'egress';
+export type PolicyDirection = 'ingress' | 'egress';
 
-const DIRECTIONS: readonly Direction[] = ['ingress', 'egress'];
+const DIRECTIONS: readonly PolicyDirection[] = ['ingress', 'egress'];
 const PEER_FIELDS = { ingress: 'from', egress: 'to' } as const;
 const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
 
@@ -63,33 +63,33 @@ const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
  * If `policyTypes` is unset, the API server's default applies: always ingress, and also egress if the policy has egress
  * rules.
  */
-export const directionsOf = (policy: KubeObject): readonly Direction[] => {
-  const { policyTypes, egress } = asKind('NetworkPolicy', policy).spec ?? {};
+export const getNetworkPolicyDirections = (policy: KubeObject): readonly PolicyDirection[] => {
+  const { policyTypes, egress } = asBuiltInKind('NetworkPolicy', policy).spec ?? {};
   if (policyTypes === undefined) return egress === undefined ? ['ingress'] : DIRECTIONS;
   const types = policyTypes.map((type) => type.toLowerCase());
   return DIRECTIONS.filter((direction) => types.includes(direction));
 };
 
-export const rulesOf = (policy: KubeObject, direction: Direction): readonly Fields[] =>
-  items(asKind('NetworkPolicy', policy).spec?.[direction]);
+export const listNetworkPolicyRules = (policy: KubeObject, direction: PolicyDirection): readonly UnknownRecord[] =>
+  asRecordArray(asBuiltInKind('NetworkPolicy', policy).spec?.[direction]);
 
 /**
  * True if the NetworkPolicy applies to pods with these labels. An empty `podSelector` selects every pod in the
  * namespace.
  */
-export const selectsPods = (policy: KubeObject, labels: Labels): boolean =>
-  matches(selectorOf(asKind('NetworkPolicy', policy).spec?.podSelector), labels);
+export const networkPolicySelectsPods = (policy: KubeObject, labels: Labels): boolean =>
+  matchesLabelSelector(parseKubeLabelSelector(asBuiltInKind('NetworkPolicy', policy).spec?.podSelector), labels);
 
 /**
  * Determines whether a peer's `namespaceSelector` includes the rollout's namespace. Namespace labels are not read, so a
  * selector on any label other than the name gives `maybe`.
  */
-const classifyPeerNamespace = (peer: Fields, namespace: string): 'ours' | 'maybe' | 'another' => {
-  if (!isFields(peer['namespaceSelector'])) return 'ours';
-  const { matchLabels, matchExpressions } = selectorOf(peer['namespaceSelector']);
+const classifyPeerNamespace = (peer: UnknownRecord, namespace: string): 'ours' | 'maybe' | 'another' => {
+  if (!isRecord(peer['namespaceSelector'])) return 'ours';
+  const { matchLabels, matchExpressions } = parseKubeLabelSelector(peer['namespaceSelector']);
   const requiredName = matchLabels[NAMESPACE_NAME_LABEL];
   const nameExpressions = matchExpressions.filter(({ key }) => key === NAMESPACE_NAME_LABEL);
-  const isNameAllowed = matches(
+  const isNameAllowed = matchesLabelSelector(
     { matchLabels: {}, matchExpressions: nameExpressions },
     { [NAMESPACE_NAME_LABEL]: namespace },
   );
@@ -99,13 +99,20 @@ const classifyPeerNamespace = (peer: Fields, namespace: string): 'ours' | 'maybe
 };
 
 /** An `ipBlock` peer does not select by label, so it is treated as matching neither version. */
-const peerSelectsPods = (peer: Fields, labels: Labels): boolean =>
-  !('ipBlock' in peer) && (!isFields(peer['podSelector']) || matches(selectorOf(peer['podSelector']), labels));
+const peerSelectsPods = (peer: UnknownRecord, labels: Labels): boolean =>
+  !('ipBlock' in peer) &&
+  (!isRecord(peer['podSelector']) || matchesLabelSelector(parseKubeLabelSelector(peer['podSelector']), labels));
 
-const listRulePeers = (rule: Fields, direction: Direction): readonly Fields[] => items(rule[PEER_FIELDS[direction]]);
+const listRulePeers = (rule: UnknownRecord, direction: PolicyDirection): readonly UnknownRecord[] =>
+  asRecordArray(rule[PEER_FIELDS[direction]]);
 
 /** True if the NetworkPolicy rule definitely allows traffic for these pods. A rule without peers allows all traffic. */
-const ruleAllowsPods = (rule: Fields, direction: Direction, labels: Labels, namespace: string): boolean => {
+const ruleAllowsPods = (
+  rule: UnknownRecord,
+  direction: PolicyDirection,
+  labels: Labels,
+  namespace: string,
+): boolean => {
   const peers = listRulePeers(rule, direction);
   return (
     peers.length === 0 ||
@@ -115,11 +122,11 @@ const ruleAllowsPods = (rule: Fields, direction: Direction, labels: Labels, name
 
 /** Lists the peers of a rule that select, or may select, stable's pods but not the canary's. */
 const listStableOnlyPeers = (
-  rule: Fields,
-  direction: Direction,
-  pods: ArmLabels,
+  rule: UnknownRecord,
+  direction: PolicyDirection,
+  pods: LabelsByVersion,
   namespace: string,
-): readonly Fields[] =>
+): readonly UnknownRecord[] =>
   listRulePeers(rule, direction).filter(
     (peer) =>
       classifyPeerNamespace(peer, namespace) !== 'another' &&
@@ -127,35 +134,36 @@ const listStableOnlyPeers = (
       !peerSelectsPods(peer, pods.canary),
   );
 
-const areRulePortsCovered = (rule: Fields, other: Fields): boolean =>
-  listOf(other['ports']).length === 0 || canonical(rule['ports'] ?? null) === canonical(other['ports'] ?? null);
+const areRulePortsCovered = (rule: UnknownRecord, other: UnknownRecord): boolean =>
+  asArray(other['ports']).length === 0 ||
+  toCanonicalJson(rule['ports'] ?? null) === toCanonicalJson(other['ports'] ?? null);
 
 /**
  * NetworkPolicies are additive, so rules also count if they are in another policy for the same pods or for all pods.
  */
 const policyCoversSamePods = (policy: KubeObject, other: KubeObject): boolean => {
   const getPodSelector = (networkPolicy: KubeObject): unknown =>
-    asKind('NetworkPolicy', networkPolicy).spec?.podSelector ?? {};
-  const { matchLabels, matchExpressions } = selectorOf(getPodSelector(other));
+    asBuiltInKind('NetworkPolicy', networkPolicy).spec?.podSelector ?? {};
+  const { matchLabels, matchExpressions } = parseKubeLabelSelector(getPodSelector(other));
   const selectsAllPods = Object.keys(matchLabels).length === 0 && matchExpressions.length === 0;
-  return selectsAllPods || canonical(getPodSelector(policy)) === canonical(getPodSelector(other));
+  return selectsAllPods || toCanonicalJson(getPodSelector(policy)) === toCanonicalJson(getPodSelector(other));
 };
 
 /**
  * Finds a NetworkPolicy's rules that allow stable's pods but not the canary's, grouped by direction. A rule is skipped
  * if another rule for the same pods and ports already allows the canary.
  */
-export const missingPeers = (
+export const findRulesMissingCanaryPeer = (
   policy: KubeObject,
   allPolicies: readonly KubeObject[],
-  pods: ArmLabels,
+  pods: LabelsByVersion,
   namespace: string,
-): readonly { readonly direction: Direction; readonly rules: readonly Fields[] }[] =>
-  directionsOf(policy).flatMap((direction) => {
+): readonly { readonly direction: PolicyDirection; readonly rules: readonly UnknownRecord[] }[] =>
+  getNetworkPolicyDirections(policy).flatMap((direction) => {
     const rulesForSamePods = allPolicies
-      .filter((other) => policyCoversSamePods(policy, other) && directionsOf(other).includes(direction))
-      .flatMap((other) => rulesOf(other, direction));
-    const rules = rulesOf(policy, direction).filter(
+      .filter((other) => policyCoversSamePods(policy, other) && getNetworkPolicyDirections(other).includes(direction))
+      .flatMap((other) => listNetworkPolicyRules(other, direction));
+    const rules = listNetworkPolicyRules(policy, direction).filter(
       (rule) =>
         listStableOnlyPeers(rule, direction, pods, namespace).length > 0 &&
         !rulesForSamePods.some(
@@ -165,18 +173,23 @@ export const missingPeers = (
     return rules.length === 0 ? [] : [{ direction, rules }];
   });
 
-const toCanaryPeers = (peers: readonly Fields[], selector: Fields): readonly Fields[] =>
+const toCanaryPeers = (peers: readonly UnknownRecord[], selector: UnknownRecord): readonly UnknownRecord[] =>
   peers.map((peer) => ({ ...peer, podSelector: selector }));
 
 /**
  * Builds the spec of the canary's copy of a NetworkPolicy. Every peer is kept, and the canary is added wherever stable
  * is a peer.
  */
-export const specForCanary = (policy: KubeObject, pods: ArmLabels, selector: Fields, namespace: string): Fields => {
-  const spec = fieldsOf(policy['spec']);
+export const buildCanaryNetworkPolicySpec = (
+  policy: KubeObject,
+  pods: LabelsByVersion,
+  selector: UnknownRecord,
+  namespace: string,
+): UnknownRecord => {
+  const spec = asRecord(policy['spec']);
   const widenedRules = DIRECTIONS.filter((direction) => Array.isArray(spec[direction])).map((direction) => [
     direction,
-    rulesOf(policy, direction).map((rule) => {
+    listNetworkPolicyRules(policy, direction).map((rule) => {
       const peers = listStableOnlyPeers(rule, direction, pods, namespace);
       if (peers.length === 0) return rule;
       const field = PEER_FIELDS[direction];
@@ -190,14 +203,14 @@ export const specForCanary = (policy: KubeObject, pods: ArmLabels, selector: Fie
  * Builds an extra NetworkPolicy for the original's pods, which allows the canary the same traffic as stable.
  * NetworkPolicies are additive, so it blocks no existing traffic.
  */
-export const specOfPeers = (
+export const buildPeerPolicySpec = (
   policy: KubeObject,
-  missing: ReturnType<typeof missingPeers>,
-  pods: ArmLabels,
-  selector: Fields,
+  missing: ReturnType<typeof findRulesMissingCanaryPeer>,
+  pods: LabelsByVersion,
+  selector: UnknownRecord,
   namespace: string,
-): Fields => ({
-  podSelector: asKind('NetworkPolicy', policy).spec?.podSelector ?? {},
+): UnknownRecord => ({
+  podSelector: asBuiltInKind('NetworkPolicy', policy).spec?.podSelector ?? {},
   policyTypes: missing.map(({ direction }) => (direction === 'ingress' ? 'Ingress' : 'Egress')),
   ...Object.fromEntries(
     missing.map(({ direction, rules }) => [

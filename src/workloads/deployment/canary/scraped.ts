@@ -1,33 +1,45 @@
 // Finds the metrics Services through which Prometheus scrapes only stable, and copies them for the canary.
-import { asKind } from '../../../kube/objects/built-in.ts';
-import { COPIED, copiedKindOf, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
-import { fitName } from '../../../kube/objects/fencing-tokens.ts';
-import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
+import { COPIED_RESOURCE_KINDS, findCopiedKind, MONITOR_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import { truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
 import {
+  createListRef,
+  createObjectRef,
+  getCachedList,
   type KubeObject,
-  listIn,
-  listRef,
   type ObjectCache,
   type ObjectRef,
-  objectRef,
   SERVICE,
 } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import { copiedLabels, ofScraping } from '../../../kube/objects/tracking.ts';
+import { buildLabelsForCopy, keepScrapeAnnotations } from '../../../kube/objects/tracking.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
 import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
 import type { CopiedKind } from '../../../rollout/model/spec.ts';
-import { canonical, type Fields, fieldsOf, textOf } from '../../../util/shape.ts';
-import { pairServiceSelector } from '../pair/pair-plan.ts';
-import { discoveryOf } from '../read/discovery.ts';
-import { canaryServiceName } from '../read/labels.ts';
-import { matches, selects } from '../read/selectors.ts';
-import { type Deployment, items, selectorOf, texts, toJson, without } from '../read/shape.ts';
-import { withNewTemplate } from '../read/template.ts';
-import { coverageIn } from './copied-policies.ts';
-import { copiedResource, fitsTheState, LONGEST_NAME } from './copies.ts';
-import { canaryDeploymentSelector, canaryLabels, innerSpec, selectorJson } from './copy.ts';
-import type { ArmLabels } from './coverage.ts';
+import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
+import { buildExistingCanarySelector } from '../pair/pair-plan.ts';
+import { readDiscoveryFromCache } from '../read/discovery.ts';
+import { buildCanaryServiceName } from '../read/labels.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
+import {
+  asRecordArray,
+  asStringMap,
+  type Deployment,
+  omitKeys,
+  parseKubeLabelSelector,
+  toJson,
+} from '../read/shape.ts';
+import { withReleasedTemplate } from '../read/template.ts';
+import { getPolicyCoverage } from './copied-policies.ts';
+import { buildCopiedResource, canCopiesFitInState, MAX_COPY_NAME_LENGTH } from './copies.ts';
+import {
+  buildCanaryDeploymentSelector,
+  buildCanaryPodLabels,
+  buildClusterIpServiceSpec,
+  toLabelSelectorJson,
+} from './copy.ts';
+import type { LabelsByVersion } from './coverage.ts';
 
 interface Monitor {
   readonly kind: CopiedKind;
@@ -38,24 +50,25 @@ interface Monitor {
  * A Service through which Prometheus scrapes stable's pods. If it has no monitors, its `prometheus.io/scrape`
  * annotation enables scraping.
  */
-export interface Scraped {
+export interface MetricsService {
   readonly service: KubeObject;
   readonly monitors: readonly Monitor[];
 }
 
-export const SCRAPE = 'prometheus.io/scrape';
+export const PROMETHEUS_SCRAPE_ANNOTATION = 'prometheus.io/scrape';
 
-const hasScrapeAnnotation = (metadata: unknown): boolean => texts(fieldsOf(metadata)['annotations'])[SCRAPE] === 'true';
+const hasScrapeAnnotation = (metadata: unknown): boolean =>
+  asStringMap(asRecord(metadata)['annotations'])[PROMETHEUS_SCRAPE_ANNOTATION] === 'true';
 
 /** Pod monitors are matched against `pods`, and Service monitors against `services`. */
 const monitorCoversEitherVersion = (
   { kind, object }: Monitor,
   namespace: string,
-  pods: ArmLabels,
-  services: ArmLabels | null,
-): boolean => coverageIn(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
+  pods: LabelsByVersion,
+  services: LabelsByVersion | null,
+): boolean => getPolicyCoverage(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
 
-const NO_POD_LABELS: ArmLabels = { stable: {}, canary: {} };
+const NO_POD_LABELS: LabelsByVersion = { stable: {}, canary: {} };
 
 /** True if the monitor selects a Service in the namespace that has these labels. */
 const monitorSelectsService = (monitor: Monitor, namespace: string, labels: Labels): boolean =>
@@ -68,20 +81,23 @@ const monitorSelectsService = (monitor: Monitor, namespace: string, labels: Labe
  * pkg/prometheus/promcfg.go).
  */
 const monitorMatchesServicePort = ({ object }: Monitor, service: KubeObject): boolean => {
-  const portNames = (asKind('Service', service).spec?.ports ?? []).map(({ name }): unknown => name);
-  return items(fieldsOf(object['spec'])['endpoints']).some(({ port }) => !textOf(port) || portNames.includes(port));
+  const portNames = (asBuiltInKind('Service', service).spec?.ports ?? []).map(({ name }): unknown => name);
+  return asRecordArray(asRecord(object['spec'])['endpoints']).some(
+    ({ port }) => !asString(port) || portNames.includes(port),
+  );
 };
 
-const isUserOwnedObject = ({ metadata }: KubeObject): boolean => metadata.labels?.[MANAGED_BY] !== MANAGER;
+const isUserOwnedObject = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE;
 
 const getCanaryLabelsAndTemplate = (
   target: Target,
   stable: Deployment,
   existingCanary: Deployment | null,
-): { labels: Labels; template: Fields } => {
+): { labels: Labels; template: UnknownRecord } => {
   if (existingCanary !== null) return existingCanary;
-  const { labels, template } = withNewTemplate(stable, target);
-  return { labels: canaryLabels(labels, target.relabel), template };
+  const { labels, template } = withReleasedTemplate(stable, target);
+  return { labels: buildCanaryPodLabels(labels, target.relabel), template };
 };
 
 /**
@@ -90,20 +106,20 @@ const getCanaryLabelsAndTemplate = (
  * annotations count only if no monitor finds stable, because an operator-managed Prometheus ignores them.
  * `existingCanary` is the user-owned canary Deployment, if any.
  */
-export const metricsServicesOf = (
+export const findStableOnlyMetricsServices = (
   cache: ObjectCache,
   target: Target,
   stable: Deployment,
   existingCanary: Deployment | null,
-): readonly Scraped[] => {
+): readonly MetricsService[] => {
   const { namespace } = target;
   const canary = getCanaryLabelsAndTemplate(target, stable, existingCanary);
   const pods = { stable: stable.labels, canary: canary.labels };
   const allMonitors = MONITOR_KINDS.flatMap((kind) =>
-    listIn(cache, listRef(COPIED[kind], namespace)).map((object) => ({ kind, object })),
+    getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS[kind], namespace)).map((object) => ({ kind, object })),
   );
   if (allMonitors.some((monitor) => monitorCoversEitherVersion(monitor, namespace, pods, null))) return [];
-  const services = listIn(cache, listRef(SERVICE, namespace)).map((service) => ({
+  const services = getCachedList(cache, createListRef(SERVICE, namespace)).map((service) => ({
     service,
     monitors: allMonitors.filter(
       (monitor) =>
@@ -112,11 +128,11 @@ export const metricsServicesOf = (
     ),
   }));
   const canaryServices = services.filter(
-    ({ service }) => service.metadata.name === target.service || selects(service, pods.canary),
+    ({ service }) => service.metadata.name === target.service || serviceSelectsLabels(service, pods.canary),
   );
   if (canaryServices.some(({ monitors }) => monitors.length > 0)) return [];
   const stableServices = services.filter(
-    (entry) => isUserOwnedObject(entry.service) && selects(entry.service, pods.stable),
+    (entry) => isUserOwnedObject(entry.service) && serviceSelectsLabels(entry.service, pods.stable),
   );
   const monitoredServices = stableServices.filter(({ monitors }) => monitors.length > 0);
   if (monitoredServices.length > 0) return monitoredServices;
@@ -126,42 +142,48 @@ export const metricsServicesOf = (
   return isAnnotated ? [] : stableServices.filter(({ service }) => hasScrapeAnnotation(service.metadata));
 };
 
-export const scrapedCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
-  objectRef(SERVICE, namespace, canaryServiceName(metadata.name));
+export const buildMetricsServiceCopyRef = ({ metadata }: KubeObject, namespace: string): ObjectRef =>
+  createObjectRef(SERVICE, namespace, buildCanaryServiceName(metadata.name));
 
-export const isTaken = (cache: ObjectCache, ref: ObjectRef): boolean =>
-  listIn(cache, listRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
+export const isObjectNameTaken = (cache: ObjectCache, ref: ObjectRef): boolean =>
+  getCachedList(cache, createListRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
 
 const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
-  ref: scrapedCopyRef(service, namespace),
+  ref: buildMetricsServiceCopyRef(service, namespace),
   body: toJson({
     apiVersion: SERVICE.apiVersion,
     kind: SERVICE.kind,
-    metadata: { labels: copiedLabels(service), annotations: ofScraping(service.metadata.annotations ?? {}) },
-    spec: innerSpec(fieldsOf(service['spec']), selector),
+    metadata: {
+      labels: buildLabelsForCopy(service),
+      annotations: keepScrapeAnnotations(service.metadata.annotations ?? {}),
+    },
+    spec: buildClusterIpServiceSpec(asRecord(service['spec']), selector),
   }),
 });
 
 /** The copy's name includes the Service's name, because the same monitor may also be copied for the route's Service. */
 const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): CopiedResource => {
-  const spec = fieldsOf(object['spec']);
-  const matchLabels = copiedLabels(service);
-  const matchExpressions = selectorOf(spec['selector']).matchExpressions.filter((expression) =>
-    matches({ matchLabels: {}, matchExpressions: [expression] }, matchLabels),
+  const spec = asRecord(object['spec']);
+  const matchLabels = buildLabelsForCopy(service);
+  const matchExpressions = parseKubeLabelSelector(spec['selector']).matchExpressions.filter((expression) =>
+    matchesLabelSelector({ matchLabels: {}, matchExpressions: [expression] }, matchLabels),
   );
-  const name = fitName(`${object.metadata.name}-${canaryServiceName(service.metadata.name)}`, LONGEST_NAME);
-  return copiedResource(objectRef(COPIED[kind], namespace, name), object, {
+  const name = truncateNameWithHash(
+    `${object.metadata.name}-${buildCanaryServiceName(service.metadata.name)}`,
+    MAX_COPY_NAME_LENGTH,
+  );
+  return buildCopiedResource(createObjectRef(COPIED_RESOURCE_KINDS[kind], namespace, name), object, {
     spec: {
-      ...without(spec, new Set(['namespaceSelector'])),
-      selector: selectorJson({ matchLabels, matchExpressions }),
+      ...omitKeys(spec, new Set(['namespaceSelector'])),
+      selector: toLabelSelectorJson({ matchLabels, matchExpressions }),
     },
   });
 };
 
 const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor[] =>
   copies.flatMap(({ ref, body }) => {
-    const kind = copiedKindOf(ref);
-    const object = { ...ref, metadata: { name: ref.name }, spec: fieldsOf(body)['spec'] };
+    const kind = findCopiedKind(ref);
+    const object = { ...ref, metadata: { name: ref.name }, spec: asRecord(body)['spec'] };
     return kind === null ? [] : [{ kind, object }];
   });
 
@@ -169,16 +191,19 @@ const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor
  * Lists the monitors that need a copy. Returns none if a monitor already selects the copied Service, because a second
  * monitor would count its pods twice.
  */
-export const monitorsLacking = (
-  { service, monitors }: Scraped,
+export const listMonitorsToCopy = (
+  { service, monitors }: MetricsService,
   namespace: string,
   plannedCopies: readonly CopiedResource[],
 ): readonly Monitor[] => {
-  const serializeEndpoints = (monitor: Monitor): string => canonical(fieldsOf(monitor.object['spec'])['endpoints']);
+  const serializeEndpoints = (monitor: Monitor): string =>
+    toCanonicalJson(asRecord(monitor.object['spec'])['endpoints']);
   const copies = listCopiedMonitors(plannedCopies).filter((copy) =>
     monitors.some((monitor) => serializeEndpoints(monitor) === serializeEndpoints(copy)),
   );
-  return [...monitors, ...copies].some((monitor) => monitorSelectsService(monitor, namespace, copiedLabels(service)))
+  return [...monitors, ...copies].some((monitor) =>
+    monitorSelectsService(monitor, namespace, buildLabelsForCopy(service)),
+  )
     ? []
     : monitors;
 };
@@ -187,13 +212,13 @@ export const monitorsLacking = (
  * Copies each metrics Service that exposes only stable, along with any monitor that would not select the copy. Either
  * all copies are made or none, because a partial set would count the two versions differently.
  */
-export const scrapedCopies = (
+export const buildMetricsServiceCopies = (
   cache: ObjectCache,
   request: WorkloadRequest,
   target: Target,
 ): readonly CopiedResource[] => {
   const { namespace, relabel } = target;
-  const { stable, deployments } = discoveryOf(cache, request);
+  const { stable, deployments } = readDiscoveryFromCache(cache, request);
   if (stable === null) return [];
   const existingCanary =
     target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
@@ -201,21 +226,22 @@ export const scrapedCopies = (
   // new version lacks.
   const selector =
     existingCanary === null
-      ? canaryDeploymentSelector(withNewTemplate(stable, target), relabel).matchLabels
-      : pairServiceSelector(existingCanary, relabel);
-  if (matches({ matchLabels: selector, matchExpressions: [] }, stable.labels)) return [];
+      ? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), relabel).matchLabels
+      : buildExistingCanarySelector(existingCanary, relabel);
+  if (matchesLabelSelector({ matchLabels: selector, matchExpressions: [] }, stable.labels)) return [];
   const canCopyMonitor = ({ kind, object }: Monitor): boolean =>
     request.copy.includes(kind) && !request.left.includes(`${object.kind}/${object.metadata.name}`);
   const copies: CopiedResource[] = [];
-  for (const metricsService of metricsServicesOf(cache, target, stable, existingCanary)) {
-    const monitorsToCopy = monitorsLacking(metricsService, namespace, [...target.companions, ...copies]);
+  for (const metricsService of findStableOnlyMetricsServices(cache, target, stable, existingCanary)) {
+    const monitorsToCopy = listMonitorsToCopy(metricsService, namespace, [...target.companions, ...copies]);
     if (!monitorsToCopy.every(canCopyMonitor)) return [];
     copies.push(
       buildMetricsServiceCopy(metricsService.service, namespace, selector),
       ...monitorsToCopy.map((monitor) => buildMonitorCopy(monitor, metricsService.service, namespace)),
     );
   }
-  return copies.some(({ ref }) => isTaken(cache, ref)) || !fitsTheState([...target.companions, ...copies])
+  return copies.some(({ ref }) => isObjectNameTaken(cache, ref)) ||
+    !canCopiesFitInState([...target.companions, ...copies])
     ? []
     : copies;
 };

@@ -1,26 +1,26 @@
 // Validates and adopts the user-owned canary Deployment that `canary-deployment` names. The saved state calls it
 // `pair`.
 
-import { type Finding, finding } from '../../../findings/finding.ts';
-import { changedPaths } from '../../../kube/objects/changed-paths.ts';
-import { fitName, guardOf, MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
-import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
-import { controllerOf, type KubeObject } from '../../../kube/objects/objects.ts';
-import { runsImages } from '../../../kube/objects/pair.ts';
+import { createFinding, type Finding } from '../../../findings/finding.ts';
+import { listChangedPaths } from '../../../kube/objects/changed-paths.ts';
+import { ANNOTATION_PREFIX, createFencingGuard, truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
+import { findControllerOwnerRef, type KubeObject } from '../../../kube/objects/objects.ts';
+import { containersRunImages } from '../../../kube/objects/pair.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import type { Pair } from '../../../rollout/model/plan.ts';
-import { nearest, someOf } from '../../../util/nearest.ts';
-import { fieldsOf } from '../../../util/shape.ts';
-import { type Discovery, isLeaving, isOfRollout, podsOf } from '../read/discovery.ts';
-import { canaryServiceName, LABEL_LIMIT } from '../read/labels.ts';
-import { matches, selects } from '../read/selectors.ts';
-import { type Deployment, isRolledOut, plain, without } from '../read/shape.ts';
-import type { Version } from '../version/version.ts';
-import { pairServiceSelector } from './pair-plan.ts';
+import type { ExistingCanary } from '../../../rollout/model/plan.ts';
+import { findClosestName, formatNameList } from '../../../util/nearest.ts';
+import { asRecord } from '../../../util/shape.ts';
+import { type Discovery, isCreatedByThisRollout, isPodBeingDeleted, listDeploymentPods } from '../read/discovery.ts';
+import { buildCanaryServiceName, MAX_LABEL_VALUE_LENGTH } from '../read/labels.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
+import { type Deployment, isDeploymentRolledOut, omitKeys, toSanitizedLine } from '../read/shape.ts';
+import type { ReleasedVersion } from '../version/version.ts';
+import { buildExistingCanarySelector } from './pair-plan.ts';
 
 /** The details of the user-owned canary Deployment that the rollout's target records. */
-export interface Adopted {
-  readonly pair: Pair;
+export interface AdoptedCanary {
+  readonly pair: ExistingCanary;
   /** The labels that distinguish the canary's pods from stable's, with the canary's values. */
   readonly relabel: Labels;
   readonly canaryService: string | null;
@@ -28,7 +28,7 @@ export interface Adopted {
 
 interface AdoptionResult {
   /** Null if the Deployment cannot be used as the canary. The findings give the reason. */
-  readonly adopted: Adopted | null;
+  readonly adopted: AdoptedCanary | null;
   readonly findings: readonly Finding[];
 }
 
@@ -40,12 +40,12 @@ const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding 
   const names = discovery.deployments
     .map((deployment) => deployment.name)
     .filter((deployment) => deployment !== discovery.request.deployment);
-  const closestName = nearest(name, names);
+  const closestName = findClosestName(name, names);
   const advice =
     closestName === null
       ? 'Remove `canary-deployment` to let the rollout create a temporary canary.'
       : `Did you mean "${closestName}"? Or remove \`canary-deployment\` to let the rollout create a temporary canary.`;
-  return finding(
+  return createFinding(
     'pair-missing',
     formatExistingCanaryName(discovery),
     `${formatExistingCanaryName(discovery)} does not exist.`,
@@ -55,9 +55,10 @@ const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding 
 
 /** Lists the fencing tokens of other rollouts, which are using this Deployment as their canary or as their stable. */
 const listForeignFencingTokens = (discovery: Discovery, canary: Deployment): readonly string[] => {
-  const { holder, wayBack } = guardOf(discovery.request.namespace, discovery.request.deployment, '', '');
+  const { holder, wayBack } = createFencingGuard(discovery.request.namespace, discovery.request.deployment, '', '');
   return Object.keys(canary.object.metadata.labels ?? {}).filter(
-    (key) => /^(holder|way-back)-/.test(key.slice(MARK_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
+    (key) =>
+      /^(holder|way-back)-/.test(key.slice(ANNOTATION_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
   );
 };
 
@@ -65,27 +66,27 @@ const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonl
   const where = formatExistingCanaryName(discovery);
 
   const foreignTokens = listForeignFencingTokens(discovery, canary);
-  const owner = controllerOf(canary.object);
+  const owner = findControllerOwnerRef(canary.object);
   const findings: Finding[] = [];
   if (owner !== undefined) {
-    const message = `${where} is owned by ${plain(`${owner.kind} ${owner.name}`)}, which would revert the rollout's changes.`;
+    const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the rollout's changes.`;
     const advice = 'Use a Deployment without an owner, or remove `canary-deployment`.';
-    findings.push(finding('controller-owns-canary', where, message, advice));
+    findings.push(createFinding('controller-owns-canary', where, message, advice));
   }
-  if (canary.object.metadata.labels?.[MANAGED_BY] === MANAGER) {
+  if (canary.object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE) {
     const message = `${where} is a temporary canary. The rollout that created it will delete it.`;
-    findings.push(finding('pair-made-by-rollout', where, message, 'Remove `canary-deployment`.'));
+    findings.push(createFinding('pair-made-by-rollout', where, message, 'Remove `canary-deployment`.'));
   }
   if (foreignTokens.length === 0) return findings;
-  const message = `${where} is locked by a rollout of another Deployment (${someOf(foreignTokens)}).`;
+  const message = `${where} is locked by a rollout of another Deployment (${formatNameList(foreignTokens)}).`;
   const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
-  return [...findings, finding('pair-in-use', where, message, advice)];
+  return [...findings, createFinding('pair-in-use', where, message, advice)];
 };
 
 const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
   const where = formatExistingCanaryName(discovery);
   const buildUnhealthyFindings = (text: string, advice: string): readonly Finding[] => [
-    finding('pair-not-healthy', where, `${where} ${text}.`, advice),
+    createFinding('pair-not-healthy', where, `${where} ${text}.`, advice),
   ];
   const { status, replicas } = canary;
   if (canary.object.metadata.deletionTimestamp !== undefined)
@@ -96,36 +97,38 @@ const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): re
     const countsText = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
     return buildUnhealthyFindings(`is in the middle of a rollout: ${countsText}`, 'Wait for it to finish, or undo it.');
   }
-  if (isRolledOut(canary)) return [];
+  if (isDeploymentRolledOut(canary)) return [];
   const text = `${where} has only ${status.ready} of ${replicas} pods ready, and will be restored to that state after the rollout.`;
-  return [finding('pair-pods-not-ready', where, text)];
+  return [createFinding('pair-pods-not-ready', where, text)];
 };
 
 const checkCanaryHasReleasedContainers = (
   discovery: Discovery,
   canary: Deployment,
-  version: Version,
+  version: ReleasedVersion,
 ): readonly Finding[] =>
   version.images
     .filter(({ container }) => !canary.containers.some(({ name }) => name === container))
     .map(({ container }) => {
       const names = canary.containers.map(({ name }) => name);
-      const closestName = nearest(container, names) ?? (names.length === 1 ? names[0] : null);
-      const message = `${formatExistingCanaryName(discovery)} has no container "${container}", which is being released. Its containers: ${someOf(names)}.`;
+      const closestName = findClosestName(container, names) ?? (names.length === 1 ? names[0] : null);
+      const message = `${formatExistingCanaryName(discovery)} has no container "${container}", which is being released. Its containers: ${formatNameList(names)}.`;
       const advice = `Rename ${closestName == null ? 'the container that runs this image' : `container "${closestName}"`} to "${container}". Or delete that Deployment, and remove \`canary-deployment\`.`;
-      return finding('pair-container-missing', formatExistingCanaryName(discovery), message, advice);
+      return createFinding('pair-container-missing', formatExistingCanaryName(discovery), message, advice);
     });
 
 /**
  * `command: rollback` releases a whole pod template, but only the images are changed in a user-owned canary Deployment.
  */
-const checkRollbackChangesOnlyImages = (version: Version, stable: Deployment): readonly Finding[] => {
+const checkRollbackChangesOnlyImages = (version: ReleasedVersion, stable: Deployment): readonly Finding[] => {
   if (version.template === null) return [];
-  const paths = changedPaths(stable.template, version.template, 'template').filter((path) => !path.endsWith('.image'));
+  const paths = listChangedPaths(stable.template, version.template, 'template').filter(
+    (path) => !path.endsWith('.image'),
+  );
   if (paths.length === 0) return [];
-  const message = `The previous version differs from the current one in more than images (${someOf(paths)}), but only images are updated in an existing canary Deployment.`;
+  const message = `The previous version differs from the current one in more than images (${formatNameList(paths)}), but only images are updated in an existing canary Deployment.`;
   const advice = "Remove `canary-deployment`, so that the canary gets the previous version's full pod template.";
-  return [finding('pair-rollback-template', 'canary-deployment', message, advice)];
+  return [createFinding('pair-rollback-template', 'canary-deployment', message, advice)];
 };
 
 /** Reports differences between the canary's and stable's pod templates, other than labels and the released images. */
@@ -133,7 +136,7 @@ const checkCanaryTemplateMatchesStable = (
   discovery: Discovery,
   stable: Deployment,
   canary: Deployment,
-  version: Version,
+  version: ReleasedVersion,
 ): readonly Finding[] => {
   const isReleasedImagePath = (path: string): boolean =>
     version.images.some(
@@ -142,15 +145,15 @@ const checkCanaryTemplateMatchesStable = (
     );
   const toComparableTemplate = ({ template: podTemplate }: Deployment): unknown => ({
     ...podTemplate,
-    metadata: without(fieldsOf(podTemplate['metadata']), new Set(['labels', 'creationTimestamp'])),
+    metadata: omitKeys(asRecord(podTemplate['metadata']), new Set(['labels', 'creationTimestamp'])),
   });
-  const paths = changedPaths(toComparableTemplate(stable), toComparableTemplate(canary), 'template').filter(
+  const paths = listChangedPaths(toComparableTemplate(stable), toComparableTemplate(canary), 'template').filter(
     (path) => !isReleasedImagePath(path),
   );
   if (paths.length === 0) return [];
   const where = formatExistingCanaryName(discovery);
-  const text = `${where} differs from stable in more than images and labels: ${someOf(paths)}. The canary is analysed with its own configuration, which is not promoted to stable.`;
-  return [finding('pair-template-differs', where, text)];
+  const text = `${where} differs from stable in more than images and labels: ${formatNameList(paths)}. The canary is analysed with its own configuration, which is not promoted to stable.`;
+  return [createFinding('pair-template-differs', where, text)];
 };
 
 /**
@@ -160,13 +163,13 @@ const checkCanaryTemplateMatchesStable = (
 const checkCanaryNotAlreadyReleased = (
   discovery: Discovery,
   canary: Deployment,
-  version: Version,
+  version: ReleasedVersion,
 ): readonly Finding[] => {
   if (discovery.request.unit === 'requests' || canary.replicas === 0) return [];
-  if (!runsImages(canary.containers, version.images)) return [];
+  if (!containersRunImages(canary.containers, version.images)) return [];
   const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${canary.replicas} pods behind the Service. Users reach it before it is analysed.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${canary.name} --replicas=0\`.`;
-  return [finding('pair-already-released', formatExistingCanaryName(discovery), message, advice)];
+  return [createFinding('pair-already-released', formatExistingCanaryName(discovery), message, advice)];
 };
 
 /** Checks the user-owned canary Deployment's owner, health, containers and pod template. */
@@ -174,7 +177,7 @@ const checkExistingCanaryDeployment = (
   discovery: Discovery,
   stable: Deployment,
   canary: Deployment,
-  version: Version,
+  version: ReleasedVersion,
 ): readonly Finding[] => [
   ...checkCanaryOwnership(discovery, canary),
   ...checkExistingCanaryHealth(discovery, canary),
@@ -224,11 +227,11 @@ const checkCanaryHasDistinctLabels = (
   const patch = '{"spec":{"template":{"metadata":{"labels":{"track":"canary"}}}}}';
   const message = `The pods of ${formatExistingCanaryName(discovery)} have no label that distinguishes them from those of Deployment ${stable.name}.`;
   const advice = `Add a label: \`kubectl -n ${discovery.request.namespace} patch deployment ${canary.name} -p '${patch}'\`.`;
-  return [finding('pair-same-labels', formatExistingCanaryName(discovery), message, advice)];
+  return [createFinding('pair-same-labels', formatExistingCanaryName(discovery), message, advice)];
 };
 
 const formatServiceNames = (services: readonly KubeObject[]): string =>
-  someOf(services.map(({ metadata }) => metadata.name));
+  formatNameList(services.map(({ metadata }) => metadata.name));
 
 /**
  * If a router splits requests, they must reach the canary only through its own Service. If pod counts set the weight,
@@ -242,12 +245,13 @@ const checkServicesSelectingCanary = (
 ): readonly Finding[] => {
   const { namespace, unit } = discovery.request;
   const matchingServices = discovery.services.filter(
-    (candidate) => !isOfRollout(candidate, discovery.request) && selects(candidate, canary.labels),
+    (candidate) =>
+      !isCreatedByThisRollout(candidate, discovery.request) && serviceSelectsLabels(candidate, canary.labels),
   );
-  const sharedServices = matchingServices.filter((candidate) => selects(candidate, stable.labels));
+  const sharedServices = matchingServices.filter((candidate) => serviceSelectsLabels(candidate, stable.labels));
   const canaryOnlyServices = matchingServices.filter((candidate) => !sharedServices.includes(candidate));
   const directServiceFindings = canaryOnlyServices.map((candidate) =>
-    finding(
+    createFinding(
       'pair-direct-service',
       `Service ${namespace}/${candidate.metadata.name}`,
       `Service ${namespace}/${candidate.metadata.name} selects only the pods of ${formatExistingCanaryName(discovery)}. Its clients get the new version from the start, regardless of the weight.`,
@@ -257,7 +261,7 @@ const checkServicesSelectingCanary = (
     return [
       ...directServiceFindings,
       ...sharedServices.map((candidate) =>
-        finding(
+        createFinding(
           'pair-service-shared',
           `Service ${namespace}/${candidate.metadata.name}`,
           `Service ${namespace}/${candidate.metadata.name} selects the pods of both ${stable.name} and ${canary.name}, so requests can reach the canary without going through the route.`,
@@ -276,7 +280,7 @@ const checkServicesSelectingCanary = (
   const message = `${where} does not select the pods of ${formatExistingCanaryName(discovery)}, so they would get no traffic with \`route: replicas\`.`;
   return [
     ...directServiceFindings,
-    finding(
+    createFinding(
       'pair-service-mismatch',
       where,
       message,
@@ -288,14 +292,14 @@ const checkServicesSelectingCanary = (
 /** Reports a pod that the canary Service would select although the canary Deployment does not own it. */
 const checkCanarySelectorOverlap = (discovery: Discovery, canary: Deployment, relabel: Labels): readonly Finding[] => {
   if (discovery.request.unit === 'pods') return [];
-  const selector = { matchLabels: pairServiceSelector(canary, relabel), matchExpressions: [] };
-  const canaryPods = podsOf(canary, discovery.replicaSets, discovery.pods);
-  const otherPods = discovery.pods.filter((pod) => !canaryPods.includes(pod) && !isLeaving(pod, discovery));
-  const foreignPod = otherPods.find(({ metadata }) => matches(selector, metadata.labels ?? {}));
+  const selector = { matchLabels: buildExistingCanarySelector(canary, relabel), matchExpressions: [] };
+  const canaryPods = listDeploymentPods(canary, discovery.replicaSets, discovery.pods);
+  const otherPods = discovery.pods.filter((pod) => !canaryPods.includes(pod) && !isPodBeingDeleted(pod, discovery));
+  const foreignPod = otherPods.find(({ metadata }) => matchesLabelSelector(selector, metadata.labels ?? {}));
   if (foreignPod === undefined) return [];
   const message = `The labels of ${formatExistingCanaryName(discovery)} would also select pod ${foreignPod.metadata.name}, which is not part of the canary.`;
   return [
-    finding(
+    createFinding(
       'canary-selector-overlap',
       formatExistingCanaryName(discovery),
       message,
@@ -310,23 +314,25 @@ const checkCanarySelectorOverlap = (discovery: Discovery, canary: Deployment, re
  */
 const chooseCanaryServiceName = (discovery: Discovery, service: KubeObject | null): string | null => {
   if (service === null || discovery.request.unit === 'pods') return null;
-  const defaultName = canaryServiceName(service.metadata.name);
+  const defaultName = buildCanaryServiceName(service.metadata.name);
   const isTaken = discovery.services.some(
     (candidate) =>
       candidate.metadata.name === defaultName &&
-      !isOfRollout(candidate, discovery.request) &&
-      candidate.metadata.labels?.[MANAGED_BY] !== MANAGER,
+      !isCreatedByThisRollout(candidate, discovery.request) &&
+      candidate.metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE,
   );
-  return isTaken ? fitName(`${service.metadata.name}-canary-rollout`, LABEL_LIMIT) : defaultName;
+  return isTaken
+    ? truncateNameWithHash(`${service.metadata.name}-canary-rollout`, MAX_LABEL_VALUE_LENGTH)
+    : defaultName;
 };
 
 const buildAdoptedCanary = (
   discovery: Discovery,
   stable: Deployment,
   canary: Deployment,
-  version: Version,
+  version: ReleasedVersion,
   service: KubeObject | null,
-): Adopted => ({
+): AdoptedCanary => ({
   pair: {
     replicas: canary.replicas,
     images: canary.containers
@@ -342,10 +348,10 @@ const buildAdoptedCanary = (
  * Validates the Deployment that `canary-deployment` names, and reports every reason why it cannot be the canary.
  * Returns null if the input is unset, in which case the rollout creates the canary.
  */
-export const adoptPair = (
+export const adoptExistingCanaryDeployment = (
   discovery: Discovery,
   stable: Deployment,
-  version: Version | null,
+  version: ReleasedVersion | null,
   service: KubeObject | null,
 ): AdoptionResult | null => {
   const name = discovery.request.canaryDeployment;
@@ -354,7 +360,7 @@ export const adoptPair = (
     const message = `\`canary-deployment\` is set to ${formatExistingCanaryName(discovery)}, which is the stable Deployment.`;
     return {
       adopted: null,
-      findings: [finding('pair-is-stable', 'canary-deployment', message, 'Set it to the canary Deployment.')],
+      findings: [createFinding('pair-is-stable', 'canary-deployment', message, 'Set it to the canary Deployment.')],
     };
   }
   const canary = discovery.deployments.find((deployment) => deployment.name === name);

@@ -1,45 +1,61 @@
-import { type Finding, finding } from '../../../findings/finding.ts';
-import { fitName, type Guard } from '../../../kube/objects/fencing-tokens.ts';
-import { isHeld } from '../../../kube/objects/managed.ts';
+import { createFinding, type Finding } from '../../../findings/finding.ts';
+import { type FencingGuard, truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
+import { isOwnedByThisRun } from '../../../kube/objects/managed.ts';
 import {
+  createObjectRef,
   DEPLOYMENT,
+  formatObjectRef,
+  getCachedObject,
   type KubeObject,
   type ObjectCache,
-  objectIn,
-  objectRef,
-  refText,
   SERVICE,
 } from '../../../kube/objects/objects.ts';
-import { previewObjects } from '../../../kube/objects/preview-objects.ts';
+import { listPreviewObjectRefs } from '../../../kube/objects/preview-objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { PreviewPod, Target } from '../../../rollout/model/plan.ts';
-import type { Progress } from '../../../rollout/model/rollout.ts';
+import type { StageProgress } from '../../../rollout/model/rollout.ts';
 import { ok, problem } from '../../../util/units.ts';
-import { allOf, DONE, notOurs, pending, planRemoval, type Requests } from '../../requests.ts';
-import { deploymentIn, serviceRef } from '../canary/arms.ts';
-import { canaryLabels, canaryServiceSelector, createCanaryDeployment, createCanaryService } from '../canary/copy.ts';
-import { observeArm } from '../observe.ts';
-import { type Discovery, isOfRollout } from '../read/discovery.ts';
-import { CANARY_DEPLOYMENT_LIMIT, LABEL_LIMIT } from '../read/labels.ts';
-import { matches, selects } from '../read/selectors.ts';
+import {
+  buildNotLockedError,
+  combinePlannedRequests,
+  createPendingProgress,
+  type PlannedRequests,
+  PROGRESS_DONE,
+  planObjectDeletion,
+} from '../../requests.ts';
+import { findVersionDeployment, getServiceRef } from '../canary/arms.ts';
+import {
+  buildCanaryPodLabels,
+  buildCanaryServiceSelector,
+  createCanaryDeployment,
+  createCanaryService,
+} from '../canary/copy.ts';
+import { readVersionStatus } from '../observe.ts';
+import { type Discovery, isCreatedByThisRollout } from '../read/discovery.ts';
+import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH, MAX_LABEL_VALUE_LENGTH } from '../read/labels.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
 import type { Deployment } from '../read/shape.ts';
 
 /**
  * `preview-` is a prefix rather than a suffix, so that users' queries for `checkout-.*` or `checkout-canary-.*` do not
  * match the preview pod.
  */
-const addPreviewPrefix = (name: string, limit: number): string => fitName(`preview-${name}`, limit);
+const addPreviewPrefix = (name: string, limit: number): string => truncateNameWithHash(`preview-${name}`, limit);
 
 /**
  * Derives the preview's Deployment name, Service name and labels. It changes the same label keys as the canary does.
  */
-export const previewPod = (releasedStable: Deployment, service: KubeObject, relabel: Labels): PreviewPod => ({
-  deployment: addPreviewPrefix(releasedStable.name, CANARY_DEPLOYMENT_LIMIT),
-  service: addPreviewPrefix(service.metadata.name, LABEL_LIMIT),
+export const buildPreviewPodIdentity = (
+  releasedStable: Deployment,
+  service: KubeObject,
+  relabel: Labels,
+): PreviewPod => ({
+  deployment: addPreviewPrefix(releasedStable.name, MAX_CANARY_DEPLOYMENT_NAME_LENGTH),
+  service: addPreviewPrefix(service.metadata.name, MAX_LABEL_VALUE_LENGTH),
   relabel: Object.fromEntries(
     Object.keys(relabel).map((key) => {
       const value = releasedStable.labels[key] ?? '';
-      return [key, value === '' ? 'preview' : addPreviewPrefix(value, LABEL_LIMIT)];
+      return [key, value === '' ? 'preview' : addPreviewPrefix(value, MAX_LABEL_VALUE_LENGTH)];
     }),
   ),
 });
@@ -48,7 +64,10 @@ export const previewPod = (releasedStable: Deployment, service: KubeObject, rela
  * Returns the target with the preview's names and labels in place of the canary's, so that the canary's builders can
  * create the preview.
  */
-export const asCanary = <TargetType extends Partial<Target>>(target: TargetType, preview: PreviewPod): TargetType => ({
+export const withPreviewAsCanary = <TargetType extends Partial<Target>>(
+  target: TargetType,
+  preview: PreviewPod,
+): TargetType => ({
   ...target,
   canaryDeployment: preview.deployment,
   canaryService: preview.service,
@@ -56,13 +75,13 @@ export const asCanary = <TargetType extends Partial<Target>>(target: TargetType,
 });
 
 /** Reports objects that already have the preview's names, or whose selectors would match the preview pod. */
-export const previewFindings = (
+export const checkPreviewPodConflicts = (
   discovery: Discovery,
   releasedStable: Deployment,
   preview: PreviewPod,
 ): readonly Finding[] => {
   const { request } = discovery;
-  const labels = canaryLabels(releasedStable.labels, preview.relabel);
+  const labels = buildCanaryPodLabels(releasedStable.labels, preview.relabel);
   const nameConflicts = [
     ...discovery.deployments
       .filter(({ name }) => name === preview.deployment)
@@ -70,13 +89,13 @@ export const previewFindings = (
     ...discovery.services
       .filter(({ metadata }) => metadata.name === preview.service)
       .map((service) => [SERVICE, service] as const),
-  ].filter(([, object]) => !isOfRollout(object, request));
+  ].filter(([, object]) => !isCreatedByThisRollout(object, request));
   const selectingObjects = [
     ...discovery.services
-      .filter((service) => selects(service, labels))
+      .filter((service) => serviceSelectsLabels(service, labels))
       .map(({ metadata }) => `Service ${metadata.name}`),
     ...discovery.deployments
-      .filter(({ selector }) => matches(selector, labels))
+      .filter(({ selector }) => matchesLabelSelector(selector, labels))
       .map(({ name }) => `Deployment ${name}`),
   ].filter(
     (objectName) => objectName !== `Service ${preview.service}` && objectName !== `Deployment ${preview.deployment}`,
@@ -88,12 +107,12 @@ export const previewFindings = (
       const deleteCommand = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
       const message = `${where} already exists, and \`preview\` needs that name.`;
       const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`;
-      return finding('preview-name-taken', where, message, advice);
+      return createFinding('preview-name-taken', where, message, advice);
     }),
     ...selectingObjects
       .slice(0, 1)
       .map((objectName) =>
-        finding(
+        createFinding(
           'preview-pod-selected',
           objectName,
           `${objectName} would select the \`preview\` pod, which must only receive preview requests.`,
@@ -104,38 +123,40 @@ export const previewFindings = (
 };
 
 /** Plans the creation of the preview's single-pod Deployment and its Service. */
-export const planPreview = (cache: ObjectCache, target: Target, guard: Guard): Requests => {
+export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   const preview = target.preview?.own ?? null;
   if (preview === null || target.service === null) return ok([]);
-  const foreignRef = previewObjects(target).find((ref) => {
-    const object = objectIn(cache, ref);
-    return object !== null && !isHeld(object, guard);
+  const foreignRef = listPreviewObjectRefs(target).find((ref) => {
+    const object = getCachedObject(cache, ref);
+    return object !== null && !isOwnedByThisRun(object, guard);
   });
-  if (foreignRef !== undefined) return notOurs(foreignRef);
-  const stable = deploymentIn(cache, target, 'stable');
-  const service = objectIn(cache, serviceRef(target, target.service));
+  if (foreignRef !== undefined) return buildNotLockedError(foreignRef);
+  const stable = findVersionDeployment(cache, target, 'stable');
+  const service = getCachedObject(cache, getServiceRef(target, target.service));
   if (stable === null || service === null)
     return problem(
       `${stable === null ? `Deployment ${target.deployment}` : `Service ${target.service}`} does not exist.`,
     );
-  const previewTarget = asCanary(target, preview);
-  const selector = canaryServiceSelector(service, preview.relabel);
+  const previewTarget = withPreviewAsCanary(target, preview);
+  const selector = buildCanaryServiceSelector(service, preview.relabel);
   const requests = [
     createCanaryService(service, { name: preview.service, selector }, previewTarget, guard),
     createCanaryDeployment(stable, previewTarget, 1, guard),
   ];
-  return ok(requests.filter(({ ref }) => objectIn(cache, ref) === null));
+  return ok(requests.filter(({ ref }) => getCachedObject(cache, ref) === null));
 };
 
-export const removePreview = (cache: ObjectCache, target: Target, guard: Guard): Requests =>
-  allOf(previewObjects(target).map((ref) => planRemoval(cache, ref, guard, 'Background')));
+export const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests =>
+  combinePlannedRequests(
+    listPreviewObjectRefs(target).map((ref) => planObjectDeletion(cache, ref, guard, 'Background')),
+  );
 
-export const previewProgress = (cache: ObjectCache, target: Target): Progress => {
+export const getPreviewProgress = (cache: ObjectCache, target: Target): StageProgress => {
   const preview = target.preview?.own ?? null;
-  if (preview === null) return DONE;
-  const status = observeArm(cache, asCanary(target, preview), 'canary');
-  const where = refText(objectRef(DEPLOYMENT, target.namespace, preview.deployment));
-  if (status === null) return pending(`${where} to be created`);
+  if (preview === null) return PROGRESS_DONE;
+  const status = readVersionStatus(cache, withPreviewAsCanary(target, preview), 'canary');
+  const where = formatObjectRef(createObjectRef(DEPLOYMENT, target.namespace, preview.deployment));
+  if (status === null) return createPendingProgress(`${where} to be created`);
   const problemText = status.problem === null ? '' : `: ${status.problem}`;
-  return status.ready > 0 ? DONE : pending(`the pod of ${where} to be ready${problemText}`);
+  return status.ready > 0 ? PROGRESS_DONE : createPendingProgress(`the pod of ${where} to be ready${problemText}`);
 };

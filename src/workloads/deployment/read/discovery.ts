@@ -1,17 +1,17 @@
-import { COPIED } from '../../../kube/objects/copied-kinds.ts';
-import { guardOf } from '../../../kube/objects/fencing-tokens.ts';
-import { MANAGED_BY, MANAGER } from '../../../kube/objects/managed.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import { createFencingGuard } from '../../../kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../kube/objects/managed.ts';
 import {
-  controllerOf,
+  createListRef,
+  createObjectRef,
   DEPLOYMENT,
+  findControllerOwnerRef,
+  getCachedList,
+  getCachedObject,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
   type ListRef,
-  listIn,
-  listRef,
   type ObjectCache,
-  objectIn,
-  objectRef,
   POD,
   REPLICA_SET,
   type ReadRef,
@@ -20,8 +20,8 @@ import {
   SERVICE,
 } from '../../../kube/objects/objects.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
-import { canaryDeploymentName } from './labels.ts';
-import { type Deployment, deploymentOf } from './shape.ts';
+import { buildCanaryDeploymentName } from './labels.ts';
+import { type Deployment, parseDeployment } from './shape.ts';
 
 /** The objects in the namespace that `resolve` uses to find stable, its Service and its autoscalers. */
 export interface Discovery {
@@ -37,23 +37,24 @@ export interface Discovery {
 }
 
 const buildNamespaceListRef = (type: ResourceKind, request: WorkloadRequest): ListRef =>
-  listRef(type, request.namespace);
+  createListRef(type, request.namespace);
 const DISCOVERED_KINDS = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
 
-export const discoveryReads = (request: WorkloadRequest): readonly ReadRef[] => [
-  objectRef(DEPLOYMENT, request.namespace, request.deployment),
+export const listDiscoveryReads = (request: WorkloadRequest): readonly ReadRef[] => [
+  createObjectRef(DEPLOYMENT, request.namespace, request.deployment),
   ...DISCOVERED_KINDS.map((type) => buildNamespaceListRef(type, request)),
-  ...request.copy.map((kind) => buildNamespaceListRef(COPIED[kind], request)),
+  ...request.copy.map((kind) => buildNamespaceListRef(COPIED_RESOURCE_KINDS[kind], request)),
 ];
 
-export const discoveryOf = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
-  const listCached = (type: ResourceKind): readonly KubeObject[] => listIn(cache, buildNamespaceListRef(type, request));
-  const stable = objectIn(cache, objectRef(DEPLOYMENT, request.namespace, request.deployment));
+export const readDiscoveryFromCache = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
+  const listCached = (type: ResourceKind): readonly KubeObject[] =>
+    getCachedList(cache, buildNamespaceListRef(type, request));
+  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, request.namespace, request.deployment));
   return {
     request,
-    stable: stable === null ? null : deploymentOf(stable),
-    canaryDeployment: request.canaryDeployment ?? canaryDeploymentName(request.deployment),
-    deployments: listCached(DEPLOYMENT).map(deploymentOf),
+    stable: stable === null ? null : parseDeployment(stable),
+    canaryDeployment: request.canaryDeployment ?? buildCanaryDeploymentName(request.deployment),
+    deployments: listCached(DEPLOYMENT).map(parseDeployment),
     services: listCached(SERVICE),
     replicaSets: listCached(REPLICA_SET),
     pods: listCached(POD),
@@ -63,37 +64,45 @@ export const discoveryOf = (cache: ObjectCache, request: WorkloadRequest): Disco
 };
 
 /** True if this rollout created the object, as a resumed rollout finds. Leftovers of another rollout do not count. */
-export const isOfRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
-  const { wayBack } = guardOf(request.namespace, request.deployment, '', request.rolloutId);
+export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
+  const { wayBack } = createFencingGuard(request.namespace, request.deployment, '', request.rolloutId);
   const { labels, annotations } = object.metadata;
-  return labels?.[MANAGED_BY] === MANAGER && (labels[wayBack.key] ?? annotations?.[wayBack.key]) === wayBack.value;
+  return (
+    labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
+    (labels[wayBack.key] ?? annotations?.[wayBack.key]) === wayBack.value
+  );
 };
 
 /** Returns the UID of the object's controlling owner, or null if it has none. */
-export const controllerUid = (object: KubeObject): string | null => controllerOf(object)?.uid ?? null;
+export const getControllerUid = (object: KubeObject): string | null => findControllerOwnerRef(object)?.uid ?? null;
 
-export const ownedBy = (deployment: Deployment, replicaSets: readonly KubeObject[]): readonly KubeObject[] =>
-  replicaSets.filter((replicaSet) => deployment.uid !== '' && controllerUid(replicaSet) === deployment.uid);
+export const listOwnedReplicaSets = (
+  deployment: Deployment,
+  replicaSets: readonly KubeObject[],
+): readonly KubeObject[] =>
+  replicaSets.filter((replicaSet) => deployment.uid !== '' && getControllerUid(replicaSet) === deployment.uid);
 
 /** Lists the pods that belong to a Deployment's ReplicaSets. */
-export const podsOf = (
+export const listDeploymentPods = (
   deployment: Deployment,
   replicaSets: readonly KubeObject[],
   pods: readonly KubeObject[],
 ): readonly KubeObject[] => {
-  const replicaSetUids = new Set(ownedBy(deployment, replicaSets).map(({ metadata }) => metadata.uid ?? ''));
-  return pods.filter((pod) => replicaSetUids.has(controllerUid(pod) ?? '-'));
+  const replicaSetUids = new Set(
+    listOwnedReplicaSets(deployment, replicaSets).map(({ metadata }) => metadata.uid ?? ''),
+  );
+  return pods.filter((pod) => replicaSetUids.has(getControllerUid(pod) ?? '-'));
 };
 
 /**
  * True if the pod is terminating, or will be garbage-collected because its ReplicaSet or Deployment is gone. A release
  * that has just ended leaves such canary pods, and they have the same labels as the next canary's.
  */
-export const isLeaving = (pod: KubeObject, { deployments, replicaSets }: Discovery): boolean => {
+export const isPodBeingDeleted = (pod: KubeObject, { deployments, replicaSets }: Discovery): boolean => {
   if (pod.metadata.deletionTimestamp !== undefined) return true;
-  const owner = controllerOf(pod);
+  const owner = findControllerOwnerRef(pod);
   if (owner?.kind !== 'ReplicaSet') return false;
   const replicaSet = replicaSets.find(({ metadata }) => metadata.uid === owner.uid);
-  const deploymentUid = replicaSet === undefined ? null : controllerUid(replicaSet);
+  const deploymentUid = replicaSet === undefined ? null : getControllerUid(replicaSet);
   return replicaSet === undefined || (deploymentUid !== null && !deployments.some(({ uid }) => uid === deploymentUid));
 };

@@ -1,29 +1,30 @@
-import { fitName, MARK_PREFIX } from '../../../kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import { INSTANCE, untracked } from '../../../kube/objects/tracking.ts';
-import { matches, selectorKeys } from './selectors.ts';
+import { INSTANCE_LABEL, withoutTrackingMetadata } from '../../../kube/objects/tracking.ts';
+import { listSelectorKeys, matchesLabelSelector } from './selectors.ts';
 import type { LabelSelector } from './shape.ts';
 
 /** The maximum length of a label value, and also of a Service name. */
-export const LABEL_LIMIT = 63;
+export const MAX_LABEL_VALUE_LENGTH = 63;
 
 /**
  * Pods are named `<deployment>-<10-character hash>-<5 random characters>`, and the API server truncates everything
  * before the random part to 58 characters (k8s.io/apiserver/pkg/storage/names). A Deployment name of at most 46
  * characters keeps canary pod names intact, so they can be distinguished from stable's.
  */
-export const CANARY_DEPLOYMENT_LIMIT = 46;
+export const MAX_CANARY_DEPLOYMENT_NAME_LENGTH = 46;
 
-export const canaryDeploymentName = (deployment: string): string =>
-  fitName(`${deployment}-canary`, CANARY_DEPLOYMENT_LIMIT);
-export const canaryServiceName = (service: string): string => fitName(`${service}-canary`, LABEL_LIMIT);
-export const canaryValue = (value: string): string =>
-  value === '' ? 'canary' : fitName(`${value}-canary`, LABEL_LIMIT);
+export const buildCanaryDeploymentName = (deployment: string): string =>
+  truncateNameWithHash(`${deployment}-canary`, MAX_CANARY_DEPLOYMENT_NAME_LENGTH);
+export const buildCanaryServiceName = (service: string): string =>
+  truncateNameWithHash(`${service}-canary`, MAX_LABEL_VALUE_LENGTH);
+export const buildCanaryLabelValue = (value: string): string =>
+  value === '' ? 'canary' : truncateNameWithHash(`${value}-canary`, MAX_LABEL_VALUE_LENGTH);
 
 /** An extra label for the canary's pods, used when none of stable's labels can be given a different value. */
-export const CANARY_LABEL: Labels = { [`${MARK_PREFIX}track`]: 'canary' };
+export const CANARY_LABEL: Labels = { [`${ANNOTATION_PREFIX}track`]: 'canary' };
 
-export interface LabelRules {
+export interface LabelConstraints {
   /** The labels of stable's pods. The canary's pods get the same labels, except for those that are changed. */
   readonly labels: Labels;
   /** Selectors that must not match the canary's pods. `what` names the selector's owner in messages. */
@@ -34,7 +35,7 @@ export interface LabelRules {
   readonly prefer: readonly string[];
 }
 
-export type Relabelling =
+export type RelabelResult =
   | { readonly kind: 'found'; readonly relabel: Labels }
   /** No change of label values stops the selector of the object named in `what` from matching. */
   | { readonly kind: 'impossible'; readonly what: string };
@@ -45,10 +46,10 @@ export type Relabelling =
  */
 const MAX_EXACT_SEARCH_DEPTH = 4;
 
-const listChangeableLabelKeys = (constraints: LabelRules): readonly string[] => {
-  const requiredKeys = new Set(constraints.keep.flatMap(selectorKeys));
+const listChangeableLabelKeys = (constraints: LabelConstraints): readonly string[] => {
+  const requiredKeys = new Set(constraints.keep.flatMap(listSelectorKeys));
   // `app.kubernetes.io/instance` is changed last, because people and dashboards use it to find a pod's release.
-  const rankKey = (key: string): number => (key === INSTANCE ? 2 : constraints.prefer.includes(key) ? 0 : 1);
+  const rankKey = (key: string): number => (key === INSTANCE_LABEL ? 2 : constraints.prefer.includes(key) ? 0 : 1);
   return Object.keys(constraints.labels)
     .filter((key) => !requiredKeys.has(key))
     .sort((a, b) => rankKey(a) - rankKey(b) || (a < b ? -1 : 1));
@@ -56,25 +57,25 @@ const listChangeableLabelKeys = (constraints: LabelRules): readonly string[] => 
 
 const withCanaryLabelValue = (labels: Labels, changes: Labels, key: string): Labels => ({
   ...changes,
-  [key]: canaryValue(labels[key] ?? ''),
+  [key]: buildCanaryLabelValue(labels[key] ?? ''),
 });
 
-const listStillMatchingSelectors = (constraints: LabelRules, changes: Labels): LabelRules['avoid'] =>
-  constraints.avoid.filter(({ selector }) => matches(selector, { ...constraints.labels, ...changes }));
+const listStillMatchingSelectors = (constraints: LabelConstraints, changes: Labels): LabelConstraints['avoid'] =>
+  constraints.avoid.filter(({ selector }) => matchesLabelSelector(selector, { ...constraints.labels, ...changes }));
 
 const listLabelChangesAvoidingSelector = (
   selector: LabelSelector,
-  constraints: LabelRules,
+  constraints: LabelConstraints,
   keys: readonly string[],
   changes: Labels,
 ): Labels[] =>
   keys
     .filter((key) => !(key in changes))
     .map((key) => withCanaryLabelValue(constraints.labels, changes, key))
-    .filter((candidate) => !matches(selector, { ...constraints.labels, ...candidate }));
+    .filter((candidate) => !matchesLabelSelector(selector, { ...constraints.labels, ...candidate }));
 
 const searchLabelChangesExactly = (
-  constraints: LabelRules,
+  constraints: LabelConstraints,
   keys: readonly string[],
   changes: Labels,
   depth: number,
@@ -89,7 +90,11 @@ const searchLabelChangesExactly = (
   return null;
 };
 
-const searchLabelChangesGreedily = (constraints: LabelRules, keys: readonly string[], changes: Labels): Relabelling => {
+const searchLabelChangesGreedily = (
+  constraints: LabelConstraints,
+  keys: readonly string[],
+  changes: Labels,
+): RelabelResult => {
   const remaining = listStillMatchingSelectors(constraints, changes);
   const [firstMatch] = remaining;
   if (firstMatch === undefined) return { kind: 'found', relabel: changes };
@@ -109,7 +114,7 @@ const searchLabelChangesGreedily = (constraints: LabelRules, keys: readonly stri
  * Finds the fewest labels whose values must change so that the canary's pods match no selector in `avoid` and every
  * selector in `keep`. The result is deterministic. A changed value is `<value>-canary`, shortened to 63 characters.
  */
-export const findRelabel = (constraints: LabelRules): Relabelling => {
+export const findMinimalLabelChanges = (constraints: LabelConstraints): RelabelResult => {
   const keys = listChangeableLabelKeys(constraints);
   for (let depth = 1; depth <= Math.min(MAX_EXACT_SEARCH_DEPTH, keys.length); depth += 1) {
     const relabel = searchLabelChangesExactly(constraints, keys, {}, depth);
@@ -123,9 +128,9 @@ export const findRelabel = (constraints: LabelRules): Relabelling => {
  * stable's pods, even if stable uses only `matchExpressions`. The changed labels replace any expression that the
  * canary's pods do not satisfy, and any tracking label that is not copied.
  */
-export const canarySelector = (selector: LabelSelector, labels: Labels, relabel: Labels): LabelSelector => ({
-  matchLabels: { ...untracked(selector.matchLabels), ...relabel },
+export const buildCanaryLabelSelector = (selector: LabelSelector, labels: Labels, relabel: Labels): LabelSelector => ({
+  matchLabels: { ...withoutTrackingMetadata(selector.matchLabels), ...relabel },
   matchExpressions: selector.matchExpressions.filter((expression) =>
-    matches({ matchLabels: {}, matchExpressions: [expression] }, { ...labels, ...relabel }),
+    matchesLabelSelector({ matchLabels: {}, matchExpressions: [expression] }, { ...labels, ...relabel }),
   ),
 });

@@ -1,9 +1,9 @@
-import { asKind, type ContainerStatus } from '../../../kube/objects/built-in.ts';
-import { conditionOf, isReady, reasonAndMessage } from '../../../kube/objects/conditions.ts';
+import { asBuiltInKind, type ContainerStatus } from '../../../kube/objects/built-in.ts';
+import { findStatusCondition, formatReasonAndMessage, isReadyConditionTrue } from '../../../kube/objects/conditions.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { containerStatusesOf } from '../../../kube/objects/pods.ts';
-import { countOf, textOf } from '../../../util/shape.ts';
-import { plain } from './shape.ts';
+import { listContainerStatuses } from '../../../kube/objects/pods.ts';
+import { asCount, asString } from '../../../util/shape.ts';
+import { toSanitizedLine } from './shape.ts';
 
 /** Container waiting reasons that are normal while a pod starts. */
 const STARTUP_WAITING_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
@@ -16,28 +16,28 @@ interface PodProblem {
 
 const describeLastTermination = (status: ContainerStatus): string => {
   const terminated = status.lastState?.terminated;
-  const exitCode = countOf(terminated?.exitCode);
-  const restarts = countOf(status.restartCount) ?? 0;
-  const exitReason = reasonAndMessage(terminated);
+  const exitCode = asCount(terminated?.exitCode);
+  const restarts = asCount(status.restartCount) ?? 0;
+  const exitReason = formatReasonAndMessage(terminated);
   const exitParts =
     exitCode === null ? [] : [`last exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}`];
   return [...exitParts, ...(restarts === 0 ? [] : [`${restarts} restart${restarts === 1 ? '' : 's'}`])].join(', ');
 };
 
 const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
-  const name = textOf(status.name) ?? '?';
+  const name = asString(status.name) ?? '?';
   const { waiting, terminated, running } = status.state ?? {};
   const lastTermination = describeLastTermination(status);
   const suffix = lastTermination === '' ? '' : `; ${lastTermination}`;
-  const reason = textOf(waiting?.reason);
+  const reason = asString(waiting?.reason);
   if (reason !== null) {
     // The CrashLoopBackOff message is omitted. It only gives the back-off delay and repeats the container name.
-    const text = reason === 'CrashLoopBackOff' ? reason : reasonAndMessage(waiting);
+    const text = reason === 'CrashLoopBackOff' ? reason : formatReasonAndMessage(waiting);
     return { rank: STARTUP_WAITING_REASONS.has(reason) ? 1 : 5, text: `container ${name}: ${text}${suffix}` };
   }
-  const exitCode = countOf(terminated?.exitCode);
+  const exitCode = asCount(terminated?.exitCode);
   if (exitCode !== null && exitCode !== 0) {
-    const exitReason = reasonAndMessage(terminated);
+    const exitReason = formatReasonAndMessage(terminated);
     return {
       rank: 5,
       text: `container ${name}: exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}${suffix}`,
@@ -48,16 +48,16 @@ const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
 };
 
 const diagnoseUnreadyPod = (pod: KubeObject): PodProblem => {
-  const { status } = asKind('Pod', pod);
-  const scheduledCondition = conditionOf(status, 'PodScheduled');
-  const containerProblems = containerStatusesOf(pod)
+  const { status } = asBuiltInKind('Pod', pod);
+  const scheduledCondition = findStatusCondition(status, 'PodScheduled');
+  const containerProblems = listContainerStatuses(pod)
     .map(findContainerProblem)
     .filter((problem) => problem !== null);
   const conditionProblems = [
-    scheduledCondition?.['status'] === 'False' ? { rank: 4, text: reasonAndMessage(scheduledCondition) } : null,
+    scheduledCondition?.['status'] === 'False' ? { rank: 4, text: formatReasonAndMessage(scheduledCondition) } : null,
     // The phase is `Failed` if the pod was evicted, or if its node rejected it.
-    status?.phase === 'Failed' ? { rank: 4, text: reasonAndMessage(status) || 'Failed' } : null,
-    { rank: 1.5, text: reasonAndMessage(conditionOf(status, 'Ready')) },
+    status?.phase === 'Failed' ? { rank: 4, text: formatReasonAndMessage(status) || 'Failed' } : null,
+    { rank: 1.5, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) },
   ].filter((problem) => problem !== null);
   const worst = [...containerProblems, ...conditionProblems]
     .filter(({ text }) => text !== '')
@@ -70,7 +70,7 @@ const diagnoseUnreadyPod = (pod: KubeObject): PodProblem => {
 
 const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null =>
   pods
-    .filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReady(pod))
+    .filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReadyConditionTrue(pod))
     .map(diagnoseUnreadyPod)
     .reduce<PodProblem | null>(
       (worstSoFar, problem) => (worstSoFar === null || problem.rank > worstSoFar.rank ? problem : worstSoFar),
@@ -82,10 +82,11 @@ const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null =>
  * scheduling failure. Returns null if all pods are ready. The text is untrusted, and is cut to one line of at most 300
  * characters.
  */
-export const worstPod = (pods: readonly KubeObject[]): string | null => {
+export const describeWorstPodProblem = (pods: readonly KubeObject[]): string | null => {
   const worst = findWorstPodProblem(pods);
-  return worst === null ? null : plain(worst.text);
+  return worst === null ? null : toSanitizedLine(worst.text);
 };
 
 /** True if the pods that are not ready show no problem other than having just started. */
-export const areStarting = (pods: readonly KubeObject[]): boolean => (findWorstPodProblem(pods)?.rank ?? 0) <= 2;
+export const arePodsOnlyStarting = (pods: readonly KubeObject[]): boolean =>
+  (findWorstPodProblem(pods)?.rank ?? 0) <= 2;

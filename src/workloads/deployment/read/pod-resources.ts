@@ -1,28 +1,32 @@
 import type { Container, PodSpec } from '../../../kube/objects/built-in.ts';
-import { entriesOf } from '../../../kube/objects/pods.ts';
-import { quantityOf } from '../../../kube/objects/quantity.ts';
-import { fieldsOf } from '../../../util/shape.ts';
+import { listObjectItems } from '../../../kube/objects/pods.ts';
+import { parseResourceQuantity } from '../../../kube/objects/quantity.ts';
+import { asRecord } from '../../../util/shape.ts';
 
 /** Resource quantities by resource name: cores for `cpu`, bytes for `memory`, and a plain count for other resources. */
-export type Amounts = ReadonlyMap<string, number>;
+export type ResourceAmounts = ReadonlyMap<string, number>;
 
 export interface PodResources {
-  readonly requests: Amounts;
-  readonly limits: Amounts;
+  readonly requests: ResourceAmounts;
+  readonly limits: ResourceAmounts;
 }
 
 type RequestsOrLimits = keyof PodResources;
 
-const parseResourceAmounts = (value: unknown): Amounts =>
+const parseResourceAmounts = (value: unknown): ResourceAmounts =>
   new Map(
-    Object.entries(fieldsOf(value)).flatMap(([name, quantity]) => {
-      const amount = quantityOf(quantity);
+    Object.entries(asRecord(value)).flatMap(([name, quantity]) => {
+      const amount = parseResourceQuantity(quantity);
       return amount === null ? [] : [[name, amount] as const];
     }),
   );
 
 /** Combines two sets of amounts, resource by resource. A resource that is missing from one set counts as 0 there. */
-const combineResourceAmounts = (first: Amounts, second: Amounts, combine: (a: number, b: number) => number): Amounts =>
+const combineResourceAmounts = (
+  first: ResourceAmounts,
+  second: ResourceAmounts,
+  combine: (a: number, b: number) => number,
+): ResourceAmounts =>
   new Map(
     [...new Set([...first.keys(), ...second.keys()])].map((name) => [
       name,
@@ -30,19 +34,20 @@ const combineResourceAmounts = (first: Amounts, second: Amounts, combine: (a: nu
     ]),
   );
 
-export const sumOf = (first: Amounts, second: Amounts): Amounts =>
+export const addResourceAmounts = (first: ResourceAmounts, second: ResourceAmounts): ResourceAmounts =>
   combineResourceAmounts(first, second, (a, b) => a + b);
-export const largerOf = (first: Amounts, second: Amounts): Amounts => combineResourceAmounts(first, second, Math.max);
-export const times = (amounts: Amounts, count: number): Amounts =>
+export const maxResourceAmounts = (first: ResourceAmounts, second: ResourceAmounts): ResourceAmounts =>
+  combineResourceAmounts(first, second, Math.max);
+export const multiplyResourceAmounts = (amounts: ResourceAmounts, count: number): ResourceAmounts =>
   new Map([...amounts].map(([name, amount]) => [name, amount * count]));
 
 /** If a resource has a limit but no request, Kubernetes uses the limit as the request. */
-const readRequestsOrLimits = ({ resources }: Pick<Container, 'resources'>, part: RequestsOrLimits): Amounts => {
+const readRequestsOrLimits = ({ resources }: Pick<Container, 'resources'>, part: RequestsOrLimits): ResourceAmounts => {
   const limits = parseResourceAmounts(resources?.limits);
   return part === 'limits' ? limits : new Map([...limits, ...parseResourceAmounts(resources?.requests)]);
 };
 
-const NO_RESOURCES: Amounts = new Map();
+const NO_RESOURCES: ResourceAmounts = new Map();
 
 /**
  * Computes a pod's effective requests and limits, as the scheduler and quotas count them. App containers and sidecars
@@ -50,26 +55,26 @@ const NO_RESOURCES: Amounts = new Map();
  * runtime's overhead. Pod-level resources replace the containers' total.
  * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/#resource-sharing-within-containers
  */
-export const podResources = (podSpec: Partial<PodSpec>): PodResources => ({
+export const computePodResources = (podSpec: Partial<PodSpec>): PodResources => ({
   requests: computePodRequestsOrLimits(podSpec, 'requests'),
   limits: computePodRequestsOrLimits(podSpec, 'limits'),
 });
 
-const computePodRequestsOrLimits = (podSpec: Partial<PodSpec>, part: RequestsOrLimits): Amounts => {
-  const appContainers = entriesOf(podSpec.containers).reduce(
-    (sum, container) => sumOf(sum, readRequestsOrLimits(container, part)),
+const computePodRequestsOrLimits = (podSpec: Partial<PodSpec>, part: RequestsOrLimits): ResourceAmounts => {
+  const appContainers = listObjectItems(podSpec.containers).reduce(
+    (sum, container) => addResourceAmounts(sum, readRequestsOrLimits(container, part)),
     NO_RESOURCES,
   );
   let [sidecars, initPeak] = [NO_RESOURCES, NO_RESOURCES];
-  for (const container of entriesOf(podSpec.initContainers)) {
-    const withSidecars = sumOf(sidecars, readRequestsOrLimits(container, part));
-    initPeak = largerOf(initPeak, withSidecars);
+  for (const container of listObjectItems(podSpec.initContainers)) {
+    const withSidecars = addResourceAmounts(sidecars, readRequestsOrLimits(container, part));
+    initPeak = maxResourceAmounts(initPeak, withSidecars);
     if (container.restartPolicy === 'Always') sidecars = withSidecars;
   }
-  const containerTotal = largerOf(sumOf(appContainers, sidecars), initPeak);
+  const containerTotal = maxResourceAmounts(addResourceAmounts(appContainers, sidecars), initPeak);
   const overhead = parseResourceAmounts(podSpec.overhead);
   // Pod overhead is added to a limit only if the containers set a limit for that resource.
   const applicableOverhead =
     part === 'requests' ? overhead : new Map([...overhead].filter(([name]) => containerTotal.has(name)));
-  return sumOf(new Map([...containerTotal, ...readRequestsOrLimits(podSpec, part)]), applicableOverhead);
+  return addResourceAmounts(new Map([...containerTotal, ...readRequestsOrLimits(podSpec, part)]), applicableOverhead);
 };

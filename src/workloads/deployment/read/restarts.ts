@@ -1,7 +1,7 @@
 import type { ContainerStatus } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { containerStatusesOf } from '../../../kube/objects/pods.ts';
-import { countOf, textOf } from '../../../util/shape.ts';
+import { listContainerStatuses } from '../../../kube/objects/pods.ts';
+import { asCount, asString } from '../../../util/shape.ts';
 
 /** Bounds how many pods are tracked. Neither stable nor the canary is expected to have more. */
 const MAX_PODS = 1000;
@@ -13,15 +13,15 @@ const RFC3339_UTC_TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
  */
 const findLatestContainerStart = (statuses: readonly ContainerStatus[]): string =>
   statuses
-    .map((status) => textOf(status.state?.running?.startedAt) ?? '')
+    .map((status) => asString(status.state?.running?.startedAt) ?? '')
     .filter((text) => RFC3339_UTC_TIMESTAMP.test(text))
     .reduce((newest, text) => (text > newest ? text : newest), '');
 
 const buildPodRestartFingerprint = (pod: KubeObject): string => {
   // Init containers are included, because a mesh sidecar, which counts the pod's requests, may run as an init
   // container.
-  const statuses = containerStatusesOf(pod);
-  const restarts = statuses.reduce((sum, status) => sum + (countOf(status.restartCount) ?? 0), 0);
+  const statuses = listContainerStatuses(pod);
+  const restarts = statuses.reduce((sum, status) => sum + (asCount(status.restartCount) ?? 0), 0);
   return `${(pod.metadata.uid ?? '').slice(0, MAX_UID_LENGTH)}/${restarts}/${findLatestContainerStart(statuses)}`;
 };
 
@@ -29,7 +29,7 @@ const buildPodRestartFingerprint = (pod: KubeObject): string => {
  * Maps each pod name to `uid/restarts/latest start`. If this text changes, a container has restarted and its counters
  * were reset. Only the first 1000 pods are included. A pod named like an `Object.prototype` property is skipped.
  */
-export const livesOf = (pods: readonly KubeObject[]): Readonly<Record<string, string>> =>
+export const buildRestartFingerprintsByPod = (pods: readonly KubeObject[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     pods
       .filter(({ metadata }) => !(metadata.name in {}))

@@ -1,16 +1,16 @@
 import type { LabelSelector } from './shape.ts';
 
-export { matches, selects, serviceSelector } from '../../../kube/objects/selecting.ts';
+export { getServiceSelector, matchesLabelSelector, serviceSelectsLabels } from '../../../kube/objects/selecting.ts';
 
 /** Lists the label keys that a selector uses, sorted and without duplicates. */
-export const selectorKeys = (selector: LabelSelector): readonly string[] => [
+export const listSelectorKeys = (selector: LabelSelector): readonly string[] => [
   ...new Set(
     [...Object.keys(selector.matchLabels), ...selector.matchExpressions.map((expression) => expression.key)].sort(),
   ),
 ];
 
 /** A label selector that matches no pod. An empty selector would match every pod. */
-export const NO_PODS = 'pod-template-hash,!pod-template-hash';
+export const MATCH_NO_PODS_SELECTOR = 'pod-template-hash,!pod-template-hash';
 
 const formatMatchExpression = ({ key, operator, values }: LabelSelector['matchExpressions'][number]): string | null => {
   switch (operator) {
@@ -31,8 +31,8 @@ const formatMatchExpression = ({ key, operator, values }: LabelSelector['matchEx
  * Formats a selector for the `labelSelector` query parameter. An empty selector matches nothing, as it does in a
  * Service.
  */
-export const selectorText = ({ matchLabels, matchExpressions }: LabelSelector): string => {
+export const toLabelSelectorQuery = ({ matchLabels, matchExpressions }: LabelSelector): string => {
   const labels = Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`);
   const parts = [...labels.sort(), ...matchExpressions.map(formatMatchExpression).filter((part) => part !== null)];
-  return parts.length === 0 ? NO_PODS : parts.join(',');
+  return parts.length === 0 ? MATCH_NO_PODS_SELECTOR : parts.join(',');
 };

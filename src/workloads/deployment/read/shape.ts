@@ -1,38 +1,38 @@
 // Reads a Deployment into the fields that a rollout needs.
-import { asKind, type BuiltIn } from '../../../kube/objects/built-in.ts';
+import { asBuiltInKind, type BuiltIn } from '../../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { entriesOf } from '../../../kube/objects/pods.ts';
-import { type LabelSelector, selectorOf, texts } from '../../../kube/objects/selecting.ts';
-import { countOf, type Fields, fieldsOf, isFields, listOf, textOf } from '../../../util/shape.ts';
+import { listObjectItems } from '../../../kube/objects/pods.ts';
+import { asStringMap, type LabelSelector, parseKubeLabelSelector } from '../../../kube/objects/selecting.ts';
+import { asArray, asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 
 /** Reads a value as an array of records. An element that is not an object becomes an empty record. */
-export const items = (value: unknown): readonly Fields[] => listOf(value).map(fieldsOf);
+export const asRecordArray = (value: unknown): readonly UnknownRecord[] => asArray(value).map(asRecord);
 
-export { type LabelSelector, selectorOf, texts };
+export { asStringMap, type LabelSelector, parseKubeLabelSelector };
 
 /** Converts a value to JSON, and drops properties that are `undefined`. */
 export const toJson = (value: unknown): Json => {
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
   if (Array.isArray(value)) return value.map(toJson);
-  if (!isFields(value)) return null;
+  if (!isRecord(value)) return null;
   const definedEntries = Object.entries(value).filter(([, member]) => member !== undefined);
   return Object.fromEntries(definedEntries.map(([name, member]) => [name, toJson(member)]));
 };
 
-export const without = (value: Fields, names: ReadonlySet<string>): Fields =>
+export const omitKeys = (value: UnknownRecord, names: ReadonlySet<string>): UnknownRecord =>
   Object.fromEntries(Object.entries(value).filter(([name]) => !names.has(name)));
 
 /**
  * Turns untrusted text into one line of at most 300 characters, without control or format characters. The result is not
  * escaped.
  */
-export const plain = (untrustedText: string): string => {
+export const toSanitizedLine = (untrustedText: string): string => {
   const characters = [...untrustedText.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, ' ').trim()];
   return characters.length <= 300 ? characters.join('') : `${characters.slice(0, 299).join('')}…`;
 };
 
-export interface Container {
+export interface ContainerEntry {
   readonly name: string;
   readonly image: string;
   /** The field of the pod spec in which the container is listed, at position `index`. */
@@ -50,9 +50,9 @@ export interface Deployment {
   readonly replicas: number;
   readonly paused: boolean;
   readonly selector: LabelSelector;
-  readonly template: Fields;
+  readonly template: UnknownRecord;
   readonly labels: Readonly<Record<string, string>>;
-  readonly containers: readonly Container[];
+  readonly containers: readonly ContainerEntry[];
   readonly strategy: NonNullable<NonNullable<BuiltIn<'Deployment'>['spec']>['strategy']>;
   readonly status: DeploymentStatus;
 }
@@ -71,25 +71,25 @@ export interface DeploymentStatus {
 }
 
 /** Lists the containers in template order, followed by the init containers. Names are unique across both lists. */
-export const containersOf = (podSpec: Fields): readonly Container[] =>
+export const listPodSpecContainers = (podSpec: UnknownRecord): readonly ContainerEntry[] =>
   (['containers', 'initContainers'] as const).flatMap((list) =>
-    items(podSpec[list]).map((container, index) => ({
-      name: textOf(container['name']) ?? '',
-      image: textOf(container['image']) ?? '',
+    asRecordArray(podSpec[list]).map((container, index) => ({
+      name: asString(container['name']) ?? '',
+      image: asString(container['image']) ?? '',
       list,
       index,
     })),
   );
 
 const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
-  const { status } = asKind('Deployment', object);
+  const { status } = asBuiltInKind('Deployment', object);
   return {
-    observed: (countOf(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
-    replicas: countOf(status?.replicas) ?? 0,
-    updated: countOf(status?.updatedReplicas) ?? 0,
-    ready: countOf(status?.readyReplicas) ?? 0,
-    available: countOf(status?.availableReplicas) ?? 0,
-    conditions: entriesOf(status?.conditions),
+    observed: (asCount(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
+    replicas: asCount(status?.replicas) ?? 0,
+    updated: asCount(status?.updatedReplicas) ?? 0,
+    ready: asCount(status?.readyReplicas) ?? 0,
+    available: asCount(status?.availableReplicas) ?? 0,
+    conditions: listObjectItems(status?.conditions),
   };
 };
 
@@ -97,19 +97,19 @@ const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
  * Also accepts ReplicaSets and Argo Rollouts, which share these fields. The counts are therefore validated, not
  * trusted.
  */
-export const deploymentOf = (object: KubeObject): Deployment => {
-  const { spec } = asKind('Deployment', object);
-  const template = fieldsOf(spec?.template);
+export const parseDeployment = (object: KubeObject): Deployment => {
+  const { spec } = asBuiltInKind('Deployment', object);
+  const template = asRecord(spec?.template);
   return {
     object,
     name: object.metadata.name,
     uid: object.metadata.uid ?? '',
-    replicas: countOf(spec?.replicas) ?? 1,
+    replicas: asCount(spec?.replicas) ?? 1,
     paused: spec?.paused === true,
-    selector: selectorOf(spec?.selector),
+    selector: parseKubeLabelSelector(spec?.selector),
     template,
-    labels: texts(fieldsOf(template['metadata'])['labels']),
-    containers: containersOf(fieldsOf(template['spec'])),
+    labels: asStringMap(asRecord(template['metadata'])['labels']),
+    containers: listPodSpecContainers(asRecord(template['spec'])),
     strategy: spec?.strategy ?? {},
     status: readDeploymentStatus(object),
   };
@@ -119,7 +119,7 @@ export const deploymentOf = (object: KubeObject): Deployment => {
  * Returns the message of the Deployment condition with this type and status, and this reason if one is given. Returns
  * null if there is no such condition.
  */
-export const conditionMessage = (
+export const findDeploymentConditionMessage = (
   status: DeploymentStatus,
   type: string,
   value: 'True' | 'False',
@@ -127,14 +127,14 @@ export const conditionMessage = (
 ): string | null => {
   const condition = status.conditions.find((candidate) => candidate.type === type && candidate.status === value);
   if (condition === undefined || (reason !== null && condition.reason !== reason)) return null;
-  return textOf(condition.message) ?? textOf(condition.reason) ?? '';
+  return asString(condition.message) ?? asString(condition.reason) ?? '';
 };
 
 /**
  * True if every pod has the current template and is ready and available. Old pods may remain only if they are
  * terminating.
  */
-export const isRolledOut = ({ replicas, status }: Deployment): boolean =>
+export const isDeploymentRolledOut = ({ replicas, status }: Deployment): boolean =>
   status.observed &&
   status.updated === replicas &&
   status.replicas === replicas &&
@@ -148,17 +148,18 @@ const resolveIntOrPercent = (value: unknown, total: number, round: (value: numbe
   return percent === undefined ? total : round((Number(percent) / 100) * total);
 };
 
-export const isRecreate = ({ strategy }: Pick<Deployment, 'strategy'>): boolean => strategy.type === 'Recreate';
+export const usesRecreateStrategy = ({ strategy }: Pick<Deployment, 'strategy'>): boolean =>
+  strategy.type === 'Recreate';
 
 /**
  * Computes how many pods a Deployment's update may remove and add at once. As in the Deployment controller's
  * `ResolveFenceposts`, one pod may be unavailable if both values round to zero.
  */
-export const fenceposts = (
+export const resolveMaxUnavailableAndSurge = (
   deployment: Pick<Deployment, 'strategy' | 'replicas'>,
 ): { readonly unavailable: number; readonly surge: number } => {
   const { strategy, replicas } = deployment;
-  if (isRecreate(deployment)) return { unavailable: replicas, surge: 0 };
+  if (usesRecreateStrategy(deployment)) return { unavailable: replicas, surge: 0 };
 
   const unavailable = resolveIntOrPercent(strategy.rollingUpdate?.maxUnavailable, replicas, Math.floor);
   const surge = resolveIntOrPercent(strategy.rollingUpdate?.maxSurge, replicas, Math.ceil);

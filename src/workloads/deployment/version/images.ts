@@ -1,21 +1,21 @@
 // Assigns the released images to containers, and warns about likely mistakes.
 
-import { type Finding, finding } from '../../../findings/finding.ts';
-import { isMoving, isSameImage, repositoryOf, withoutDigest } from '../../../kube/objects/image-name.ts';
+import { createFinding, type Finding } from '../../../findings/finding.ts';
+import { getImageRepository, hasMovingTag, isSameImage, withoutImageDigest } from '../../../kube/objects/image-name.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { ImageChange } from '../../../rollout/model/spec.ts';
-import { nearest, someOf } from '../../../util/nearest.ts';
-import { hasPorts } from '../find-service.ts';
+import { findClosestName, formatNameList } from '../../../util/nearest.ts';
+import { hasContainerPorts } from '../find-service.ts';
 import type { Discovery } from '../read/discovery.ts';
-import { selects } from '../read/selectors.ts';
-import type { Container, Deployment } from '../read/shape.ts';
+import { serviceSelectsLabels } from '../read/selectors.ts';
+import type { ContainerEntry, Deployment } from '../read/shape.ts';
 
 export interface ImageChoice {
   readonly images: readonly ContainerImage[];
   readonly findings: readonly Finding[];
 }
 
-const formatContainerNames = (containers: readonly Container[]): string =>
+const formatContainerNames = (containers: readonly ContainerEntry[]): string =>
   containers.map(({ name, list }) => (list === 'containers' ? name : `${name} (init)`)).join(', ');
 
 /** A workload that has containers. `title` is its kind as messages show it, and defaults to Deployment. */
@@ -27,29 +27,31 @@ const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange)
   if (change.container !== null) {
     const container = deployment.containers.find(({ name }) => name === change.container);
     if (container !== undefined) return { container: container.name, image: change.image };
-    const closestName = nearest(
+    const closestName = findClosestName(
       change.container,
       deployment.containers.map(({ name }) => name),
     );
     const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${containerList}.`;
     const advice = closestName === null ? null : `Did you mean "${closestName}=${change.image}"?`;
-    return finding('image-container-missing', 'image', message, advice);
+    return createFinding('image-container-missing', 'image', message, advice);
   }
   // If the pod also has an agent or a proxy, the app is the container that already runs this image repository.
-  const sameRepository = appContainers.filter(({ image }) => repositoryOf(image) === repositoryOf(change.image));
+  const sameRepository = appContainers.filter(
+    ({ image }) => getImageRepository(image) === getImageRepository(change.image),
+  );
   const [firstCandidate, ...others] = sameRepository.length === 1 ? sameRepository : appContainers;
   if (firstCandidate !== undefined && others.length === 0)
     return { container: firstCandidate.name, image: change.image };
-  const formatAssignment = ({ name }: Container): string => `${name}=${change.image}`;
+  const formatAssignment = ({ name }: ContainerEntry): string => `${name}=${change.image}`;
   const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${appContainers.length} containers (${containerList}), so \`image\` must specify the container.`;
   const advice =
     sameRepository.length > 1
       ? `To update all containers that use this repository, set:\nimage: |\n${sameRepository.map((container) => `  ${formatAssignment(container)}`).join('\n')}`
       : appContainers.map(formatAssignment).join(' or ');
-  return finding('image-container-ambiguous', 'image', message, advice);
+  return createFinding('image-container-ambiguous', 'image', message, advice);
 };
 
-const getImageBaseName = (image: string): string => repositoryOf(image).split('/').at(-1) ?? '';
+const getImageBaseName = (image: string): string => getImageRepository(image).split('/').at(-1) ?? '';
 
 /**
  * If several images are given without container names, each goes to the container that already runs its repository. One
@@ -61,7 +63,7 @@ const filterImagesByRepository = (
 ): readonly (ImageChange | Finding)[] => {
   if (changes.length < 2 || changes.some(({ container }) => container !== null)) return changes;
   const isRepositoryInUse = ({ image }: ImageChange): boolean =>
-    deployment.containers.some((container) => repositoryOf(container.image) === repositoryOf(image));
+    deployment.containers.some((container) => getImageRepository(container.image) === getImageRepository(image));
   const matchingChanges = changes.filter(isRepositoryInUse);
   const isCopyInOtherRegistry = ({ image }: ImageChange): boolean =>
     matchingChanges.some((change) => getImageBaseName(change.image) === getImageBaseName(image));
@@ -69,7 +71,7 @@ const filterImagesByRepository = (
   return [
     ...matchingChanges,
     ...unknownChanges.map(({ image }) =>
-      finding(
+      createFinding(
         'image-repository-unknown',
         'image',
         `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
@@ -83,7 +85,7 @@ const filterImagesByRepository = (
  * Decides which container gets which image. An image without a container name goes to the only container, or to the
  * only one that runs its repository. Init containers must be named.
  */
-export const chooseImages = (deployment: ContainerOwner, changes: readonly ImageChange[]): ImageChoice => {
+export const assignImagesToContainers = (deployment: ContainerOwner, changes: readonly ImageChange[]): ImageChoice => {
   const choices = filterImagesByRepository(deployment, changes).map((entry) =>
     'severity' in entry ? entry : assignImageToContainer(deployment, entry),
   );
@@ -96,7 +98,7 @@ export const chooseImages = (deployment: ContainerOwner, changes: readonly Image
     findings: [
       ...choices.filter((choice): choice is Finding => 'severity' in choice),
       ...duplicates.map(({ container }) =>
-        finding(
+        createFinding(
           'image-container-repeated',
           'image',
           `Two images are specified for container "${container}".`,
@@ -109,10 +111,10 @@ export const chooseImages = (deployment: ContainerOwner, changes: readonly Image
 
 /** Among containers that share an image repository, finds the container most likely to run the released build. */
 const findReleasedContainer = (
-  sameRepository: readonly Container[],
-  isChanged: (container: Container) => boolean,
-): Container | undefined => {
-  const immutableContainers = sameRepository.filter(({ image }) => !isMoving(image));
+  sameRepository: readonly ContainerEntry[],
+  isChanged: (container: ContainerEntry) => boolean,
+): ContainerEntry | undefined => {
+  const immutableContainers = sameRepository.filter(({ image }) => !hasMovingTag(image));
   const [changedContainers, appContainers] = [
     sameRepository.filter(isChanged),
     sameRepository.filter(({ list }) => list === 'containers'),
@@ -132,38 +134,43 @@ const findReleasedContainer = (
  * Reports containers that use the released repository but get a different image, such as an init container that runs
  * migrations. They keep stable's image, or take their image from the manifest.
  */
-export const leftBehind = (stable: Deployment, newContainers: readonly Container[]): readonly Finding[] => {
-  const findStableImage = ({ name }: Container): string | undefined =>
+export const checkContainersLeftBehind = (
+  stable: Deployment,
+  newContainers: readonly ContainerEntry[],
+): readonly Finding[] => {
+  const findStableImage = ({ name }: ContainerEntry): string | undefined =>
     stable.containers.find((candidate) => candidate.name === name)?.image;
-  const isChanged = (container: Container): boolean => !isSameImage(findStableImage(container), container.image);
+  const isChanged = (container: ContainerEntry): boolean => !isSameImage(findStableImage(container), container.image);
   // Some Helm charts publish tool images in the app's repository under a one-word tag, such as Superset's `dockerize`.
-  const isToolImage = ({ image }: Container, released: Container): boolean =>
-    /:[A-Za-z_-]+$/.test(image) && !isMoving(image) && findStableImage(released) !== image;
-  const describeContainerImage = (container: Container): string => {
+  const isToolImage = ({ image }: ContainerEntry, released: ContainerEntry): boolean =>
+    /:[A-Za-z_-]+$/.test(image) && !hasMovingTag(image) && findStableImage(released) !== image;
+  const describeContainerImage = (container: ContainerEntry): string => {
     const name = `${container.list === 'containers' ? '' : 'init '}container "${container.name}"`;
     return isChanged(container)
       ? `${name} gets ${container.image} from the manifest`
       : `${name} keeps ${container.image}`;
   };
-  return [...Map.groupBy(newContainers, ({ image }) => repositoryOf(image)).values()].flatMap((sameRepository) => {
-    const released = findReleasedContainer(sameRepository, isChanged);
-    if (released === undefined) return [];
-    const staleContainers = sameRepository.filter(
-      (container) => !isSameImage(container.image, released.image) && !isToolImage(container, released),
-    );
-    if (staleContainers.length === 0) return [];
-    const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
-    const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
-    const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
-    return finding('image-container-left-behind', 'image', message, advice);
-  });
+  return [...Map.groupBy(newContainers, ({ image }) => getImageRepository(image)).values()].flatMap(
+    (sameRepository) => {
+      const released = findReleasedContainer(sameRepository, isChanged);
+      if (released === undefined) return [];
+      const staleContainers = sameRepository.filter(
+        (container) => !isSameImage(container.image, released.image) && !isToolImage(container, released),
+      );
+      if (staleContainers.length === 0) return [];
+      const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
+      const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
+      const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
+      return createFinding('image-container-left-behind', 'image', message, advice);
+    },
+  );
 };
 
 /** Returns stable's containers with the released images applied. */
 const listContainersWithNewImages = (
   { containers }: Deployment,
   images: readonly ContainerImage[],
-): readonly Container[] =>
+): readonly ContainerEntry[] =>
   containers.map((candidate) => ({
     ...candidate,
     image: images.find(({ container }) => container === candidate.name)?.image ?? candidate.image,
@@ -174,7 +181,7 @@ const listContainersWithNewImages = (
  * another tenant's, have their own releases.
  */
 const isWorkerDeployment = ({ services }: Discovery, deployment: Deployment): boolean =>
-  !hasPorts(deployment) || services.every((service) => !selects(service, deployment.labels));
+  !hasContainerPorts(deployment) || services.every((service) => !serviceSelectsLabels(service, deployment.labels));
 
 /**
  * The worker warning is also shown after a rollback, so its command reads the image from stable and never names the new
@@ -210,8 +217,8 @@ const checkWorkersLeftBehind = (
       const assignments = images.flatMap(({ container, image }) => {
         const stableImage = stable.containers.find(({ name }) => name === container)?.image;
         // A worker may use stable's tag without the digest that stable is pinned to.
-        const runsStableImage = (workerContainer: Container): boolean =>
-          [stableImage, withoutDigest(stableImage ?? '')].some((name) => isSameImage(workerContainer.image, name));
+        const runsStableImage = (workerContainer: ContainerEntry): boolean =>
+          [stableImage, withoutImageDigest(stableImage ?? '')].some((name) => isSameImage(workerContainer.image, name));
         const staleContainers = worker.containers.filter(
           (workerContainer) => runsStableImage(workerContainer) && !isSameImage(workerContainer.image, image),
         );
@@ -225,7 +232,7 @@ const checkWorkersLeftBehind = (
   const adviceIntro = "After promotion, copy stable's image:";
   if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS)
     return staleWorkers.map(({ name, command }) =>
-      finding(
+      createFinding(
         'image-worker-left-behind',
         'image',
         `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
@@ -235,9 +242,9 @@ const checkWorkersLeftBehind = (
   const commands = staleWorkers.slice(0, MAX_LISTED_COMMANDS).map(({ command }) => command);
   const overflowLines =
     staleWorkers.length > MAX_LISTED_COMMANDS ? [`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`] : [];
-  const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${someOf(staleWorkers.map(({ name }) => name))}.`;
+  const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${formatNameList(staleWorkers.map(({ name }) => name))}.`;
   const advice = [adviceIntro, ...commands, ...overflowLines].join('\n');
-  return [finding('image-worker-left-behind', 'image', message, advice)];
+  return [createFinding('image-worker-left-behind', 'image', message, advice)];
 };
 
 /** If more workers than this are left behind, they share one warning, because a report has room for only a few. */
@@ -246,9 +253,9 @@ const MAX_LISTED_COMMANDS = 10;
 
 const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Finding[] =>
   images
-    .filter(({ image }) => isMoving(image))
+    .filter(({ image }) => hasMovingTag(image))
     .map(({ image }) =>
-      finding(
+      createFinding(
         'image-mutable-tag',
         'image',
         `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`,
@@ -262,9 +269,14 @@ const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Find
 const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
   images.flatMap(({ container, image }) => {
     const stableImage = stable.containers.find(({ name }) => name === container)?.image ?? '';
-    if (!isMoving(stableImage) || isMoving(image) || repositoryOf(stableImage) !== repositoryOf(image)) return [];
+    if (
+      !hasMovingTag(stableImage) ||
+      hasMovingTag(image) ||
+      getImageRepository(stableImage) !== getImageRepository(image)
+    )
+      return [];
     const message = `Stable runs ${stableImage}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
-    return [finding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.')];
+    return [createFinding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.')];
   });
 
 /** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
@@ -272,24 +284,24 @@ const checkImagesWithoutRegistry = (stable: Deployment, images: readonly Contain
   images.flatMap(({ container, image }) => {
     const stableImage = stable.containers.find(({ name }) => name === container)?.image;
     const name = image.replace(/[:@].*/, '');
-    if (stableImage === undefined || !repositoryOf(image).startsWith('docker.io/')) return [];
-    const runningRepository = repositoryOf(stableImage);
-    if (runningRepository === repositoryOf(image) || !runningRepository.endsWith(`/${name}`)) return [];
-    const message = `${image} has no registry, so it is pulled from Docker Hub as ${repositoryOf(image)}. Container "${container}" currently runs ${stableImage}.`;
+    if (stableImage === undefined || !getImageRepository(image).startsWith('docker.io/')) return [];
+    const runningRepository = getImageRepository(stableImage);
+    if (runningRepository === getImageRepository(image) || !runningRepository.endsWith(`/${name}`)) return [];
+    const message = `${image} has no registry, so it is pulled from Docker Hub as ${getImageRepository(image)}. Container "${container}" currently runs ${stableImage}.`;
     const advice = `If this is the local build name, use ${runningRepository} instead of ${name}.`;
-    return [finding('image-without-registry', 'image', message, advice)];
+    return [createFinding('image-without-registry', 'image', message, advice)];
   });
 
 /**
  * Warns about likely mistakes in the released images: containers or workers left behind, a missing registry, or mutable
  * tags.
  */
-export const imageWarnings = (
+export const checkReleasedImages = (
   discovery: Discovery,
   stable: Deployment,
   images: readonly ContainerImage[],
 ): readonly Finding[] => [
-  ...leftBehind(stable, listContainersWithNewImages(stable, images)),
+  ...checkContainersLeftBehind(stable, listContainersWithNewImages(stable, images)),
   ...checkWorkersLeftBehind(discovery, stable, images),
   ...checkImagesWithoutRegistry(stable, images),
   ...checkMutableImageTags(images),

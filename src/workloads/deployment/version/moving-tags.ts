@@ -1,11 +1,11 @@
 // Finds released images whose mutable tag, such as `latest`, stable already uses, and pins them to digests.
-import { isMoving, isSameImage, withoutDigest } from '../../../kube/objects/image-name.ts';
-import { writtenTemplate } from '../../../kube/objects/manifest.ts';
+import { hasMovingTag, isSameImage, withoutImageDigest } from '../../../kube/objects/image-name.ts';
+import { getManifestPodTemplate } from '../../../kube/objects/manifest.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { Manifest, Spec } from '../../../rollout/model/spec.ts';
-import { fieldsOf } from '../../../util/shape.ts';
-import { type Container, containersOf, type Deployment, items, toJson } from '../read/shape.ts';
-import { chooseImages } from './images.ts';
+import { asRecord } from '../../../util/shape.ts';
+import { asRecordArray, type ContainerEntry, type Deployment, listPodSpecContainers, toJson } from '../read/shape.ts';
+import { assignImagesToContainers } from './images.ts';
 
 type ReleaseSource = Pick<Spec, 'images' | 'manifest'>;
 
@@ -13,33 +13,33 @@ export interface MovingTag {
   /** The image reference as the user wrote it. */
   readonly image: string;
   /** Stable's containers that use the tag, with or without a digest. */
-  readonly containers: readonly Container[];
+  readonly containers: readonly ContainerEntry[];
 }
 
 /** Returns an empty list if the `image` input does not fit stable's containers. Pre-flight reports that error. */
 const listRequestedImages = (stable: Deployment, { images, manifest }: ReleaseSource): readonly ContainerImage[] => {
   if (manifest !== null)
-    return containersOf(fieldsOf(writtenTemplate(manifest)['spec'])).map(({ name, image }) => ({
+    return listPodSpecContainers(asRecord(getManifestPodTemplate(manifest)['spec'])).map(({ name, image }) => ({
       container: name,
       image,
     }));
-  const assignment = chooseImages(stable, images);
+  const assignment = assignImagesToContainers(stable, images);
   return assignment.findings.length === 0 ? assignment.images : [];
 };
 
-export const isPinned = ({ image }: Container): boolean => image.includes('@');
+export const isContainerPinnedToDigest = ({ image }: ContainerEntry): boolean => image.includes('@');
 
 /**
  * Finds the mutable tags that must be resolved to digests. If another image changes too, a tag that stable has not
  * pinned is left alone, because it usually belongs to a sidecar.
  */
-export const movingTags = (stable: Deployment, version: ReleaseSource): readonly MovingTag[] => {
+export const findMutableTagsToResolve = (stable: Deployment, version: ReleaseSource): readonly MovingTag[] => {
   const requestedImages = listRequestedImages(stable, version).map((entry) => ({
     ...entry,
     now: stable.containers.find(({ name }) => name === entry.container)?.image ?? '',
   }));
   const sameTagImages = requestedImages.filter(
-    ({ image, now }) => isMoving(image) && isSameImage(withoutDigest(now), image),
+    ({ image, now }) => hasMovingTag(image) && isSameImage(withoutImageDigest(now), image),
   );
   const changesOtherImage = requestedImages.some(
     (entry) => !sameTagImages.includes(entry) && !isSameImage(entry.now, entry.image),
@@ -48,22 +48,25 @@ export const movingTags = (stable: Deployment, version: ReleaseSource): readonly
     .filter(({ image }, index) => sameTagImages.findIndex((other) => isSameImage(other.image, image)) === index)
     .map(({ image }) => ({
       image,
-      containers: stable.containers.filter((container) => isSameImage(withoutDigest(container.image), image)),
+      containers: stable.containers.filter((container) => isSameImage(withoutImageDigest(container.image), image)),
     }))
-    .filter(({ containers }) => !changesOtherImage || containers.some(isPinned));
+    .filter(({ containers }) => !changesOtherImage || containers.some(isContainerPinnedToDigest));
 };
 
 const mapManifestImages = (manifest: Manifest, replaceImage: (image: string) => string): Manifest => {
-  const template = writtenTemplate(manifest);
-  const podSpec = fieldsOf(template['spec']);
+  const template = getManifestPodTemplate(manifest);
+  const podSpec = asRecord(template['spec']);
   const lists = ['containers', 'initContainers']
     .filter((list) => podSpec[list] != null)
     .map((list) => [
       list,
-      items(podSpec[list]).map((container) => ({ ...container, image: replaceImage(String(container['image'])) })),
+      asRecordArray(podSpec[list]).map((container) => ({
+        ...container,
+        image: replaceImage(String(container['image'])),
+      })),
     ]);
   const spec = {
-    ...fieldsOf(manifest.deployment['spec']),
+    ...asRecord(manifest.deployment['spec']),
     template: { ...template, spec: { ...podSpec, ...Object.fromEntries(lists) } },
   };
   return { ...manifest, deployment: { ...manifest.deployment, spec: toJson(spec) } };
@@ -73,7 +76,7 @@ const mapManifestImages = (manifest: Manifest, replaceImage: (image: string) => 
  * Every container that uses the mutable tag is pinned to the digest, just as `kubectl rollout restart` would give them
  * all the new build.
  */
-export const withDigest = (
+export const withTagPinnedToDigest = (
   stable: Deployment,
   version: ReleaseSource,
   tag: MovingTag,

@@ -1,23 +1,23 @@
-import { type Finding, finding } from '../../../findings/finding.ts';
-import { asKind } from '../../../kube/objects/built-in.ts';
-import { changedPaths } from '../../../kube/objects/changed-paths.ts';
-import { lastReleaseOf } from '../../../kube/objects/last-release.ts';
-import { manifestHash } from '../../../kube/objects/manifest.ts';
+import { createFinding, type Finding } from '../../../findings/finding.ts';
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
+import { listChangedPaths } from '../../../kube/objects/changed-paths.ts';
+import { parseLastReleaseAnnotation } from '../../../kube/objects/last-release.ts';
+import { hashManifestTemplate } from '../../../kube/objects/manifest.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { Json } from '../../../util/units.ts';
-import { revisionOf } from '../canary/arms.ts';
-import { labelText, lacking } from '../find-service.ts';
-import { type Discovery, ownedBy } from '../read/discovery.ts';
-import { matches, selects } from '../read/selectors.ts';
+import { getReplicaSetRevision } from '../canary/arms.ts';
+import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';
+import { type Discovery, listOwnedReplicaSets } from '../read/discovery.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
 import { type Deployment, toJson } from '../read/shape.ts';
-import { isSameVersion, templateOf, withTemplate } from '../read/template.ts';
-import { chooseImages, imageWarnings, leftBehind } from './images.ts';
-import { type ManifestVersion, templateOfManifest } from './manifest.ts';
+import { areTemplatesSameVersion, readReplicaSetTemplate, withPodTemplate } from '../read/template.ts';
+import { assignImagesToContainers, checkContainersLeftBehind, checkReleasedImages } from './images.ts';
+import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';
 
 /** The version to release: either new images for stable's pod template, or a whole pod template. */
-export interface Version {
+export interface ReleasedVersion {
   /** Stable with the released pod template, or unchanged if only images are released. */
   readonly next: Deployment;
   readonly images: readonly ContainerImage[];
@@ -29,7 +29,7 @@ export interface Version {
 
 interface VersionChoice {
   /** Null if a rollback finds no previous version. */
-  readonly version: Version | null;
+  readonly version: ReleasedVersion | null;
   readonly findings: readonly Finding[];
 }
 
@@ -38,7 +38,7 @@ const formatStableDeploymentName = ({ request }: Discovery): string =>
 
 const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment): Finding => {
   const where = formatStableDeploymentName(discovery);
-  const keepsNoHistory = asKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
+  const keepsNoHistory = asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit === 0;
   const baseAdvice = 'Release the previous image with `command: run`';
   const message = keepsNoHistory
     ? `${where} has revisionHistoryLimit: 0, so there is no ReplicaSet of a previous version.`
@@ -46,7 +46,7 @@ const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment
   const advice = keepsNoHistory
     ? `${baseAdvice}, and set revisionHistoryLimit to 1 or more for future rollbacks.`
     : `${baseAdvice}.`;
-  return finding('rollback-no-revision', where, message, advice);
+  return createFinding('rollback-no-revision', where, message, advice);
 };
 
 /**
@@ -54,11 +54,11 @@ const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment
  * undone.
  */
 const findPreviousReplicaSet = (discovery: Discovery, stable: Deployment): KubeObject | null => {
-  const { abandoned = [] } = lastReleaseOf(stable.object);
-  const [newest] = ownedBy(stable, discovery.replicaSets)
+  const { abandoned = [] } = parseLastReleaseAnnotation(stable.object);
+  const [newest] = listOwnedReplicaSets(stable, discovery.replicaSets)
     .filter(({ metadata }) => !abandoned.includes(metadata.name))
-    .filter((replicaSet) => !isSameVersion(templateOf(replicaSet), stable.template))
-    .sort((a, b) => revisionOf(b) - revisionOf(a));
+    .filter((replicaSet) => !areTemplatesSameVersion(readReplicaSetTemplate(replicaSet), stable.template))
+    .sort((a, b) => getReplicaSetRevision(b) - getReplicaSetRevision(a));
   return newest ?? null;
 };
 
@@ -67,7 +67,7 @@ const describeTemplateSource = ({ request }: Discovery): string =>
   request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
 const buildLabelsChangedFinding = (discovery: Discovery, message: string): Finding =>
-  finding(
+  createFinding(
     'template-labels-changed',
     formatStableDeploymentName(discovery),
     message,
@@ -86,10 +86,10 @@ const checkNewLabelsMatchSelectors = (
   next: Deployment,
 ): readonly Finding[] => {
   const lostServices = discovery.services.filter(
-    (service) => selects(service, stable.labels) && !selects(service, next.labels),
+    (service) => serviceSelectsLabels(service, stable.labels) && !serviceSelectsLabels(service, next.labels),
   );
   return [
-    ...(matches(stable.selector, next.labels)
+    ...(matchesLabelSelector(stable.selector, next.labels)
       ? []
       : [
           buildLabelsChangedFinding(
@@ -100,7 +100,7 @@ const checkNewLabelsMatchSelectors = (
     ...lostServices.map((service) =>
       buildLabelsChangedFinding(
         discovery,
-        `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${labelText(lacking(service, next))}.`,
+        `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, next))}.`,
       ),
     ),
   ];
@@ -119,11 +119,13 @@ const checkRollbackChangesConfig = (
     withoutRestartMarkers(stable.template),
     withoutRestartMarkers(next.template),
   ];
-  const paths = changedPaths(currentTemplate, previousTemplate, 'template').filter((path) => !path.endsWith('.image'));
+  const paths = listChangedPaths(currentTemplate, previousTemplate, 'template').filter(
+    (path) => !path.endsWith('.image'),
+  );
   if (paths.length === 0) return [];
   const overflowText = paths.length > MAX_LISTED_PATHS ? `, and ${paths.length - MAX_LISTED_PATHS} more` : '';
   const message = `Revision ${revision} of ${formatStableDeploymentName(discovery)} differs from the current version in more than images: ${paths.slice(0, MAX_LISTED_PATHS).join(', ')}${overflowText}.`;
-  return [finding('rollback-changes-config', formatStableDeploymentName(discovery), message)];
+  return [createFinding('rollback-changes-config', formatStableDeploymentName(discovery), message)];
 };
 
 const toContainerImages = (containers: Deployment['containers']): readonly ContainerImage[] =>
@@ -147,13 +149,13 @@ const listReleasedImages = (stable: Deployment, next: Deployment): readonly Cont
 const resolvePreviousVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
   const replicaSet = findPreviousReplicaSet(discovery, stable);
   if (replicaSet === null) return { version: null, findings: [buildNoPreviousRevisionFinding(discovery, stable)] };
-  const template = templateOf(replicaSet);
-  const next = withTemplate(stable, template);
+  const template = readReplicaSetTemplate(replicaSet);
+  const next = withPodTemplate(stable, template);
   return {
     version: { next, images: listReleasedImages(stable, next), template: toJson(template) },
     findings: [
       ...checkNewLabelsMatchSelectors(discovery, stable, next),
-      ...checkRollbackChangesConfig(discovery, stable, next, revisionOf(replicaSet)),
+      ...checkRollbackChangesConfig(discovery, stable, next, getReplicaSetRevision(replicaSet)),
     ],
   };
 };
@@ -163,34 +165,37 @@ const resolveManifestVersion = (
   stable: Deployment,
   requestedVersion: ManifestVersion,
 ): VersionChoice => {
-  const template = templateOfManifest(requestedVersion);
-  const next = withTemplate(stable, template);
+  const template = resolveManifestTemplate(requestedVersion);
+  const next = withPodTemplate(stable, template);
   return {
     version: {
       next,
       images: listReleasedImages(stable, next),
       template: toJson(template),
-      manifest: manifestHash(requestedVersion.manifest),
+      manifest: hashManifestTemplate(requestedVersion.manifest),
     },
-    findings: [...checkNewLabelsMatchSelectors(discovery, stable, next), ...leftBehind(stable, next.containers)],
+    findings: [
+      ...checkNewLabelsMatchSelectors(discovery, stable, next),
+      ...checkContainersLeftBehind(stable, next.containers),
+    ],
   };
 };
 
 /** Determines the images or pod template to release, from the request and stable's ReplicaSets. */
-export const chooseVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
+export const resolveReleasedVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
   const { version } = discovery.request;
   if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable);
   if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version);
-  const { images, findings } = chooseImages(stable, version.images);
+  const { images, findings } = assignImagesToContainers(stable, version.images);
   const releasedVersion = { next: stable, images, template: null };
-  return { version: releasedVersion, findings: [...findings, ...imageWarnings(discovery, stable, images)] };
+  return { version: releasedVersion, findings: [...findings, ...checkReleasedImages(discovery, stable, images)] };
 };
 
 /**
  * A label that distinguishes the canary from stable must have the same value in stable's old and new pod templates.
  * While stable is updated, its old and new pods are both listed by that value.
  */
-export const movingLabels = (
+export const checkDistinguishingLabelsUnchanged = (
   discovery: Discovery,
   stable: Deployment,
   next: Deployment,

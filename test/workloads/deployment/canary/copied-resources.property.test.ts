@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { COPIED } from '../../../../src/kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../src/rollout/model/spec.ts';
-import { matches } from '../../../../src/workloads/deployment/read/selectors.ts';
-import { deploymentOf, selectorOf } from '../../../../src/workloads/deployment/read/shape.ts';
+import { matchesLabelSelector } from '../../../../src/workloads/deployment/read/selectors.ts';
+import { parseDeployment, parseKubeLabelSelector } from '../../../../src/workloads/deployment/read/shape.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import {
   created,
@@ -78,20 +78,20 @@ const specOf = (kind: CopiedKind, of: unknown, peer: unknown): Record<string, un
     case 'PodMonitor':
       return { selector: of, podMetricsEndpoints: [{ port: 'http' }] };
     case 'DestinationRule':
-      return { host: 'checkout', subsets: [{ name: 'v1', labels: selectorOf(of).matchLabels }] };
+      return { host: 'checkout', subsets: [{ name: 'v1', labels: parseKubeLabelSelector(of).matchLabels }] };
     case 'ApisixUpstream':
       return { scheme: 'https' };
     case 'CiliumNetworkPolicy':
       return { endpointSelector: of, ingress: [{}] };
     default:
-      return { selector: { matchLabels: selectorOf(of).matchLabels } };
+      return { selector: { matchLabels: parseKubeLabelSelector(of).matchLabels } };
   }
 };
 
 const policies = (of: Strings) =>
   fc.array(fc.tuple(fc.constantFrom(...COPIED_KINDS), selector(of), selector(of)), { maxLength: 6 }).map((drawn) =>
     drawn.map(([kind, selects, peer], index) =>
-      object(COPIED[kind], `p${index}`, {
+      object(COPIED_RESOURCE_KINDS[kind], `p${index}`, {
         metadata: OWNERSHIP,
         spec: specOf(kind, selects, peer),
         status: { observedGeneration: 1 },
@@ -159,7 +159,7 @@ const inWorld = ({ objects }: World) => {
 /** The selector of pods that an object has, whatever its kind calls it. */
 const podSelectorOf = (one: KubeObject) => {
   const spec = one['spec'] as Readonly<Record<string, unknown>>;
-  return selectorOf(spec['podSelector'] ?? spec['endpointSelector'] ?? spec['selector']);
+  return parseKubeLabelSelector(spec['podSelector'] ?? spec['endpointSelector'] ?? spec['selector']);
 };
 
 const isOfPods = ({ kind }: KubeObject): boolean =>
@@ -213,8 +213,8 @@ describe('what is created beside the canary', () => {
 
         for (const copy of copies.filter((one) => isOfPods(one) && !isForPeers(one))) {
           const selects = podSelectorOf(copy);
-          expect(matches(selects, labelsOf(canary))).toBe(true);
-          expect(strangers.filter((one) => matches(selects, one))).toEqual([]);
+          expect(matchesLabelSelector(selects, labelsOf(canary))).toBe(true);
+          expect(strangers.filter((one) => matchesLabelSelector(selects, one))).toEqual([]);
         }
         for (const { spec } of copies.filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind))
           expect(spec).toMatchObject({ scaleTargetRef: { name: canary.metadata.name } });
@@ -243,7 +243,7 @@ describe('what is created beside the canary', () => {
       fc.property(world, (generated) => {
         const { copies, canary } = inWorld(generated);
         const isFor = (one: KubeObject, pods: Strings): boolean =>
-          one.kind === 'NetworkPolicy' && matches(podSelectorOf(one), pods);
+          one.kind === 'NetworkPolicy' && matchesLabelSelector(podSelectorOf(one), pods);
         const lacking = generated.policies.filter(
           (one) => isFor(one, labelsOf(generated.stable)) && !isFor(one, labelsOf(canary)),
         );
@@ -262,7 +262,7 @@ describe('what is created beside the canary', () => {
       fc.property(world, (generated) => {
         const { copies, canary } = inWorld(generated);
         const countOf = (kind: string, of: readonly KubeObject[], pods: Strings): number =>
-          of.filter((one) => one.kind === kind && matches(podSelectorOf(one), pods)).length;
+          of.filter((one) => one.kind === kind && matchesLabelSelector(podSelectorOf(one), pods)).length;
 
         for (const kind of ['PodDisruptionBudget', 'PodMonitor']) {
           const before = countOf(kind, generated.policies, labelsOf(canary));
@@ -282,8 +282,9 @@ describe('the canary’s pods', () => {
         const { canary } = inWorld(generated);
 
         for (const one of [generated.stable, ...generated.others])
-          expect(matches(deploymentOf(one).selector, labelsOf(canary))).toBe(false);
-        for (const one of generated.others) expect(matches(deploymentOf(canary).selector, labelsOf(one))).toBe(false);
+          expect(matchesLabelSelector(parseDeployment(one).selector, labelsOf(canary))).toBe(false);
+        for (const one of generated.others)
+          expect(matchesLabelSelector(parseDeployment(canary).selector, labelsOf(one))).toBe(false);
       }),
       runs(20261130),
     );

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED } from '../../../../src/kube/objects/copied-kinds.ts';
-import { guardOf } from '../../../../src/kube/objects/fencing-tokens.ts';
-import { type KubeObject, objectRef, type Request } from '../../../../src/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
+import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createObjectRef, type KubeObject, type WriteRequest } from '../../../../src/kube/objects/objects.ts';
 import type { CopiedResource, Target } from '../../../../src/rollout/model/plan.ts';
 import type { WorkloadStage } from '../../../../src/rollout/model/rollout.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
@@ -10,7 +10,7 @@ import { deployment, guard, NAMESPACE, see, service, targetIn } from '../world.t
 const WORLD = [deployment(), service('checkout', { app: 'checkout' })];
 const BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
 const copiedResource = (name: string, namespace = NAMESPACE): CopiedResource => ({
-  ref: objectRef(COPIED.NetworkPolicy, namespace, name),
+  ref: createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, namespace, name),
   body: BODY,
 });
 const TARGET: Target = { ...targetIn(WORLD), companions: [copiedResource('one-canary'), copiedResource('two-canary')] };
@@ -26,11 +26,11 @@ const plan = (stage: WorkloadStage, objects: readonly KubeObject[], target = TAR
 const progress = (stage: WorkloadStage, objects: readonly KubeObject[]) =>
   deploymentWorkload.progress(seeing(TARGET, objects), TARGET, stage);
 
-const requests = (planned: ReturnType<typeof plan>): readonly Request[] => {
+const requests = (planned: ReturnType<typeof plan>): readonly WriteRequest[] => {
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
-const asMade = ({ ref, body }: Request, changes: Record<string, unknown> = {}): KubeObject => {
+const asMade = ({ ref, body }: WriteRequest, changes: Record<string, unknown> = {}): KubeObject => {
   const made = JSON.parse(JSON.stringify(body)) as KubeObject;
   return { ...made, metadata: { ...made.metadata, uid: `uid-${ref.name}`, resourceVersion: '9', ...changes } };
 };
@@ -92,7 +92,7 @@ describe('copies for the canary', () => {
   });
 
   test('never replace an object of somebody else, or of another run', () => {
-    const other = guardOf(NAMESPACE, 'checkout', 'token-2', 'r1');
+    const other = createFencingGuard(NAMESPACE, 'checkout', 'token-2', 'r1');
     const foreign = MADE.map((one) => ({ ...one, metadata: { ...one.metadata, labels: {} } }));
     const leaving = MADE.map((one) => ({ ...one, metadata: { ...one.metadata, deletionTimestamp: 'now' } }));
 
@@ -124,7 +124,7 @@ describe('copies for the canary', () => {
 
 describe('the pods of a canary', () => {
   const canary = asMade(
-    requests(plan({ kind: 'canary', replicas: 1 }, [])).find(({ ref }) => ref.kind === 'Deployment') as Request,
+    requests(plan({ kind: 'canary', replicas: 1 }, [])).find(({ ref }) => ref.kind === 'Deployment') as WriteRequest,
   );
 
   test.each([

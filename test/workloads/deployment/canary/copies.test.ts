@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED } from '../../../../src/kube/objects/copied-kinds.ts';
-import { type KubeObject, listRef } from '../../../../src/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
+import { createListRef, type KubeObject } from '../../../../src/kube/objects/objects.ts';
 import { COPIED_KINDS } from '../../../../src/rollout/model/spec.ts';
-import { budgetOf } from '../../../../src/workloads/deployment/canary/copied-policies.ts';
+import { computeCanaryMaxUnavailable } from '../../../../src/workloads/deployment/canary/copied-policies.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { CHECKOUT, policy, selecting } from '../policies.ts';
 import { deployment, NAMESPACE, ofRule, request, resolveIn, service, targetIn } from '../world.ts';
@@ -31,7 +31,7 @@ describe('what is copied', () => {
 
     expect(targetIn(objects).companions).toEqual([]);
     expect(lists([...COPIED_KINDS] as unknown as typeof COPIED_KINDS)).toEqual(
-      expect.arrayContaining([listRef(COPIED.PodMonitor, NAMESPACE)]),
+      expect.arrayContaining([createListRef(COPIED_RESOURCE_KINDS.PodMonitor, NAMESPACE)]),
     );
     expect(lists([]).map(({ kind }) => kind)).not.toContain('NetworkPolicy');
   });
@@ -182,7 +182,7 @@ describe('the copy of a PodDisruptionBudget', () => {
     [{ maxUnavailable: 0 }, 3, 0],
     [{}, 3, 0],
   ])('of %j and %d pods lets %s of the canary be missing', (spec, replicas, expected) => {
-    expect(budgetOf(spec, replicas)).toBe(expected);
+    expect(computeCanaryMaxUnavailable(spec, replicas)).toBe(expected);
   });
 
   test('has one bound, and says so when it lets no pod be evicted', () => {

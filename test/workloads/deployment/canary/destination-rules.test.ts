@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { subsetsLeft } from '../../../../src/workloads/deployment/canary/destination-rules.ts';
+import { listSubsetsLosingPods } from '../../../../src/workloads/deployment/canary/destination-rules.ts';
 import { policy } from '../policies.ts';
 import { deployment, service, targetIn } from '../world.ts';
 
@@ -85,7 +85,7 @@ describe('a new version with other labels', () => {
 
   test('leaves the subsets that select by them', () => {
     const left = (now: Labels, next: Labels, one = rule) =>
-      subsetsLeft(one, { service: 'checkout', namespace: 'shop', now, next });
+      listSubsetsLosingPods(one, { service: 'checkout', namespace: 'shop', now, next });
     const next = { ...LABELS, version: 'v2' };
     const of = (host: string) => ({ ...rule, spec: { ...(rule['spec'] as object), host } });
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED, MONITOR_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
-import { type KubeObject, listRef, objectRef, SERVICE } from '../../../../src/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
+import { createListRef, createObjectRef, type KubeObject, SERVICE } from '../../../../src/kube/objects/objects.ts';
 import type { CopiedResource } from '../../../../src/rollout/model/plan.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { CHECKOUT, policy, selecting } from '../policies.ts';
@@ -30,7 +30,7 @@ const copiesIn = (objects: readonly KubeObject[], changes: Changes = {}): readon
   const asked = request(given);
   const refs = [
     ...deploymentWorkload.discoveryReads(asked),
-    ...MONITOR_KINDS.map((kind) => listRef(COPIED[kind], NAMESPACE)),
+    ...MONITOR_KINDS.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], NAMESPACE)),
   ];
   return deploymentWorkload.scrapedCopies?.(see(refs, objects), asked, targetIn(objects, given)) ?? [];
 };
@@ -211,7 +211,7 @@ describe('the copy', () => {
   });
 
   test('cannot be reached from outside even if the saved state says so', () => {
-    const ref = objectRef(SERVICE, NAMESPACE, 'checkout-metrics-canary');
+    const ref = createObjectRef(SERVICE, NAMESPACE, 'checkout-metrics-canary');
     const body = { metadata: { annotations: ANNOTATIONS }, spec: { ...OUTSIDE, selector: INSIDE.selector } };
     const target = { ...targetIn(APP_AND_ROUTED), companions: [{ ref, body }] };
     const planned = deploymentWorkload.plan(seeFor(target, APP_AND_ROUTED), target, { kind: 'companions' }, guard);

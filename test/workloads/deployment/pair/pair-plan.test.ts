@@ -1,10 +1,10 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import { guardOf } from '../../../../src/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, POD } from '../../../../src/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../../src/rollout/model/rollout.ts';
-import { weightOnly } from '../../../../src/rollout/model/traffic.ts';
-import { replicas as byReplicas } from '../../../../src/routers/replicas.ts';
+import { toWeightOnlyTraffic } from '../../../../src/rollout/model/traffic.ts';
+import { replicasRouter } from '../../../../src/routers/replicas.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import {
   type DeploymentOptions,
@@ -88,7 +88,7 @@ describe('adopting the pair', () => {
   });
 
   test('is refused by the API server without the mark of this run', () => {
-    const other = guardOf('shop', 'checkout', 'token-2', 'r1');
+    const other = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
     expect(() => patched(OLD, plan(OLD, { kind: 'canary', replicas: 1 }, BY_ROUTE, other))).toThrow();
   });
@@ -199,7 +199,9 @@ describe('giving the pair back', () => {
   });
 
   test('writes nothing on a pair that carries the mark of another run', () => {
-    expect(plan(grown, found, BY_PODS, guardOf('shop', 'checkout', 'token-2', 'r1'))).toMatchObject({ ok: false });
+    expect(plan(grown, found, BY_PODS, createFencingGuard('shop', 'checkout', 'token-2', 'r1'))).toMatchObject({
+      ok: false,
+    });
   });
 
   test('is over when its pods are as they were', () => {
@@ -267,15 +269,20 @@ describe('where pods are the weight, a pair with the version before', () => {
   const released = seeFor(BY_PODS, [STABLE, NEW, SERVICE_OF_BOTH]);
 
   test('counts as weight 0, and there is nothing to bring back from it', () => {
-    expect(byReplicas.current(before, BY_PODS, original)).toEqual({ ok: true, value: weightOnly(0) });
-    expect(byReplicas.wayBack(before, BY_PODS, guard, original)).toEqual([]);
-    expect(byReplicas.verify(before, BY_PODS, weightOnly(0), original)).toMatchObject({ kind: 'reached' });
-    expect(byReplicas.verify(before, BY_PODS, weightOnly(4_000), original)).toMatchObject({ kind: 'pending' });
+    expect(replicasRouter.current(before, BY_PODS, original)).toEqual({ ok: true, value: toWeightOnlyTraffic(0) });
+    expect(replicasRouter.wayBack(before, BY_PODS, guard, original)).toEqual([]);
+    expect(replicasRouter.verify(before, BY_PODS, toWeightOnlyTraffic(0), original)).toMatchObject({ kind: 'reached' });
+    expect(replicasRouter.verify(before, BY_PODS, toWeightOnlyTraffic(4_000), original)).toMatchObject({
+      kind: 'pending',
+    });
   });
 
   test('counts by its pods from the new image on', () => {
-    expect(byReplicas.current(released, BY_PODS, original)).toEqual({ ok: true, value: weightOnly(4_000) });
-    expect(byReplicas.wayBack(released, BY_PODS, guard, original)).toHaveLength(1);
+    expect(replicasRouter.current(released, BY_PODS, original)).toEqual({
+      ok: true,
+      value: toWeightOnlyTraffic(4_000),
+    });
+    expect(replicasRouter.wayBack(released, BY_PODS, guard, original)).toHaveLength(1);
   });
 
   test('was found with the new image and no pods: then every pod counts', () => {
@@ -284,9 +291,9 @@ describe('where pods are the weight, a pair with the version before', () => {
       unit: 'pods',
     });
 
-    expect(byReplicas.current(seeFor(idle, [STABLE, NEW, SERVICE_OF_BOTH]), idle, original)).toEqual({
+    expect(replicasRouter.current(seeFor(idle, [STABLE, NEW, SERVICE_OF_BOTH]), idle, original)).toEqual({
       ok: true,
-      value: weightOnly(4_000),
+      value: toWeightOnlyTraffic(4_000),
     });
   });
 });

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import {
-  canaryDeploymentName,
-  canaryServiceName,
-  canaryValue,
-  findRelabel,
+  buildCanaryDeploymentName,
+  buildCanaryLabelValue,
+  buildCanaryServiceName,
+  findMinimalLabelChanges,
 } from '../../../../src/workloads/deployment/read/labels.ts';
 import type { LabelSelector } from '../../../../src/workloads/deployment/read/shape.ts';
 import type { Strings } from '../world.ts';
@@ -104,13 +104,13 @@ describe('the smallest relabelling', () => {
     },
   ];
   test.each(cases)('$name', ({ labels: pods, prefer = [], keep = [], avoid: selectors, relabel }) => {
-    const found = findRelabel({ labels: pods, prefer, keep, avoid: avoid(...selectors) });
+    const found = findMinimalLabelChanges({ labels: pods, prefer, keep, avoid: avoid(...selectors) });
 
     expect(found.kind === 'found' ? found.relabel : null).toEqual(relabel);
   });
 
   test('names the selector that nothing gets around', () => {
-    const found = findRelabel({
+    const found = findMinimalLabelChanges({
       labels: { app: 'a', b: '1' },
       prefer: [],
       keep: [labels({ b: '1' })],
@@ -123,22 +123,22 @@ describe('the smallest relabelling', () => {
 
 describe('names', () => {
   test('end in -canary while they fit', () => {
-    expect(canaryDeploymentName('checkout')).toBe('checkout-canary');
-    expect(canaryServiceName('checkout')).toBe('checkout-canary');
-    expect(canaryValue('checkout')).toBe('checkout-canary');
-    expect(canaryValue('')).toBe('canary');
+    expect(buildCanaryDeploymentName('checkout')).toBe('checkout-canary');
+    expect(buildCanaryServiceName('checkout')).toBe('checkout-canary');
+    expect(buildCanaryLabelValue('checkout')).toBe('checkout-canary');
+    expect(buildCanaryLabelValue('')).toBe('canary');
   });
 
   test('are cut and told apart by a hash when they do not', () => {
     const long = 'a'.repeat(60);
 
-    expect(canaryDeploymentName(long)).toMatch(/^a{35}-[0-9a-f]{10}$/);
-    expect(canaryServiceName(long)).toHaveLength(63);
-    expect(canaryValue(`${long}b`)).not.toBe(canaryValue(`${long}c`));
+    expect(buildCanaryDeploymentName(long)).toMatch(/^a{35}-[0-9a-f]{10}$/);
+    expect(buildCanaryServiceName(long)).toHaveLength(63);
+    expect(buildCanaryLabelValue(`${long}b`)).not.toBe(buildCanaryLabelValue(`${long}c`));
   });
 
   test('of a canary Deployment leave room for the whole pod name', () => {
-    const replicaSet = `${canaryDeploymentName('x'.repeat(200))}-${'1'.repeat(10)}-`;
+    const replicaSet = `${buildCanaryDeploymentName('x'.repeat(200))}-${'1'.repeat(10)}-`;
 
     expect(replicaSet.length).toBeLessThanOrEqual(58);
   });

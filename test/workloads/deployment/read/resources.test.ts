@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { quantityOf } from '../../../../src/kube/objects/quantity.ts';
-import { formatAmount } from '../../../../src/util/format.ts';
-import { podResources } from '../../../../src/workloads/deployment/read/pod-resources.ts';
+import { parseResourceQuantity } from '../../../../src/kube/objects/quantity.ts';
+import { formatResourceAmount } from '../../../../src/util/format.ts';
+import { computePodResources } from '../../../../src/workloads/deployment/read/pod-resources.ts';
 
 test.each([
   ['100m', 0.1],
@@ -16,11 +16,11 @@ test.each([
   ['1M', 1e6],
   ['250u', 0.00025],
 ])('the quantity %s is %s', (text, amount) => {
-  expect(quantityOf(text)).toBeCloseTo(amount, 9);
+  expect(parseResourceQuantity(text)).toBeCloseTo(amount, 9);
 });
 
 test.each(['', 'many', '1 Gi', '1gi', '--1', Number.NaN, null, {}, 'Infinity'])('%s is no quantity', (text) => {
-  expect(quantityOf(text)).toBeNull();
+  expect(parseResourceQuantity(text)).toBeNull();
 });
 
 test('amounts are told as people write them', () => {
@@ -34,7 +34,7 @@ test('amounts are told as people write them', () => {
     ['nvidia.com/gpu', 2],
   ] as const;
 
-  expect(amounts.map(([resource, amount]) => formatAmount(resource, amount))).toEqual([
+  expect(amounts.map(([resource, amount]) => formatResourceAmount(resource, amount))).toEqual([
     '0.3 CPU',
     '2 GiB',
     '0 B',
@@ -51,7 +51,7 @@ describe('what a pod asks for', () => {
     ...rest,
   });
   const sidecar = (request: number) => cpu(request, { restartPolicy: 'Always' });
-  const resourcesOf = (podSpec: object) => podResources(podSpec);
+  const resourcesOf = (podSpec: object) => computePodResources(podSpec);
   const asked = (podSpec: Record<string, unknown>) => resourcesOf(podSpec).requests.get('cpu');
 
   test('is the sum of its containers, or its largest init container', () => {

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import {
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
-  type Request,
   SCALED_OBJECT,
+  type WriteRequest,
 } from '../../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../../src/rollout/model/plan.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
@@ -40,14 +40,14 @@ type Stage = 'hold-autoscaler' | 'release-autoscaler';
 const planned = (target: Target, stage: Stage, objects: readonly KubeObject[]) =>
   deploymentWorkload.plan(seeFor(target, [STABLE, SERVICE, ...objects]), target, { kind: stage }, guard);
 
-const requests = (target: Target, stage: Stage, objects: readonly KubeObject[]): readonly Request[] => {
+const requests = (target: Target, stage: Stage, objects: readonly KubeObject[]): readonly WriteRequest[] => {
   const result = planned(target, stage, objects);
   if (!result.ok) throw new Error(result.problem);
   return result.value;
 };
 
 /** The object as the API server would have it after the patches; a `test` that fails throws. */
-const applied = <Value>(value: Value, patches: readonly Request[]): Value =>
+const applied = <Value>(value: Value, patches: readonly WriteRequest[]): Value =>
   patches.reduce((document, { body }) => {
     const operations = body as unknown as jsonpatch.Operation[];
     return jsonpatch.applyPatch(structuredClone(document), operations, true).newDocument;

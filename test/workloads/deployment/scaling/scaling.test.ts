@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import {
+  formatObjectRef,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
-  refText,
   SCALED_OBJECT,
 } from '../../../../src/kube/objects/objects.ts';
 import type { UnroutedTarget } from '../../../../src/rollout/model/plan.ts';
@@ -51,7 +51,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   test('is held at the number of pods that stable has, and its old minimum kept', () => {
     const { autoscaler } = targetOf([hpa()]);
 
-    expect(autoscaler && refText(autoscaler.ref)).toBe('HorizontalPodAutoscaler shop/scaler');
+    expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('HorizontalPodAutoscaler shop/scaler');
     expect(autoscaler?.fields).toEqual([{ path: '/spec/minReplicas', was: 2, held: 3 }]);
   });
 
@@ -168,7 +168,7 @@ describe("the canary's copy", () => {
   test('scales the canary by the same metrics, with bounds of its own', () => {
     const { companions } = targetOf([hpa({ metrics, behavior })]);
 
-    expect(companions.map(({ ref }) => refText(ref))).toEqual(['HorizontalPodAutoscaler shop/checkout-canary']);
+    expect(companions.map(({ ref }) => formatObjectRef(ref))).toEqual(['HorizontalPodAutoscaler shop/checkout-canary']);
     expect(companions[0]?.body).toMatchObject({
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-canary' },
@@ -232,7 +232,7 @@ describe('a ScaledObject on stable', () => {
   test('is paused by its annotation, and nothing is copied', () => {
     const { autoscaler, companions } = targetOf([scaled()]);
 
-    expect(autoscaler && refText(autoscaler.ref)).toBe('ScaledObject shop/k');
+    expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('ScaledObject shop/k');
     expect(autoscaler?.fields).toEqual([{ path: PATH, was: null, held: 'true' }]);
     expect(companions).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { deploymentOf } from '../../../../src/workloads/deployment/read/shape.ts';
-import { leftBehind } from '../../../../src/workloads/deployment/version/images.ts';
+import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
+import { checkContainersLeftBehind } from '../../../../src/workloads/deployment/version/images.ts';
 import { deployment, naming, ofRule, resolveIn, service } from '../world.ts';
 
 const HTTP = service('checkout', { app: 'checkout' });
@@ -68,7 +68,7 @@ test('a digest does, whatever tag stands before it', () => {
 });
 
 const running = (app: string, migrate: string) =>
-  deploymentOf(
+  parseDeployment(
     deployment({
       podSpec: { containers: [{ name: 'app', image: app }], initContainers: [{ name: 'migrate', image: migrate }] },
     }),
@@ -80,11 +80,11 @@ test.each([
   ['app:2', 'app:0', '"migrate"', 'app:0'],
   ['app:1', 'app:2', '"app"', 'app:1'],
 ])('a manifest with %s and the init container %s warns of the one that differs', (app, migrate, name, image) => {
-  expect(leftBehind(running('app:1', 'app:1'), running(app, migrate).containers)).toMatchObject([
+  expect(checkContainersLeftBehind(running('app:1', 'app:1'), running(app, migrate).containers)).toMatchObject([
     ofRule('image-container-left-behind', name, image),
   ]);
 });
 
 test('a manifest that gives both containers the same image has no warning', () => {
-  expect(leftBehind(running('app:1', 'app:1'), running('app:2', 'app:2').containers)).toEqual([]);
+  expect(checkContainersLeftBehind(running('app:1', 'app:1'), running('app:2', 'app:2').containers)).toEqual([]);
 });

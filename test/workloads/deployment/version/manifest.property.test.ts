@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { Json } from '../../../../src/util/units.ts';
-import { matches, selects } from '../../../../src/workloads/deployment/read/selectors.ts';
-import { deploymentOf } from '../../../../src/workloads/deployment/read/shape.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../src/workloads/deployment/read/selectors.ts';
+import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';
 import { aManifest } from '../../../fakes/manifest.ts';
 import { created, deployment, labelsOf, resolveIn, type Strings, seeFor, service, targetIn } from '../world.ts';
 
@@ -74,9 +74,14 @@ describe('a canary of a template with other labels', () => {
         const { stable, next, services, others } = generated;
         const pods = labelsOf(canary);
 
-        expect(services.filter((one) => selects(one, labelsOf(stable)) && selects(one, pods))).toEqual([]);
-        expect(services.filter((one) => selects(one, next) && selects(one, pods))).toEqual([]);
-        for (const one of [stable, ...others]) expect(matches(deploymentOf(one).selector, pods)).toBe(false);
+        expect(
+          services.filter((one) => serviceSelectsLabels(one, labelsOf(stable)) && serviceSelectsLabels(one, pods)),
+        ).toEqual([]);
+        expect(services.filter((one) => serviceSelectsLabels(one, next) && serviceSelectsLabels(one, pods))).toEqual(
+          [],
+        );
+        for (const one of [stable, ...others])
+          expect(matchesLabelSelector(parseDeployment(one).selector, pods)).toBe(false);
       }),
       runs(20261202),
     );
@@ -88,9 +93,9 @@ describe('a canary of a template with other labels', () => {
         const { canary, canaryService } = inWorld(generated);
         const strangers = [labelsOf(generated.stable), generated.next, ...generated.others.map(labelsOf)];
 
-        expect(selects(canaryService, labelsOf(canary))).toBe(true);
-        expect(strangers.filter((one) => selects(canaryService, one))).toEqual([]);
-        expect(strangers.filter((one) => matches(deploymentOf(canary).selector, one))).toEqual([]);
+        expect(serviceSelectsLabels(canaryService, labelsOf(canary))).toBe(true);
+        expect(strangers.filter((one) => serviceSelectsLabels(canaryService, one))).toEqual([]);
+        expect(strangers.filter((one) => matchesLabelSelector(parseDeployment(canary).selector, one))).toEqual([]);
       }),
       runs(20261203),
     );
