@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startVirtual, type Virtual } from '../sandbox/virtual/index.ts';
-import { program } from '../src/action/program.ts';
+import { runAction } from '../src/action/program.ts';
 import { startActionProcess } from '../src/action/start.ts';
 import { PLAN, type Played, RPS, release } from './sources/release.ts';
 import { WAYS, type Way } from './sources/ways.ts';
@@ -69,7 +69,7 @@ const asked = process.argv.slice(2);
 const ways = WAYS.filter(({ name }) => asked.length === 0 || asked.some((part) => name.includes(part)));
 if (ways.length === 0) throw new Error(`no such source; there are ${WAYS.map(({ name }) => name).join(', ')}`);
 const files = runTests(ways);
-const virtual = await startVirtual(() => program(startActionProcess()));
+const virtual = await startVirtual(() => runAction(startActionProcess()));
 writeSync(
   1,
   `${RPS} requests/s, weights ${PLAN.weights} for ${PLAN.interval} each; harm: failed requests of users, mean of ${SEEDS.length} releases\n\n`,

@@ -54,11 +54,11 @@ const tell = async (virtual: Virtual, way: Way, hasStages: boolean): Promise<voi
 
 const { source, uproot } = plantHook();
 try {
-  const { program } = (await import(source)) as { readonly program: (run: unknown) => Promise<void> };
+  const { runAction } = (await import(source)) as { readonly runAction: (run: unknown) => Promise<void> };
   const { startActionProcess } = (await import(join(dirname(source), 'start.ts'))) as {
     readonly startActionProcess: () => unknown;
   };
-  const virtual = await startVirtual(() => program(startActionProcess()));
+  const virtual = await startVirtual(() => runAction(startActionProcess()));
   const asked = process.argv.slice(2);
   const names = asked.filter((word) => word !== '--stages');
   for (const [name, way] of Object.entries(WAYS))

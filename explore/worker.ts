@@ -11,11 +11,11 @@ const running: { program: Program } = { program: async () => {} };
 const virtual = await startVirtual(() => running.program());
 
 const answer = async ({ source, schedule }: Question): Promise<void> => {
-  const { program } = (await import(source)) as { readonly program: (run: unknown) => Promise<void> };
+  const { runAction } = (await import(source)) as { readonly runAction: (run: unknown) => Promise<void> };
   const { startActionProcess } = (await import(join(dirname(source), 'start.ts'))) as {
     readonly startActionProcess: () => unknown;
   };
-  running.program = () => program(startActionProcess());
+  running.program = () => runAction(startActionProcess());
   process.send?.(await judge(virtual, schedule));
 };
 

@@ -7,7 +7,7 @@ import { readExample } from '../sandbox/examples/folder.ts';
 import { COMMIT, withExample } from '../sandbox/examples/play.ts';
 import { pushEvent } from '../sandbox/github/events.ts';
 import { startVirtual } from '../sandbox/virtual/index.ts';
-import { program } from '../src/action/program.ts';
+import { runAction } from '../src/action/program.ts';
 import { startActionProcess } from '../src/action/start.ts';
 import { formatCount, formatDuration } from '../src/util/format.ts';
 
@@ -45,7 +45,7 @@ const play = (release: Release): Promise<void> =>
 
 mkdirSync(REPORTS, { recursive: true });
 say('Playing examples/gateway-api on a simulated cluster: 3 pods, 50 requests/s, a baseline error rate of 0.5%.');
-const virtual = await startVirtual(() => program(startActionProcess()));
+const virtual = await startVirtual(() => runAction(startActionProcess()));
 for (const [index, release] of RELEASES.entries()) {
   say(`\n━━ ${index + 1}/${RELEASES.length}: ${release.title} ━━\n`);
   await virtual.restart(1);

@@ -11,7 +11,7 @@ import { writeOutputs } from './runner/outputs.ts';
 import type { WorkflowStep } from './step-inputs.ts';
 
 /** Runs `command: migrate` and returns the exit code. It posts no comment and no commit status. */
-export const migrate = async (step: WorkflowStep): Promise<number> => {
+export const runMigrateStep = async (step: WorkflowStep): Promise<number> => {
   const { log, context } = step;
   const translation = await runMigrateCommand(step);
   const now = systemClock.now();

@@ -31,9 +31,9 @@ import { isMigrateCommand, readConfigForPostStep, type WorkflowStep, withActionI
 
 const runMainStep = async (run: WorkflowStep): Promise<number> => {
   // The migration code is loaded on demand, so that it does not delay a release.
-  if (isMigrateCommand(run)) return (await import('./migrate.ts')).migrate(run);
-  const { reporting, ended, asked } = await executeInvocation(run);
-  return reportOutcome(run, reporting, ended, asked);
+  if (isMigrateCommand(run)) return (await import('./migrate.ts')).runMigrateStep(run);
+  const { reporting, result, spec } = await executeInvocation(run);
+  return reportOutcome(run, reporting, result, spec);
 };
 
 const MIN_REPORTED_WAIT_MS = 1_000;
@@ -51,23 +51,23 @@ const reportOutcome = async (
   const stepExitCode = getOutcomeExitCode(outcome, spec?.failOnRollback ?? true);
   printOutcomeAnnotations(
     outcome,
-    { ...reporting.named, now: systemClock.now(), fails: stepExitCode !== 0 },
+    { ...reporting.clusterLabel, now: systemClock.now(), fails: stepExitCode !== 0 },
     printLine,
   );
   printPlanOrRejection(run, outcome, reporting);
-  await reporting.waits.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
-  const waitedMs = reporting.waits.silentMs();
+  await reporting.timeouts.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
+  const waitedMs = reporting.timeouts.silentMs();
   if (waitedMs >= MIN_REPORTED_WAIT_MS)
     run.log.headline(`Waited ${(waitedMs / 1000).toFixed(1)}s for GitHub without a response`);
   const { commentUrl, reportPath } = reporting.reporters;
   const outputOptions = {
-    ...reporting.named,
+    ...reporting.clusterLabel,
     commentUrl: commentUrl(),
     reportPath: reportPath(),
-    logged: reporting.early.logged,
+    logged: reporting.earlyWarnings.logged,
   };
   tryWriteRunnerFile(run.log, 'outputs', () => writeOutputs(buildActionOutputs(outcome, outputOptions)));
-  run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.named.cluster));
+  run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.clusterLabel.cluster));
   const finishedRun = toFinishedRun(outcome);
   if (finishedRun !== null)
     tryWriteRunnerFile(run.log, 'state for the post step', () => saveRunForPostStep(finishedRun));
@@ -78,12 +78,12 @@ const reportOutcome = async (
 };
 
 /** Prints the full report for plans and rejections, which have no progress log. */
-const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { named }: ReportingContext): void => {
+const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clusterLabel }: ReportingContext): void => {
   if (outcome.kind !== 'planned' && (outcome.kind !== 'rejected' || outcome.findings.every(hasPosition))) return;
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
     markdownToPlainText(
-      renderJobSummary(outcome, { ...named, now: systemClock.now(), journal: [], pods: [], podLines: false }),
+      renderJobSummary(outcome, { ...clusterLabel, now: systemClock.now(), journal: [], pods: [], podLines: false }),
     ),
   );
 };
@@ -175,7 +175,7 @@ const runCurrentStep = async (run: ActionProcess): Promise<number> => {
 };
 
 /** Runs the action's main or post step, then exits the process with the step's exit code. */
-export const program = async (run: ActionProcess): Promise<void> => {
+export const runAction = async (run: ActionProcess): Promise<void> => {
   const stepExitCode = await runCurrentStep(run).catch((error: unknown) => reportInternalError(run, error));
   // The process exits explicitly, because open keep-alive connections would keep the step running.
   process.stdout.write('', () => process.exit(stepExitCode));

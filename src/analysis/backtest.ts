@@ -44,7 +44,7 @@ export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPla
     releases: trials.length,
     rolledBack: alarms.length,
     held: verdicts.filter(({ held, rolledBack }) => held && !rolledBack).length,
-    byMetric: countByName(verdicts.flatMap(({ loud }) => loud)),
+    byMetric: countByName(verdicts.flatMap(({ failedMetrics }) => failedMetrics)),
     remedies: isTooMany
       ? findFalsePositiveRemedies({ grid, past: history, course: plan, alarms, releases: trials.length })
       : [],
@@ -63,7 +63,7 @@ interface TrialResult {
   readonly rolledBack: boolean;
   readonly held: boolean;
   /** The names of the metrics that failed the analysis in this simulated release. */
-  readonly loud: readonly string[];
+  readonly failedMetrics: readonly string[];
 }
 
 /** The replay state of one error or latency test: its evidence, and each version's counts that are not paired yet. */
@@ -100,12 +100,12 @@ const replayTrial = (
     const verdicts = analyseMetrics(buildReplayInputs(grid, history, replayStreams), buildReplayContext(history, plan));
     const failing = history.filter((_, index) => verdicts[index]?.kind === 'failed');
     for (const { spec } of failing) failedMetrics.add(spec.name);
-    if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, loud: [...failedMetrics] };
+    if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, failedMetrics: [...failedMetrics] };
     // Suspicious evidence only holds the weight at the end of a step, so earlier holds are not counted.
     const isStepEnd = cell + 1 === to || findStepAtTime(plan, (cell + 1 - from) * plan.sampleMs) !== step;
     held ||= isStepEnd && verdicts.some(({ kind }, index) => kind === 'held' && history[index]?.spec.dryRun === false);
   }
-  return { rolledBack: false, held, loud: [...failedMetrics] };
+  return { rolledBack: false, held, failedMetrics: [...failedMetrics] };
 };
 
 /**
@@ -145,7 +145,7 @@ const addTimeSlotCounts = (
     requests: allCounts.requests - podCounts.requests,
     failures: allCounts.failures - podCounts.failures,
   };
-  const [podIncrements, allIncrements] = [podGrid?.brought[cell] ?? 0, all.brought[cell] ?? 0];
+  const [podIncrements, allIncrements] = [podGrid?.incrementCounts[cell] ?? 0, all.incrementCounts[cell] ?? 0];
   return {
     evidence: before.evidence,
     subject: podIncrements === 0 ? before.subject : addRequestCounts(before.subject ?? ZERO_COUNTS, podCounts),
@@ -209,7 +209,7 @@ interface FalsePositives {
   readonly grid: HistoryGrid;
   readonly past: readonly MetricHistory[];
   readonly course: BacktestPlan;
-  readonly alarms: readonly { readonly trial: Trial; readonly loud: readonly string[] }[];
+  readonly alarms: readonly { readonly trial: Trial; readonly failedMetrics: readonly string[] }[];
   readonly releases: number;
 }
 
@@ -226,7 +226,9 @@ const findFalsePositiveRemedies = ({
   releases,
 }: FalsePositives): readonly BacktestRemedy[] => {
   const [name = ''] =
-    Object.entries(countByName(alarms.flatMap(({ loud }) => loud))).sort(([, a], [, b]) => b - a)[0] ?? [];
+    Object.entries(countByName(alarms.flatMap(({ failedMetrics }) => failedMetrics))).sort(
+      ([, a], [, b]) => b - a,
+    )[0] ?? [];
   const noisiestMetric = past.find(({ spec }) => spec.name === name);
   if (noisiestMetric === undefined) return [];
   const countRemainingRollbacks = (
@@ -330,7 +332,7 @@ interface StreamGrid {
 interface PodGrid {
   readonly requests: Float64Array;
   readonly failures: Float64Array;
-  readonly brought: Uint16Array;
+  readonly incrementCounts: Uint16Array;
 }
 
 /** One simulated release: the index of the pod that plays the canary, and the range of time slots. */
@@ -384,13 +386,13 @@ const measureHistoryExtent = (history: readonly MetricHistory[]) => {
 const createEmptyPodGrid = (cells: number): PodGrid => ({
   requests: new Float64Array(cells),
   failures: new Float64Array(cells),
-  brought: new Uint16Array(cells),
+  incrementCounts: new Uint16Array(cells),
 });
 
 const addIntervalToTimeSlot = (pod: PodGrid, cell: number, { requests, failures }: PodInterval): void => {
   pod.requests[cell] = (pod.requests[cell] ?? 0) + requests;
   pod.failures[cell] = (pod.failures[cell] ?? 0) + failures;
-  pod.brought[cell] = (pod.brought[cell] ?? 0) + 1;
+  pod.incrementCounts[cell] = (pod.incrementCounts[cell] ?? 0) + 1;
 };
 
 const getTimeSlotCounts = (pod: PodGrid | undefined, cell: number): RequestCounts => ({
@@ -427,7 +429,7 @@ const hasTrafficThroughoutTrial = ({ metrics }: HistoryGrid, { pod, from, to }: 
   if (stream === undefined || podGrid === undefined) return false;
   const quarter = Math.max(1, Math.floor((to - from) / 4));
   const hasDataBetween = (start: number, end: number): boolean =>
-    podGrid.brought.subarray(start, end).some((count) => count > 0);
+    podGrid.incrementCounts.subarray(start, end).some((count) => count > 0);
   const podRequests = sumTimeSlotRange(podGrid.requests, from, to);
   return (
     hasDataBetween(from, from + quarter) &&

@@ -67,7 +67,7 @@ export const updateCounterMetric = (
     spec,
     since: getCountingStartTime(rollout, before),
     now,
-    of: filterVersionSamples(rollout, before, spec, getSample),
+    getSample: filterVersionSamples(rollout, before, spec, getSample),
   };
   const canary = updateVersionCounts(rollout, metric, 'canary', poll);
   const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
@@ -83,7 +83,7 @@ export const updateCounterMetric = (
 
 interface Poll {
   readonly spec: EvidenceSpec;
-  readonly of: SampleLookup;
+  readonly getSample: SampleLookup;
   readonly since: Ms;
   readonly now: Ms;
 }
@@ -121,7 +121,7 @@ const buildCountingOptions = (
   rollout: Rollout,
   metric: MetricState,
   version: VersionRole,
-  { spec, of, since, now }: Poll,
+  { spec, getSample, since, now }: Poll,
 ): CountingOptions => {
   const { plan, observation, smoked } = rollout;
   const { signals } = spec;
@@ -135,13 +135,13 @@ const buildCountingOptions = (
     // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
     // requests.
     bornAfter: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
-    ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: of('stable'), since, signals })),
+    ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: getSample('stable'), since, signals })),
     ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, since) }),
     signals,
     checks: isScrapedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
     update: findStableUpdateWindow(rollout, version),
-    seen: observation?.[version] ?? null,
-    seenAt: observation?.at ?? 0,
+    podStatus: observation?.[version] ?? null,
+    podStatusAt: observation?.at ?? 0,
     ...buildDelayedProviderOptions(rollout, metric, version),
     now,
   };
@@ -153,7 +153,7 @@ const updateVersionCounts = (
   version: VersionRole,
   poll: Poll,
 ): MetricUpdate & ScrapedReadings & { readonly why: string | null; readonly gap: CountingGap } => {
-  const sample = poll.of(version);
+  const sample = poll.getSample(version);
   if (
     isVersionWithoutUsers(rollout, poll.spec, version) ||
     (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)

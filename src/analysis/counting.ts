@@ -89,9 +89,9 @@ export interface CountingOptions {
   /** The requests that the action's own smoke tests sent. */
   readonly checks?: SmokeTestRequests | undefined;
   readonly update?: StableUpdateWindow | null;
-  readonly seen: VersionStatus | null;
+  readonly podStatus: VersionStatus | null;
   /** The time at which the poll that produced `podStatus` started. */
-  readonly seenAt: Ms;
+  readonly podStatusAt: Ms;
   readonly now: Ms;
 }
 
@@ -158,10 +158,10 @@ export const countVersionRequests = (
 export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
   const remaining = { ...cursors };
-  for (const { word, series } of groupSeriesByRole(sample)) {
+  for (const { role, series } of groupSeriesByRole(sample)) {
     for (const { id } of series) {
-      const key = `${word}|${sample.arm}|${id}`;
-      const end = ends.get(word === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
+      const key = `${role}|${sample.arm}|${id}`;
+      const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
       if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
     }
   }
@@ -184,11 +184,11 @@ const classifyCounterDecreases = (
 ): CounterDecreasesByPod => {
   const { arm, since } = options;
   const drops = groups
-    .filter(({ word }) => word !== 'sums')
-    .flatMap(({ word, series }) => findCounterDrops(metric.cursors, series, { scope: `${word}|${arm}`, since }));
+    .filter(({ role }) => role !== 'sums')
+    .flatMap(({ role, series }) => findCounterDrops(metric.cursors, series, { scope: `${role}|${arm}`, since }));
   return new Map(
     [...new Set(drops.map(({ pod }) => pod))].map((pod) => {
-      const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.isTold);
+      const hasSustainedDrop = drops.some((drop) => drop.pod === pod && drop.hasSustainedDrop);
       return [
         pod,
         classifyPodCounterDecrease(
@@ -227,8 +227,8 @@ const extractAllIncrements = (
   arm: VersionRole,
 ): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } =>
   groups.reduce<{ cursors: Cursors; sides: readonly ExtractedIncrements[] }>(
-    (result, { word, series }) => {
-      const groupOptions = { ...scope, scope: `${word}|${arm}` };
+    (result, { role, series }) => {
+      const groupOptions = { ...scope, scope: `${role}|${arm}` };
       const groupResult = extractCounterIncrements(
         resumeRestartedCounters(result.cursors, series, groupOptions),
         series,
@@ -299,11 +299,11 @@ const classifyPodCounterDecrease = (
   metric: MetricState,
   pod: string,
   { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
-  { arm, seen, seenAt }: CountingOptions,
+  { arm, podStatus, podStatusAt }: CountingOptions,
 ): CounterDecrease => {
   const doubt = metric.doubts.find((candidate) => candidate.pod === pod && candidate.arm === arm);
-  const lives = seen?.lives ?? null;
-  if (doubt === undefined || lives === null || seenAt <= doubt.since) return 'wait';
+  const lives = podStatus?.lives ?? null;
+  if (doubt === undefined || lives === null || podStatusAt <= doubt.since) return 'wait';
   const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
   const countedLife = metric.lives[buildVersionPodKey(arm, pod)];
   if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
@@ -335,9 +335,9 @@ const trackUnexplainedCounterDrops = (
 const recordContainerInstanceAfterReset = (
   metric: MetricState,
   decreases: CounterDecreasesByPod,
-  { arm, seen }: CountingOptions,
+  { arm, podStatus }: CountingOptions,
 ): MetricState['lives'] => {
-  const lives = seen?.lives ?? {};
+  const lives = podStatus?.lives ?? {};
   const newLives = [...decreases].flatMap(([pod, decrease]) => {
     const key = buildVersionPodKey(arm, pod);
     const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
@@ -376,7 +376,7 @@ type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
  * keys in the state.
  */
 interface SeriesGroup {
-  readonly word: 'requests' | 'failures' | 'buckets' | 'sums';
+  readonly role: 'requests' | 'failures' | 'buckets' | 'sums';
   readonly series: readonly Series[];
 }
 
@@ -386,14 +386,14 @@ interface SeriesGroup {
 const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[] => {
   if (sample.kind === 'counters')
     return [
-      { word: 'requests', series: sample.requests },
-      { word: 'failures', series: sample.failures },
+      { role: 'requests', series: sample.requests },
+      { role: 'failures', series: sample.failures },
     ];
   const finite = sample.buckets.filter(({ bound }) => Number.isFinite(bound));
   return [
-    { word: 'requests', series: sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) },
-    { word: 'buckets', series: finite.map((bucket) => ({ ...bucket, id: `${bucket.bound} ${bucket.id}` })) },
-    { word: 'sums', series: sample.sums ?? [] },
+    { role: 'requests', series: sample.buckets.filter(({ bound }) => !Number.isFinite(bound)) },
+    { role: 'buckets', series: finite.map((bucket) => ({ ...bucket, id: `${bucket.bound} ${bucket.id}` })) },
+    { role: 'sums', series: sample.sums ?? [] },
   ];
 };
 

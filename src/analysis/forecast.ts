@@ -24,7 +24,7 @@ import { analyseMetrics, buildEvidenceSettings, type EvidenceSpec, getMetricCali
 
 /** A metric of the plan that uses the sequential test and has a history. */
 interface ForecastInput {
-  readonly past: MetricHistory;
+  readonly history: MetricHistory;
   readonly profile: TrafficProfile;
   readonly known: MetricPowerAnalysis;
 }
@@ -39,20 +39,20 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedM
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
   const schedule = buildForecastSchedule(plan);
   const inputs = analysed.map((spec) => forecastMetric(plan, schedule, spec, samples));
-  const withHistory = inputs.filter((input) => 'past' in input);
-  const firstDeciding = withHistory.find(({ past }) => !past.spec.dryRun);
+  const withHistory = inputs.filter((input) => 'history' in input);
+  const firstDeciding = withHistory.find(({ history }) => !history.spec.dryRun);
   const { granularity, unit } = plan.abilities;
   return {
     askedMs,
     metrics: inputs.map((input, index): MetricForecast => {
       const { name, dryRun } = analysed[index] ?? { name: '', dryRun: false };
-      return { name, dryRun, ...('past' in input ? input.known : input) };
+      return { name, dryRun, ...('history' in input ? input.known : input) };
     }),
     placebo:
       withHistory.length === 0
         ? null
         : runBacktest(
-            withHistory.map(({ past }) => past),
+            withHistory.map(({ history }) => history),
             { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
           ),
     advice:
@@ -126,7 +126,7 @@ const forecastMetric = (
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const historyStats = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
   return {
-    past: history,
+    history,
     profile,
     known: { kind: 'known', ...historyStats, ...forecastDetectionsAndCost(profile, schedule) },
   };
@@ -307,12 +307,12 @@ export const estimateDetectionTimes = (
 ): readonly Detection[] =>
   listPossibleRegressions(profile).map((worse) => ({
     worse,
-    ms: estimateTimeToRollback(profile, schedule, { worse, first, last, unlucky: 0 }, schedule.scrapeMs / 2),
+    ms: estimateTimeToRollback(profile, schedule, { worse, first, last, zScore: 0 }, schedule.scrapeMs / 2),
     isSure:
       estimateTimeToRollback(
         profile,
         schedule,
-        { worse, first, last, unlucky: Z_SCORE_90_PERCENT },
+        { worse, first, last, zScore: Z_SCORE_90_PERCENT },
         schedule.scrapeMs / 2,
       ) !== null,
   }));
@@ -331,7 +331,7 @@ export const estimateTotalFailureCost = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
 ): TotalFailureCost | null => {
-  const totalFailure: SimulatedRegression = { worse: 'all', first: 0, last: schedule.steps.length - 1, unlucky: 0 };
+  const totalFailure: SimulatedRegression = { worse: 'all', first: 0, last: schedule.steps.length - 1, zScore: 0 };
   const ms = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs / 2);
   if (ms === null) return null;
   const worstCaseMs = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs) ?? ms;
@@ -355,7 +355,7 @@ interface SimulatedRegression {
   readonly worse: RegressionFactor;
   readonly first: number;
   readonly last: number;
-  readonly unlucky: number;
+  readonly zScore: number;
 }
 
 /**
@@ -415,7 +415,7 @@ const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
 const simulateExpectedEvidence = (
   { spec, calibration, requestsPerSecond }: TrafficProfile,
   schedule: ForecastSchedule,
-  { worse, first, unlucky }: SimulatedRegression,
+  { worse, first, zScore }: SimulatedRegression,
   { bound, failureRatio }: TrafficProfile['rates'][number],
   until: Ms,
 ): Evidence => {
@@ -426,7 +426,7 @@ const simulateExpectedEvidence = (
   const failureScale =
     expectedFailures === 0
       ? 1
-      : Math.max(0, 1 - unlucky * Math.sqrt((calibration.phi * (1 - regressedRatio)) / expectedFailures));
+      : Math.max(0, 1 - zScore * Math.sqrt((calibration.phi * (1 - regressedRatio)) / expectedFailures));
   let reference = ZERO_COUNTS;
   return stepRequests.reduce((evidence, { canary, stable }, step) => {
     const subject = {

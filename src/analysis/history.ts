@@ -13,7 +13,7 @@ export interface PodInterval {
 
 /** A counter series, with the total that it is added to or subtracted from. */
 interface SignedSeries {
-  readonly of: 'requests' | 'failures';
+  readonly total: 'requests' | 'failures';
   readonly sign: 1 | -1;
   readonly series: Series;
 }
@@ -40,8 +40,8 @@ export const listPodIntervals = (sample: Sample, bound: number | null): readonly
 const listSignedSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
   if (sample.kind === 'counters')
     return [
-      ...sample.requests.map((series): SignedSeries => ({ of: 'requests', sign: 1, series })),
-      ...sample.failures.map((series): SignedSeries => ({ of: 'failures', sign: 1, series })),
+      ...sample.requests.map((series): SignedSeries => ({ total: 'requests', sign: 1, series })),
+      ...sample.failures.map((series): SignedSeries => ({ total: 'failures', sign: 1, series })),
     ];
   if (sample.kind !== 'buckets') return [];
   const boundBuckets = sample.buckets.filter((series) => series.bound === bound);
@@ -50,27 +50,28 @@ const listSignedSeries = (sample: Sample, bound: number | null): readonly Signed
     (series) => series.bound === Number.POSITIVE_INFINITY && (bound === null || idsWithBound.has(series.id)),
   );
   return [
-    ...infinityBuckets.map((series): SignedSeries => ({ of: 'requests', sign: 1, series })),
-    ...(bound === null ? [] : infinityBuckets.map((series): SignedSeries => ({ of: 'failures', sign: 1, series }))),
-    ...boundBuckets.map((series): SignedSeries => ({ of: 'failures', sign: -1, series })),
+    ...infinityBuckets.map((series): SignedSeries => ({ total: 'requests', sign: 1, series })),
+    ...(bound === null ? [] : infinityBuckets.map((series): SignedSeries => ({ total: 'failures', sign: 1, series }))),
+    ...boundBuckets.map((series): SignedSeries => ({ total: 'failures', sign: -1, series })),
   ];
 };
 
 /** The series of one pod share almost the same scrape times, so the series with the most points defines them. */
 const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
   const scrapes = podSeries.reduce<Series['points']>(
-    (longest, { of, series }) => (of === 'requests' && series.points.length > longest.length ? series.points : longest),
+    (longest, { total, series }) =>
+      total === 'requests' && series.points.length > longest.length ? series.points : longest,
     [],
   );
   const sums = { requests: scrapes.map(() => 0), failures: scrapes.map(() => 0) };
   const discardedIndexes = new Set<number>();
-  for (const { of, sign, series } of podSeries) {
+  for (const { total, sign, series } of podSeries) {
     let [index, previousIndex] = [0, 0];
     let last: Series['points'][number] | null = null;
     for (const point of series.points) {
       index = findNearestScrapeIndex(scrapes, point[0], index);
       const increase = last === null ? 0 : point[1] - last[1];
-      if (increase >= 0 && Number.isFinite(increase)) sums[of][index] = (sums[of][index] ?? 0) + sign * increase;
+      if (increase >= 0 && Number.isFinite(increase)) sums[total][index] = (sums[total][index] ?? 0) + sign * increase;
       else for (let tick = Math.min(previousIndex + 1, index); tick <= index; tick += 1) discardedIndexes.add(tick);
       [last, previousIndex] = [point, index];
     }

@@ -195,7 +195,7 @@ export interface CounterDrop {
   readonly before: number;
   readonly after: number;
   /** True if a single query result shows the counter high, and then low for several scrapes. */
-  readonly isTold: boolean;
+  readonly hasSustainedDrop: boolean;
 }
 
 /** Finds the first decrease of each counter series since the last poll. */
@@ -213,7 +213,7 @@ export const findCounterDrops = (
     const [before, after] = [values[index - 1] ?? 0, values[index] ?? 0];
     return index < 0
       ? []
-      : [{ pod: pod ?? '', before, after, isTold: findCounterRestartPoint(points, cursor) !== null }];
+      : [{ pod: pod ?? '', before, after, hasSustainedDrop: findCounterRestartPoint(points, cursor) !== null }];
   });
 
 /**

@@ -128,7 +128,7 @@ export const closeOpenDispersionBlocks = (overdispersion: Overdispersion): Overd
 export const estimateReferenceDispersion = (
   { views }: Overdispersion,
   calibration: Calibration,
-): { readonly phi: number; readonly trust: number } => {
+): { readonly phi: number; readonly confidence: number } => {
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
     views.map(({ split, open }) => addBlockToDispersionSums(split, open));
   const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
@@ -150,7 +150,7 @@ export const estimateReferenceDispersion = (
     primarySums.failures / phi / MIN_BURSTS_FOR_ESTIMATE,
     (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.error) ** 2,
   );
-  return { phi, trust: Math.min(1, historyFailures / phi / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
+  return { phi, confidence: Math.min(1, historyFailures / phi / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
 };
 
 /**
@@ -161,11 +161,11 @@ export const estimateReferenceDispersion = (
  * good release.
  */
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
-  const { phi, trust } = estimateReferenceDispersion(overdispersion, calibration);
+  const { phi, confidence } = estimateReferenceDispersion(overdispersion, calibration);
   const meanCanaryBurst = overdispersion.failures / Math.max(1, overdispersion.bursts);
   const hasStableNeverFailed =
-    trust === 0 && overdispersion.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
+    confidence === 0 && overdispersion.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
   const assumedPhi =
     hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
-  return phi + (1 - trust) * Math.max(0, assumedPhi - phi);
+  return phi + (1 - confidence) * Math.max(0, assumedPhi - phi);
 };

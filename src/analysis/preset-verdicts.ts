@@ -169,7 +169,7 @@ const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traf
   if (traffic === undefined || unansweredEvidence === null || unansweredEvidence.odds < plan.judgement.holdOdds)
     return null;
   const { answered, due } = countServedAndExpectedRequests(traffic, plan);
-  const explanation = `about ${formatRatio(1 - unansweredEvidence.answers)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatEvidenceScore(unansweredEvidence.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
+  const explanation = `about ${formatRatio(1 - unansweredEvidence.responseRate)} of the canary's requests get no response. It served ${formatCount(answered)} of about ${formatCount(due)}, and the total fell as its weight rose. Evidence score ${formatEvidenceScore(unansweredEvidence.odds)}; rollback threshold ${plan.judgement.rollbackOdds}`;
   if (unansweredEvidence.odds >= plan.judgement.rollbackOdds)
     return buildFailedSignalVerdict('unanswered', unansweredEvidence.odds, explanation);
   return suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds: unansweredEvidence.odds, explanation } : null;

@@ -77,10 +77,12 @@ export const meetsProratedMinimum = (
   const shortestRangeMs = Math.min(...rangeSelectors.map(({ ms }) => ms));
   if (getVersionUnderTest(rollout) === 'canary')
     return (
-      rangeSelectors.every(({ of }) => of === 'rate') &&
+      rangeSelectors.every(({ functionName }) => functionName === 'rate') &&
       value >= spec.min * computeCanaryRangeCoverage(rollout, shortestRangeMs, isShortened, now)
     );
-  const isRate = rangeSelectors.every(({ of }) => of === 'irate' || (of === 'rate' && isShortened));
+  const isRate = rangeSelectors.every(
+    ({ functionName }) => functionName === 'irate' || (functionName === 'rate' && isShortened),
+  );
   const rangeShare = isRate ? 1 : computeRangeCoverage(now - rollout.stage.since, shortestRangeMs);
   const trafficShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
   return value >= spec.min * rangeShare * trafficShare;

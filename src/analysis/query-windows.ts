@@ -50,11 +50,11 @@ export interface ScrapeRequirement {
   /** The number of points that each pod needs since the weight was applied. */
   readonly points: 1 | 2;
   /** The minimum time that the weight is held, regardless of scrapes. */
-  readonly leastMs: Ms;
+  readonly minHoldMs: Ms;
   /**
    * True if the window contains no data from before the weight. The other version then needs the same number of points.
    */
-  readonly isAlone: boolean;
+  readonly isWindowWithinStep: boolean;
 }
 
 /** Returns the scrapes that a query needs, or null if only elapsed time matters because the query has a fixed range. */
@@ -62,11 +62,11 @@ export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string)
   const lookback = classifyQueryLookback(query);
   if (lookback === 'range') return null;
   // A point from the moment when the weight was applied does not reflect that weight yet.
-  if (lookback === 'nothing') return { points: 1, leastMs: INGESTION_DELAY_MS, isAlone: false };
+  if (lookback === 'nothing') return { points: 1, minHoldMs: INGESTION_DELAY_MS, isWindowWithinStep: false };
   const isAlone = needsWindowWithinStep(plan, hold);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
   const leastMs = Math.max(INGESTION_DELAY_MS, Math.min(interval, plan.timings.minWindowMs));
-  return { points: isAlone ? 2 : 1, leastMs, isAlone };
+  return { points: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };
 };
 
 const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSpec): Ms =>

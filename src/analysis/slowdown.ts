@@ -58,9 +58,9 @@ export const getMsPerHistogramUnit = ({ unit, histogram }: LatencySpec): number 
 interface SlowdownThreshold {
   readonly factor: number;
   /** The minimum latency increase, in the histogram's unit. */
-  readonly least: number;
+  readonly minIncrease: number;
   /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
-  readonly isCertain: boolean;
+  readonly needsSignificance: boolean;
 }
 
 interface MeanLatencyComparison {
@@ -107,18 +107,18 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
 
 const findMeanLatencySlowdown = (
   profile: RouteCounts,
-  { factor, least, isCertain }: SlowdownThreshold,
+  { factor, minIncrease, needsSignificance }: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
   const routes = listCountedRoutes(profile)
     .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
   const isSlower = ({ requests, subject, reference, variance }: MeanLatencyComparison): boolean => {
-    const minDifference = Math.max(least, (factor - 1) * reference);
+    const minDifference = Math.max(minIncrease, (factor - 1) * reference);
     const lowerConfidenceBound = subject - reference - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
       subject - reference >= minDifference &&
-      (!isCertain || (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minDifference / 2))
+      (!needsSignificance || (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minDifference / 2))
     );
   };
   const slowRoutes = (byRoute ? routes : []).filter(isSlower);
@@ -140,13 +140,13 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
  * Detects more requests above a bound than the reference version has above a much lower one. A small shift across a
  * bucket boundary cannot explain that.
  */
-const findTailLatencySlowdown = (profile: RouteCounts, { factor, least }: SlowdownThreshold): Slowdown | null => {
+const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: SlowdownThreshold): Slowdown | null => {
   const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * sumOverRoutes(profile, REQUESTS_KEY));
   const isSlower = (bound: number): boolean => {
     const slowRequests = getRouteCount(profile, toLatencyBoundCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
       const expected = getRouteCount(profile, toReferenceKey(toLatencyBoundCountKey(lower)), '');
-      const isApart = bound >= factor * lower && bound - lower >= least;
+      const isApart = bound >= factor * lower && bound - lower >= minIncrease;
       return (
         isApart &&
         slowRequests >= minSlowRequests &&
@@ -167,7 +167,7 @@ const findSlowdownAboveBound = (profile: RouteCounts, bound: number, needsSignif
 
 const buildSlowdownThreshold = (spec: LatencySpec, factor: number, needsSignificance: boolean): SlowdownThreshold => {
   const ms = getMsPerHistogramUnit(spec);
-  return { factor, isCertain: needsSignificance, least: ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms };
+  return { factor, needsSignificance, minIncrease: ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms };
 };
 
 const findMeanOrTailSlowdown = (

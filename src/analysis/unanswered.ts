@@ -97,12 +97,12 @@ const MIN_RELATIVE_ERROR = 0.03;
  * late, because a leak takes time to show.
  */
 interface HangingHypothesis {
-  readonly answers: number;
+  readonly responseRate: number;
   readonly from: number;
 }
 
-const getResponseRateInStep = ({ answers, from }: HangingHypothesis, index: number): number =>
-  index < from ? 1 : answers;
+const getResponseRateInStep = ({ responseRate, from }: HangingHypothesis, index: number): number =>
+  index < from ? 1 : responseRate;
 
 /**
  * Computes the log-likelihood of the observed traffic split, assuming that `routedShare` of all requests go through the
@@ -144,7 +144,7 @@ const hasTotalRequestRateDropped = (steps: readonly WeightedStepTraffic[], hypot
 export interface UnansweredEvidence {
   readonly odds: number;
   /** The estimated share of its requests that the canary responds to. */
-  readonly answers: number;
+  readonly responseRate: number;
 }
 
 /**
@@ -164,12 +164,12 @@ export const findUnansweredRequestEvidence = (
   const nullLogLikelihood = Math.max(
     ...RESPONSE_RATE_HYPOTHESES.good.flatMap((answers) =>
       ROUTED_SHARE_GRID.map((routedShare) =>
-        computeTrafficSplitLogLikelihood(steps, routedShare, { answers, from: 0 }),
+        computeTrafficSplitLogLikelihood(steps, routedShare, { responseRate: answers, from: 0 }),
       ),
     ),
   );
   const alternatives = RESPONSE_RATE_HYPOTHESES.bad
-    .flatMap((answers) => steps.map((_, from): HangingHypothesis => ({ answers, from })))
+    .flatMap((answers) => steps.map((_, from): HangingHypothesis => ({ responseRate: answers, from })))
     .map((hypothesis) => {
       const fits = ROUTED_SHARE_PRIORS.map(([routedShare, prior]) => ({
         prior,
@@ -188,5 +188,5 @@ export const findUnansweredRequestEvidence = (
     });
   const [best] = alternatives.toSorted((a, b) => b.fit - a.fit);
   if (best === undefined || !hasTotalRequestRateDropped(steps, best.hypothesis)) return null;
-  return { odds: alternatives.reduce((sum, { odds }) => sum + odds, 0), answers: best.hypothesis.answers };
+  return { odds: alternatives.reduce((sum, { odds }) => sum + odds, 0), responseRate: best.hypothesis.responseRate };
 };

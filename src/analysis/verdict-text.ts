@@ -58,19 +58,19 @@ export interface ScoredMetric extends MetricInput {
    * The test with the strongest evidence of a regression. A latency metric has one test for each bound, and
    * `mostInformativeStream` is the one with the most data.
    */
-  readonly loudest: EvidenceStream;
-  readonly telling: EvidenceStream;
+  readonly strongestStream: EvidenceStream;
+  readonly mostInformativeStream: EvidenceStream;
   readonly odds: number;
-  readonly sure: number;
+  readonly rollbackScore: number;
   /**
    * The evidence score without the assumed burst size, if that assumption would excuse a large share of the requests.
    */
-  readonly gross: number;
+  readonly unadjustedScore: number;
   /**
    * The test in which both versions exceed the ceiling, or may do so, which is no reason for a rollback. Null if there
    * is none.
    */
-  readonly shared: EvidenceStream | null;
+  readonly sharedCeilingStream: EvidenceStream | null;
   /**
    * The state of a latency slowdown. Null if the metric is not a latency, or if only its buckets are known, as in a
    * backtest.
@@ -117,9 +117,9 @@ const formatRateComparison = (
  * step.
  */
 const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { loudest } = metric;
+  const { strongestStream } = metric;
   const start = findStepWithStrongestEvidence(
-    loudest.evidence,
+    strongestStream.evidence,
     context.steps,
     isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
   );
@@ -127,13 +127,13 @@ const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext)
 };
 
 const formatRatesSinceStep = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext): string => {
-  const { loudest } = metric;
-  if (start === null || start === loudest.evidence.starts[0])
-    return formatRateComparison(metric, loudest, loudest.evidence, context);
+  const { strongestStream } = metric;
+  if (start === null || start === strongestStream.evidence.starts[0])
+    return formatRateComparison(metric, strongestStream, strongestStream.evidence, context);
   const since = context.subject === 'canary' ? `since step ${start.step + 1}` : 'since stable took all traffic';
-  const counts = start.reference.requests > 0 ? start : { ...start, reference: loudest.evidence.reference };
+  const counts = start.reference.requests > 0 ? start : { ...start, reference: strongestStream.evidence.reference };
   const earlierNote = counts === start ? '' : ` (${getOtherVersion(context.subject)} measured earlier)`;
-  return `${formatRateComparison(metric, loudest, counts, context)} ${since}${earlierNote}`;
+  return `${formatRateComparison(metric, strongestStream, counts, context)} ${since}${earlierNote}`;
 };
 
 const describeVersionUnderTest = ({ subject }: AnalysisContext): string =>
@@ -161,10 +161,10 @@ const describeEvidenceScore = (
 };
 
 /** True if the evidence score would be less than half as high without the ceiling test. */
-const isEvidenceMainlyFromCeiling = ({ settings, loudest }: ScoredMetric): boolean =>
+const isEvidenceMainlyFromCeiling = ({ settings, strongestStream }: ScoredMetric): boolean =>
   settings.ceiling !== null &&
-  computeEvidenceScore(loudest.evidence, { ...settings, ceiling: null }) <
-    computeEvidenceScore(loudest.evidence, settings) / 2;
+  computeEvidenceScore(strongestStream.evidence, { ...settings, ceiling: null }) <
+    computeEvidenceScore(strongestStream.evidence, settings) / 2;
 
 const formatCeiling = ({ spec }: ScoredMetric): string => {
   const ceiling = formatRatio(spec.ceiling ?? 1);
@@ -174,11 +174,12 @@ const formatCeiling = ({ spec }: ScoredMetric): string => {
 };
 
 const describeBurstAllowance = (metric: ScoredMetric): string => {
-  const { calibration, loudest } = metric;
-  const { phi } = withLearnedDispersion(calibration, loudest);
+  const { calibration, strongestStream } = metric;
+  const { phi } = withLearnedDispersion(calibration, strongestStream);
   const size = Number(phi.toPrecision(2));
   if (phi < 1.05) return '';
-  return loudest.clumps !== undefined && estimateReferenceDispersion(loudest.clumps, calibration).phi < phi
+  return strongestStream.clumps !== undefined &&
+    estimateReferenceDispersion(strongestStream.clumps, calibration).phi < phi
     ? `. The score allows for possible bursts of ${size} ${getFailureNoun(metric)}`
     : `. The score allows for bursts of about ${size} ${getFailureNoun(metric)}`;
 };
@@ -300,16 +301,20 @@ export const buildPassOrPendingVerdict = (
   otherMetricCount: number,
   context: AnalysisContext,
 ): MetricVerdict => {
-  const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.telling.evidence }, context);
+  const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.mostInformativeStream.evidence }, context);
   if (shortageVerdict !== null) return shortageVerdict;
   const isSuspect = metric.odds >= context.judgement.holdOdds;
   const ratesText = isSuspect
     ? describeRegressionRates(metric, context)
-    : formatRateComparison(metric, metric.telling, metric.telling.evidence, context);
+    : formatRateComparison(metric, metric.mostInformativeStream, metric.mostInformativeStream.evidence, context);
   const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
   if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
-  if (metric.shared !== null && !isSuspect)
-    return { kind: 'pass', odds: metric.odds, explanation: describeCeilingBreach(metric, metric.shared, context) };
+  if (metric.sharedCeilingStream !== null && !isSuspect)
+    return {
+      kind: 'pass',
+      odds: metric.odds,
+      explanation: describeCeilingBreach(metric, metric.sharedCeilingStream, context),
+    };
   const conclusion = isSuspect
     ? `. ${describeEvidenceScore(metric, metric.odds, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
     : `. ${describePassConfidence(metric, context)}`;
@@ -329,7 +334,7 @@ const describeMissingRequiredEvidence = (
 ): string | null => {
   const { requireEvidence } = judgement;
   if (requireEvidence === null || metric.spec.dryRun || subject === 'stable') return null;
-  const { evidence } = metric.telling;
+  const { evidence } = metric.mostInformativeStream;
   const { floor } = metric.spec;
   const bound = findRiskRatioUpperBound(evidence);
   if (bound !== null && bound <= requireEvidence) return null;
@@ -339,7 +344,10 @@ const describeMissingRequiredEvidence = (
   if (
     hasNoFailures &&
     floor !== null &&
-    computeZeroFailureUpperBound(evidence, withLearnedDispersion(metric.calibration, metric.telling).phi) <= floor
+    computeZeroFailureUpperBound(
+      evidence,
+      withLearnedDispersion(metric.calibration, metric.mostInformativeStream).phi,
+    ) <= floor
   )
     return null;
   const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
@@ -355,20 +363,23 @@ const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
 
 /** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
 const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { telling, calibration, spec, settings, loudest } = metric;
+  const { mostInformativeStream, calibration, spec, settings, strongestStream } = metric;
   const { subject, judgement } = context;
-  const { evidence } = telling;
-  if (metric.slowdown?.kind === 'none' && computeEvidenceScore(loudest.evidence, settings) >= judgement.holdOdds)
+  const { evidence } = mostInformativeStream;
+  if (
+    metric.slowdown?.kind === 'none' &&
+    computeEvidenceScore(strongestStream.evidence, settings) >= judgement.holdOdds
+  )
     return spec.kind === 'latency' && spec.bound !== null
       ? 'Requests no longer exceed `bound` more often'
       : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms`;
   const isBelowFloor =
     settings.floor !== null &&
-    computeEvidenceScore(loudest.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
+    computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (evidence.subject.failures === 0)
-    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(computeZeroFailureUpperBound(evidence, withLearnedDispersion(calibration, telling).phi))} (95% confidence)`;
+    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(computeZeroFailureUpperBound(evidence, withLearnedDispersion(calibration, mostInformativeStream).phi))} (95% confidence)`;
   if (isClearlyBetterThanReference(evidence))
     return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
   const bound = findRiskRatioUpperBound(evidence);

@@ -75,13 +75,19 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
   const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
   const combineScores = (getScore: (metric: ScoredMetric) => number): number =>
     decidingMetrics.reduce((sum, metric) => sum + metric.calibration.part * getScore(metric), 0);
-  const combinedScores = { sure: combineScores(({ sure }) => sure), odds: combineScores(({ odds }) => odds) };
+  const combinedScores = {
+    rollbackScore: combineScores(({ rollbackScore }) => rollbackScore),
+    odds: combineScores(({ odds }) => odds),
+  };
   const findStrongestMetric = (getScore: (metric: ScoredMetric) => number): ScoredMetric | undefined =>
     decidingMetrics.toSorted((a, b) => b.calibration.part * getScore(b) - a.calibration.part * getScore(a))[0];
   const { rollbackOdds, holdOdds } = context.judgement;
-  const failingMetric = combinedScores.sure >= rollbackOdds ? findStrongestMetric(({ sure }) => sure) : undefined;
-  const reliesOnAssumedBurstSize = ({ calibration, gross }: ScoredMetric): boolean =>
-    calibration.part * gross >= holdOdds;
+  const failingMetric =
+    combinedScores.rollbackScore >= rollbackOdds
+      ? findStrongestMetric(({ rollbackScore }) => rollbackScore)
+      : undefined;
+  const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
+    calibration.part * unadjustedScore >= holdOdds;
   const suspectMetric =
     combinedScores.odds >= holdOdds
       ? findStrongestMetric(({ odds }) => odds)
@@ -89,14 +95,15 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
   return scoredMetrics.map((metric): MetricVerdict => {
     if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
     const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
-    const { sure, odds } = metric.spec.dryRun ? metric : combinedScores;
-    if (metric.spec.dryRun ? sure >= rollbackOdds : metric === failingMetric)
-      return buildFailedVerdict(metric, sure, otherMetricCount, context);
+    const { rollbackScore, odds } = metric.spec.dryRun ? metric : combinedScores;
+    if (metric.spec.dryRun ? rollbackScore >= rollbackOdds : metric === failingMetric)
+      return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
     const obviousFailure =
-      metric.spec.kind === 'counted' ? findObviousFailure(metric.loudest.evidence, metric.spec.floor) : null;
+      metric.spec.kind === 'counted' ? findObviousFailure(metric.strongestStream.evidence, metric.spec.floor) : null;
     if (obviousFailure !== null) return buildObviousFailureVerdict(metric, obviousFailure, context);
     if (context.isHeldLongEnough) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
-    if (metric.shared !== null) return buildBothUnhealthyVerdict(metric, metric.shared, context);
+    if (metric.sharedCeilingStream !== null)
+      return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
     const isSuspect = metric.spec.dryRun ? odds >= holdOdds : metric === suspectMetric && failingMetric === undefined;
     return isSuspect
       ? buildHeldVerdict(metric, odds, otherMetricCount, context)
@@ -154,12 +161,12 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     calibration,
     settings: getStreamSettings(strongestStream),
     streams,
-    loudest: strongestStream,
-    telling: mostInformativeStream,
+    strongestStream,
+    mostInformativeStream,
     odds: capHoldScore(computeWeightedMean(computeStreamScore)),
-    sure: capRollbackScore(computeWeightedMean(computeRollbackScore)),
-    gross: capHoldScore(computeWeightedMean(computeUnadjustedScore)),
-    shared: sharedCeilingStream,
+    rollbackScore: capRollbackScore(computeWeightedMean(computeRollbackScore)),
+    unadjustedScore: capHoldScore(computeWeightedMean(computeUnadjustedScore)),
+    sharedCeilingStream,
     slowdown,
   };
 };

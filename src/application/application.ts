@@ -47,7 +47,7 @@ export interface Application {
   /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
   readonly pendingRevisions: Map<string, PendingWatch>;
   /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
-  namespaceOf(deployment: string): Promise<string | null>;
+  findNamespace(deployment: string): Promise<string | null>;
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
   helm(namespace: string): ResultOrFindings<HelmClient> | null;
   /**
@@ -146,7 +146,7 @@ export const createApplication = ({
       ? problem([NO_INPUTS_FINDING])
       : cacheSource(await withGeneratedValues(reader, spec, cachedSource, documents));
 
-  const findDeploymentNamespace: Application['namespaceOf'] = async (deployment) => {
+  const findDeploymentNamespace: Application['findNamespace'] = async (deployment) => {
     if (command !== null) return command.ok ? command.value.namespace : null;
     const sourceResult = spec === undefined || spec.apply.length === 0 ? null : await getSource('');
     const objects = sourceResult?.ok ? sourceResult.value.objects : [];
@@ -179,7 +179,7 @@ export const createApplication = ({
     secrets,
     tools,
     pendingRevisions,
-    namespaceOf: findDeploymentNamespace,
+    findNamespace: findDeploymentNamespace,
     helm: getHelmClient,
     source: getSource,
     renderForPlan,

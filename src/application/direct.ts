@@ -39,13 +39,18 @@ const runApplicationStep = async (
   for (;;) {
     const lockLossMessage = await options.lockLoss();
     if (lockLossMessage !== null) return { code: 'lock-lost', text: lockLossMessage, metric: null };
-    const { result, left, ...taskRun } = await runTasksUntilBlocked(context, tasks, progress, () => !isCancelled());
+    const { result, remainingTasks, ...taskRun } = await runTasksUntilBlocked(
+      context,
+      tasks,
+      progress,
+      () => !isCancelled(),
+    );
     const buildStopReason = (code: Reason['code'], text: string): Reason =>
-      appendRemainingTasks({ code, text, metric: null }, left);
+      appendRemainingTasks({ code, text, metric: null }, remainingTasks);
     progress = taskRun.progress;
-    if (result.kind === 'failed') return appendRemainingTasks(result.reason, left);
+    if (result.kind === 'failed') return appendRemainingTasks(result.reason, remainingTasks);
     if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
-    if (left.length === 0) return null;
+    if (remainingTasks.length === 0) return null;
     if (isCancelled()) return buildStopReason('cancelled', 'The workflow run was cancelled');
     if (result.kind === 'done') continue;
     if (result.kind === 'waiting') lastResponseAt = clock.now();

@@ -37,7 +37,7 @@ export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Ta
       };
 };
 
-const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: TaskRunResult): WriteOutcome => {
+const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTasks }: TaskRunResult): WriteOutcome => {
   const buildDoneOutcome = (progress: ApplicationProgress, extraFields = {}, note?: string): WriteOutcome => ({
     kind: 'done',
     notes: note === undefined ? [] : [note],
@@ -53,13 +53,13 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, left }: TaskR
     return buildDoneOutcome({
       ...progress,
       done: [...progress.done, 'record'],
-      failure: appendRemainingTasks({ ...reason, code: 'release-incomplete' }, left),
+      failure: appendRemainingTasks({ ...reason, code: 'release-incomplete' }, remainingTasks),
     });
   if (step === 'clean-up' || step === 'revert')
     return buildDoneOutcome(
-      { ...progress, done: [...progress.done, left[0]?.key ?? ''] },
+      { ...progress, done: [...progress.done, remainingTasks[0]?.key ?? ''] },
       {},
-      `Could not ${left[0]?.title ?? 'clean up'}. ${reason.text}`,
+      `Could not ${remainingTasks[0]?.title ?? 'clean up'}. ${reason.text}`,
     );
   return result.undoes
     ? buildDoneOutcome(progress, { undoes: reason })

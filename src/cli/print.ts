@@ -19,7 +19,7 @@ import { rewordMessageForCli } from './wording.ts';
 export const isJsonOutput = ({ options }: CliContext): boolean => options['output'] === 'json';
 
 export const buildResultJson = ({ outcome }: JobResult, reporting?: ReportingContext): ResultJson =>
-  buildResultOutput(outcome, reporting?.named.cluster, reporting?.early.logged);
+  buildResultOutput(outcome, reporting?.clusterLabel.cluster, reporting?.earlyWarnings.logged);
 
 /** In the CLI, an error in an input is attributed to the input's flag, such as `--weights`. */
 const withFlagLocations = (outcome: RunOutcome): RunOutcome => {
@@ -32,7 +32,7 @@ const withFlagLocations = (outcome: RunOutcome): RunOutcome => {
 };
 
 const buildReportExtras = ({ pods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
-  ...reporting?.named,
+  ...reporting?.clusterLabel,
   now: systemClock.now(),
   journal: [],
   pods,

@@ -11,16 +11,16 @@ import type { CliContext } from './subcommand.ts';
 
 export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = generateRunIds()): Promise<number> => {
   const { watch, stop } = createLiveView(cli);
-  const { reporting, ended, asked: spec } = await executeInvocation({ ...cli.run, watch }, ids).finally(stop);
+  const { reporting, result, spec } = await executeInvocation({ ...cli.run, watch }, ids).finally(stop);
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.err('');
-  printOutcome(cli, ended, reporting);
-  if (hasRun) await saveFullReport(cli, ended, reporting);
-  await reporting.waits.during(() =>
-    reporting.reports.conclude(ended.outcome, reporting.journal.entries(), ended.pods),
+  printOutcome(cli, result, reporting);
+  if (hasRun) await saveFullReport(cli, result, reporting);
+  await reporting.timeouts.during(() =>
+    reporting.reports.conclude(result.outcome, reporting.journal.entries(), result.pods),
   );
   // For the `abort` subcommand, an aborted rollout is a success.
-  return getCliExitCode(ended.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
+  return getCliExitCode(result.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
 };
 
 export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => {
@@ -31,14 +31,14 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
     return EXIT_CODES.rejected;
   }
   const ids = generateRunIds();
-  const { ended, reporting } = await executeInvocation(withInputValues(run, { command: 'plan' }), ids);
+  const { result, reporting } = await executeInvocation(withInputValues(run, { command: 'plan' }), ids);
   // `plan` is rejected if another rollout is open, but `run` can still proceed. It waits for that rollout, resumes it
   // or rolls it back.
-  if (getOutcomeStatus(ended.outcome) !== 'planned' && getOutcomeReason(ended.outcome).code !== 'lock-held') {
-    printOutcome(cli, ended, reporting);
-    return getCliExitCode(ended.outcome, true);
+  if (getOutcomeStatus(result.outcome) !== 'planned' && getOutcomeReason(result.outcome).code !== 'lock-held') {
+    printOutcome(cli, result, reporting);
+    return getCliExitCode(result.outcome, true);
   }
-  terminal.err(formatTerminalReport(cli, ended, reporting));
+  terminal.err(formatTerminalReport(cli, result, reporting));
   const confirmation = await confirm({
     message: 'Start the rollout?',
     initialValue: false,

@@ -17,7 +17,7 @@ import { rewordMessageForCli } from './wording.ts';
 
 const POLL_INTERVAL_MS: Ms = 2_000;
 
-const getListedRollouts = ({ ended: { outcome } }: ExecutionResult): readonly RolloutEntry[] | null =>
+const getListedRollouts = ({ result: { outcome } }: ExecutionResult): readonly RolloutEntry[] | null =>
   outcome.kind === 'accepted' ? outcome.rollouts : null;
 
 const formatRolloutName = ({ namespace, deployment }: RolloutEntry): string => `${namespace}/${deployment}`;
@@ -43,7 +43,7 @@ const createStatusPrinter = (
   const { out, draw, paint, isLive } = cli.terminal;
   let printedLines: readonly string[] = [];
   let previousEntries: readonly RolloutEntry[] = [];
-  return ({ ended, reporting }, entries) => {
+  return ({ result, reporting }, entries) => {
     const now = systemClock.now();
     // A rollout's state is deleted when it ends, so only its last polled phase can be shown.
     for (const endedEntry of previousEntries.filter(
@@ -60,7 +60,7 @@ const createStatusPrinter = (
       return draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
     }
     const lines = isJsonOutput(cli)
-      ? [toLogSafeJson(buildResultJson(ended, reporting))]
+      ? [toLogSafeJson(buildResultJson(result, reporting))]
       : formatStatusLines(entries, now);
     for (const line of lines)
       if (!printedLines.includes(line)) out(isJsonOutput(cli) ? line : `${formatClockTime(now)}  ${line}`);
@@ -86,7 +86,7 @@ const watchRollouts = async (
     if (entries !== null) printStatus(pollResult, entries);
     else if (wasClusterReachable) {
       cli.terminal.draw(null);
-      cli.terminal.err(`Warning: ${getOutcomeReason(pollResult.ended.outcome).text}. Retrying`, 'yellow');
+      cli.terminal.err(`Warning: ${getOutcomeReason(pollResult.result.outcome).text}. Retrying`, 'yellow');
     }
     wasClusterReachable = entries !== null;
     await systemClock.sleepUntil(systemClock.now() + POLL_INTERVAL_MS, cancelled).catch(() => undefined);
@@ -105,7 +105,7 @@ export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   const [firstEntry, ...others] = entries ?? [];
   // Several rollouts are printed as the report's table, in which they are easier to compare.
   if (firstEntry === undefined || others.length > 0 || isJsonOutput(cli))
-    printOutcome(cli, firstResult.ended, firstResult.reporting);
+    printOutcome(cli, firstResult.result, firstResult.reporting);
   else cli.terminal.out(renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text));
-  return getCliExitCode(firstResult.ended.outcome, true);
+  return getCliExitCode(firstResult.result.outcome, true);
 };

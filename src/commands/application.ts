@@ -165,7 +165,7 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
     applicationPlan.plan.isFirst ? [] : checkMovingTags(applicationPlan.main),
     spec.surroundings.allow,
   );
-  if (!applicationPlan.isDue) return { ...preflightResult, left: [...preflightResult.left, ...movingTagWarnings] };
+  if (!applicationPlan.hasChanges) return { ...preflightResult, left: [...preflightResult.left, ...movingTagWarnings] };
   const plan = toPlanWithoutCanary(applicationPlan.plan, spec.deployment);
   return {
     kind: 'direct',

@@ -46,7 +46,7 @@ const buildCommandDependencies = (
   log: (entry) => log.entry(entry),
   locked: (target) =>
     files.saveRun({ target, holder: identity.holder.id, rolloutId: identity.rolloutId, finished: false }),
-  began: (namespace, { deployment, id }) =>
+  onReleaseStarted: (namespace, { deployment, id }) =>
     files.saveRun({
       target: { namespace, deployment },
       rolloutId: id,
@@ -55,7 +55,7 @@ const buildCommandDependencies = (
     }),
   progress: reporters.progress,
   watch: reporters.watch,
-  reportOther: reporters.reportOther,
+  reportOtherRelease: reporters.reportOther,
   notifier: reporters.notifier,
 });
 
@@ -70,7 +70,7 @@ export const runReleaseCommand = async (
 ): Promise<JobResult> => {
   const { namespace: requestedNamespace, deployment, followed, metrics } = request.spec;
   const namespace =
-    requestedNamespace ?? (await adapters.files.namespaceOf(deployment)) ?? adapters.cluster.defaultNamespace;
+    requestedNamespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
   const store = adapters.storeOf({ namespace, deployment });
   const baseInput = {
     ...buildCommandDependencies(host, adapters),
@@ -119,7 +119,7 @@ export const runControlCommand = async (
   sender: CommandSender,
 ): Promise<JobResult> => {
   const { command, engine } = spec;
-  const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment ?? ''));
+  const namespace = spec.namespace ?? (await adapters.files.findNamespace(spec.deployment ?? ''));
   const input = { ...buildCommandDependencies(host, adapters), ...sender, spec: { ...spec, namespace } };
   const controllerSpec = host.files.readForController();
   const followedInput = {

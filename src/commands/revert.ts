@@ -26,7 +26,7 @@ export const isRevertToStableVersion = async (
   const { request } = await completeManifestByDryRun(
     { cluster, workload, signal: cancelled },
     workloadRequest,
-    readResult.seen,
+    readResult.cache,
   );
-  return workload.runsVersion(readResult.seen, request);
+  return workload.runsVersion(readResult.cache, request);
 };

@@ -285,7 +285,7 @@ const COMMAND_TIMEOUT_MS: Ms = 90_000;
 const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
   const { input, store, name } = commandContext;
   const { raw: _raw, ...command } = buildRolloutCommand(input, name);
-  const handOverResult = await store.hand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
+  const handOverResult = await store.submitCommand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
   if (handOverResult.kind === 'missing')
     return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext.target));
   if (handOverResult.kind !== 'ok')

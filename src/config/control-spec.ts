@@ -57,7 +57,8 @@ const readCommandTarget = (reader: ConfigReader, command: ControlSpec['command']
   if (!isNamespaceWideCommand(command)) requireInput(reader, 'deployment');
   const deployment = readObjectNameInput(reader, 'deployment', 'subdomain');
   const namespace = readNamespaceInput(reader);
-  const isTargetValid = deployment !== null || (isNamespaceWideCommand(command) && reader.given('deployment') === null);
+  const isTargetValid =
+    deployment !== null || (isNamespaceWideCommand(command) && reader.getInput('deployment') === null);
   return isTargetValid ? { deployment, namespace } : null;
 };
 
@@ -66,7 +67,7 @@ const readCommandTarget = (reader: ConfigReader, command: ControlSpec['command']
  * input in the workflow is a conflict.
  */
 const readAllNamespacesTarget = (reader: ConfigReader): CommandTarget => {
-  const deploymentInput = reader.given('deployment');
+  const deploymentInput = reader.getInput('deployment');
   if (deploymentInput?.source === 'input')
     reader.report(
       deploymentInput.tree.place,
@@ -80,7 +81,7 @@ const readAllNamespacesTarget = (reader: ConfigReader): CommandTarget => {
  * the resumed rollout again immediately.
  */
 const readResumeUntil = (reader: ConfigReader, parts: ParsedInputs, command: ControlSpec['command']): Until | null =>
-  command === 'resume' && reader.given('until')?.source === 'input' ? parts.conduct.until : null;
+  command === 'resume' && reader.getInput('until')?.source === 'input' ? parts.conduct.until : null;
 
 /** The inputs that identify the rollout and its cluster. */
 const TARGET_INPUT_NAMES = ['command', 'deployment', 'namespace', 'kubeconfig', 'context'];

@@ -102,7 +102,7 @@ const readMetricsAndProvider = (
   { presets, stores = [] }: AdapterCatalog,
 ): { readonly metrics: readonly ConfiguredMetric[] | null; readonly store: ProviderSpec | null } => {
   const provider = readVendorConfig(reader, stores);
-  if (provider === null && reader.given('store') !== null) return { metrics: null, store: provider };
+  if (provider === null && reader.getInput('store') !== null) return { metrics: null, store: provider };
   const tree = getValidInput(reader, 'metrics');
   const metrics = tree === null ? [] : readMetricList(tree, presets, reader, provider);
   if (provider === null) return { metrics, store: provider };

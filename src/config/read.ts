@@ -33,19 +33,19 @@ export interface RawConfigText {
   /** The config file, or null if there is none. */
   readonly file: ConfigFile | null;
   /** A second config file with the other default name. It is ignored, with a warning. */
-  readonly spareFile?: string;
+  readonly shadowedFile?: string;
   /** The error if an expected config file could not be read. `file` is null in that case. */
   readonly fileIssue?: ConfigFinding | null;
   /** Reads a file that an input refers to. If this is unset, every file counts as missing. */
-  readonly workspaceFile?: (path: string) => WorkspaceFileResult;
+  readonly readWorkspaceFile?: (path: string) => WorkspaceFileResult;
   /**
    * Returns true for a file outside the workspace that the job may still read, such as one in the runner's temporary
    * folder. If this is unset, no such file is allowed.
    */
-  readonly isOfJob?: (path: string) => boolean;
+  readonly isJobFile?: (path: string) => boolean;
   readonly findConversions?: FindConversions | undefined;
   /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
-  readonly follows?: boolean;
+  readonly hasExternalController?: boolean;
   /** Set when validating the config file for another environment or service, whose job may set more inputs. */
   readonly isPartial?: true;
 }
@@ -86,7 +86,13 @@ const withOtherEnvironmentIssues = (
     (inputs, file) =>
       getConfigIssues(
         parseSelectedConfig(
-          { inputs, unknownInputs: [], file, follows: text.follows ?? false, isPartial: true },
+          {
+            inputs,
+            unknownInputs: [],
+            file,
+            hasExternalController: text.hasExternalController ?? false,
+            isPartial: true,
+          },
           catalog,
         ),
       ),
@@ -107,16 +113,16 @@ const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): Conf
   const baseReader = createConfigReader(text, issues, (rule, message) =>
     warnings.push(downgradeToWarning(createFinding(rule, '', message))),
   );
-  if (text.spareFile !== undefined)
+  if (text.shadowedFile !== undefined)
     baseReader.warn(
       'config-file-shadowed',
-      `\`${text.spareFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
+      `\`${text.shadowedFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
     );
   const commandWord = readChoiceInput(
     baseReader,
     'command',
     ALL_COMMANDS,
-    baseReader.given('command') === null ? 'run' : null,
+    baseReader.getInput('command') === null ? 'run' : null,
   );
   // `migrate` is parsed like `status`, because it also only needs to know the cluster and namespace to read.
   const command = commandWord === 'migrate' ? 'status' : commandWord;
@@ -124,7 +130,10 @@ const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): Conf
   const isAnalysisSkipped = readSkipAnalysisInput(baseReader) && isRelease;
   const commandReader: ConfigReader =
     command === 'rollback'
-      ? { ...baseReader, reportBlind: (...args) => warnings.push(downgradeToWarning(createConfigFinding(...args))) }
+      ? {
+          ...baseReader,
+          reportIneffectiveGate: (...args) => warnings.push(downgradeToWarning(createConfigFinding(...args))),
+        }
       : baseReader;
   const reader = isAnalysisSkipped ? withoutAnalysisInputs(commandReader) : commandReader;
   if (isAnalysisSkipped && command !== 'rollback')
@@ -134,7 +143,7 @@ const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): Conf
     );
   // Warnings about a new release are suppressed for commands that act on an existing rollout.
   const parts = readAllInputs(
-    isRelease ? reader : { ...reader, warn: () => undefined, reportBlind: () => undefined },
+    isRelease ? reader : { ...reader, warn: () => undefined, reportIneffectiveGate: () => undefined },
     catalog,
   );
   const commonFields = { settings: readRunSettings(reader), allow: parts.surroundings.allow, warnings };
@@ -195,20 +204,20 @@ const createConfigReader = (text: RawConfigText, issues: ConfigFinding[], warn: 
     for (const issue of typeIssues) typeErrorPaths.add(issue.at.path);
   }
   return {
-    given: (name) => values.get(name) ?? null,
-    unread: (name) =>
+    getInput: (name) => values.get(name) ?? null,
+    isPossiblyUnread: (name) =>
       text.isPartial === true ||
       fileIssue !== null ||
       (file !== null && file.tree === null) ||
       inputs.get(name) === null,
     report: (place, message, rule = 'invalid-input') => issues.push(createConfigFinding(rule, place, message)),
-    reportBlind: (...args) => issues.push(createConfigFinding(...args)),
+    reportIneffectiveGate: (...args) => issues.push(createConfigFinding(...args)),
     warn,
-    workspaceFile: text.workspaceFile ?? (() => ({ kind: 'missing' })),
-    isOfJob: text.isOfJob ?? (() => false),
+    readWorkspaceFile: text.readWorkspaceFile ?? (() => ({ kind: 'missing' })),
+    isJobFile: text.isJobFile ?? (() => false),
     findConversions: text.findConversions ?? (() => undefined),
-    follows: text.follows === true,
-    broken: (path) => typeErrorPaths.has(path),
+    hasExternalController: text.hasExternalController === true,
+    hasTypeError: (path) => typeErrorPaths.has(path),
   };
 };
 

@@ -30,7 +30,7 @@ const DEPLOYMENT_ONLY_INPUTS = {
   load: 'its pods scale to zero without users',
 } as const;
 
-const locateInput = (reader: ConfigReader, name: string) => reader.given(name)?.tree.place ?? getInputPosition(name);
+const locateInput = (reader: ConfigReader, name: string) => reader.getInput(name)?.tree.place ?? getInputPosition(name);
 
 const reportDeploymentOnlyInputs = (
   reader: ConfigReader,
@@ -38,7 +38,7 @@ const reportDeploymentOnlyInputs = (
   workloadTitle: string,
 ): void => {
   for (const [name, reason] of Object.entries(DEPLOYMENT_ONLY_INPUTS))
-    if (reader.given(name) !== null)
+    if (reader.getInput(name) !== null)
       reader.report(
         locateInput(reader, name),
         `This input is not supported for a ${workloadTitle}, because ${reason}. Remove it`,
@@ -107,12 +107,12 @@ const reportCanaryDeploymentConflicts = (
   deployment: string | null,
   canary: string | null,
 ): void => {
-  const input = reader.given('canary-deployment');
+  const input = reader.getInput('canary-deployment');
   if (input === null || canary === null) return;
   const { place } = input.tree;
   if (canary === deployment)
     reader.report(place, '`canary-deployment` is the same as `deployment`. Name a different Deployment');
-  if (reader.given('manifest') !== null)
+  if (reader.getInput('manifest') !== null)
     reader.report(
       place,
       '`canary-deployment` cannot be combined with `manifest`, which would replace its pod template. Use `image`, or remove `canary-deployment`',
@@ -129,7 +129,7 @@ const reportPromoteAtLastStepConflicts = (
   // With `route: replicas`, stable is always updated in place, so `promote-at: last-step` adds no conflicts.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
-  const getPosition = (name: string) => reader.given(name)?.tree.place ?? getInputPosition(name);
+  const getPosition = (name: string) => reader.getInput(name)?.tree.place ?? getInputPosition(name);
   if (conduct.until?.kind === 'promotion')
     reader.report(
       getPosition('until'),
@@ -155,24 +155,24 @@ const DROPPED_OUTPUT_HINT =
  */
 export const buildReleaseSpec = (reader: ConfigReader, parts: ParsedInputs, command: Spec['command']): Spec | null => {
   const { splitBy, images: inputImages, steps, metrics: parsedMetrics, store, ...rest } = parts;
-  const usesManifest = command !== 'rollback' && reader.given('manifest') !== null;
+  const usesManifest = command !== 'rollback' && reader.getInput('manifest') !== null;
   const needsImage = !usesManifest && !usesHelmOrApply(reader);
   if (command !== 'rollback' && needsImage) requireInput(reader, 'image', DROPPED_OUTPUT_HINT);
   const images =
     command === 'rollback'
       ? rejectVersionInputsForRollback(withDefaultRule('conflicting-inputs', reader))
-      : !needsImage && reader.given('image') === null
+      : !needsImage && reader.getInput('image') === null
         ? []
         : inputImages;
   const manifestDeployment = command === 'rollback' ? null : inferDeploymentFromManifest(reader, images ?? []);
   const hint =
-    manifestDeployment === null && usesManifest && reader.given('deployment') === null
+    manifestDeployment === null && usesManifest && reader.getInput('deployment') === null
       ? explainUninferableDeployment(reader, images ?? [])
       : '';
   if (manifestDeployment === null && hint !== null) requireInput(reader, 'deployment', hint);
   const deployment = manifestDeployment ?? readObjectNameInput(reader, 'deployment', 'subdomain');
   const namespace = readNamespaceInput(reader);
-  const imagePlace = reader.given('image')?.tree.place ?? getInputPosition('image');
+  const imagePlace = reader.getInput('image')?.tree.place ?? getInputPosition('image');
   const manifestTarget = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
   const manifest = usesManifest ? readManifestInput(withDefaultRule('invalid-manifest', reader), manifestTarget) : null;
   const sources = { ...readMetricSources(withDefaultRule('invalid-provider', reader)), ...(store && { store }) };
@@ -190,7 +190,8 @@ export const buildReleaseSpec = (reader: ConfigReader, parts: ParsedInputs, comm
   // Metrics that select the same series for both versions are accepted with `scrape`, because direct scraping separates
   // canary from stable anyway.
   if (sources.scrape === null && parts.judgement.mode !== 'dry-run') reportSelfComparingMetrics(reader, metrics ?? []);
-  if (reader.follows !== true) reportStepRelatedConflicts(withDefaultRule('conflicting-inputs', reader), parts);
+  if (reader.hasExternalController !== true)
+    reportStepRelatedConflicts(withDefaultRule('conflicting-inputs', reader), parts);
   reportCanaryDeploymentConflicts(withDefaultRule('conflicting-inputs', reader), deployment, parts.canaryDeployment);
   reportApplicationConflicts(withDefaultRule('conflicting-inputs', reader), parts.conduct);
   reportPromoteAtLastStepConflicts(withDefaultRule('conflicting-inputs', reader), parts);
@@ -212,7 +213,7 @@ const rejectVersionInputsForRollback = (reader: ConfigReader): readonly ImageCha
     ['image', 'image'],
     ['manifest', 'file'],
   ] as const) {
-    const input = reader.given(name);
+    const input = reader.getInput(name);
     if (input?.source === 'input')
       reader.report(
         input.tree.place,
@@ -229,14 +230,14 @@ const rejectVersionInputsForRollback = (reader: ConfigReader): readonly ImageCha
 
 /** Reads `namespace` for a command on one Deployment, which does not accept `*`. */
 export const readNamespaceInput = (reader: ConfigReader): string | null => {
-  const tree = reader.given('namespace')?.tree;
+  const tree = reader.getInput('namespace')?.tree;
   if (tree?.kind !== 'scalar' || tree.text.trim() !== '*') return readObjectNameInput(reader, 'namespace', 'label');
   reader.report(tree.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
   return null;
 };
 
 const warnOfNoMetrics = (reader: ConfigReader): void => {
-  if (reader.given('metrics') === null && !reader.unread('metrics') && reader.given('load') === null)
+  if (reader.getInput('metrics') === null && !reader.isPossiblyUnread('metrics') && reader.getInput('load') === null)
     reader.warn('metrics-not-configured', NO_METRICS_WARNING.message);
 };
 
@@ -245,9 +246,9 @@ const warnOfNoMetrics = (reader: ConfigReader): void => {
  * rollback.
  */
 const reportIneffectiveAnalysisInputs = (reader: ConfigReader, { metrics, judgement }: ParsedInputs): void => {
-  if (metrics === null || (reader.given('metrics') === null && reader.unread('metrics'))) return;
+  if (metrics === null || (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics'))) return;
   const comparedMetrics = metrics.filter(({ kind }) => kind !== 'measured');
-  const place = reader.given('require-evidence')?.tree.place;
+  const place = reader.getInput('require-evidence')?.tree.place;
   if (judgement.requireEvidence !== null && place !== undefined && comparedMetrics.every(({ dryRun }) => dryRun)) {
     const reason = comparedMetrics.length === 0 ? 'none is configured' : 'all of them have `dry-run: true`';
     reader.report(
@@ -273,9 +274,9 @@ const reportSelfComparingMetrics = (reader: ConfigReader, metrics: NonNullable<P
     );
   const [firstMetric] = decidingMetrics;
   if (firstMetric === undefined || !decidingMetrics.every(comparesWithItself)) return;
-  reader.reportBlind(
+  reader.reportIneffectiveGate(
     'metric-compares-with-itself',
-    reader.given('metrics')?.tree.place ?? getInputPosition('metrics'),
+    reader.getInput('metrics')?.tree.place ?? getInputPosition('metrics'),
     `No metric can detect a bad version. Metric ${quoteUserValue(firstMetric.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
   );
 };
@@ -294,6 +295,6 @@ const reportStepRelatedConflicts = (
   warnOfInfrequentMeasurements(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reader.warn);
   warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reader.warn);
   warnOfApprovalExceedingTimeout(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
-  const place = reader.given('until')?.tree.place ?? getInputPosition('until');
+  const place = reader.getInput('until')?.tree.place ?? getInputPosition('until');
   if (conduct.until !== null) reportUnreachableUntilWeight(conduct.until, steps, { place, report: reader.report });
 };

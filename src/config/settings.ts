@@ -63,7 +63,7 @@ const checkNotifierDependencies = (
   { name, needs }: NotifierInput,
   place: SourcePosition,
 ): void => {
-  if (needs.length === 0 || needs.some((other) => reader.given(other) !== null)) return;
+  if (needs.length === 0 || needs.some((other) => reader.getInput(other) !== null)) return;
   const requiredNames = needs.map((other) => `\`${other}\``).join(' or ');
   const hint = requiredNames.includes('channel')
     ? '. In YAML, `#` starts a comment, so write the channel name without it'
@@ -78,14 +78,14 @@ const checkNotifierDependencies = (
 
 const readNotifierValue = (
   reader: ConfigReader,
-  { form, mistaken }: NotifierInput,
+  { form, commonMistakes }: NotifierInput,
   rawText: string,
   place: SourcePosition,
 ): string | null => {
   if (form === 'headers') return null;
   const text = stripSurroundingQuotes(rawText.trim()).replace(/^bearer\s+/i, '');
   const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[form];
-  const knownMistake = mistaken.find(([pattern]) => pattern.test(text))?.[1];
+  const knownMistake = commonMistakes.find(([pattern]) => pattern.test(text))?.[1];
   const value = knownMistake === undefined ? parseValue(text) : null;
   if (value === null) reader.report(place, knownMistake ?? formatHint);
   return value;

@@ -115,7 +115,7 @@ const followReleaseAfterCommand = async (
   if (note.leftAt !== null && name !== 'pause') {
     const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
     await saveReleaseNote(input, adoptedRelease);
-    input.began(release.snapshot.ref.namespace, note);
+    input.onReleaseStarted(release.snapshot.ref.namespace, note);
     return followControllerRelease(input, adoptedRelease, { ...note.conduct, until: input.spec.until, endsAt });
   }
   const limits = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
@@ -138,7 +138,10 @@ const followReleaseAfterCommand = async (
   const updatedRelease =
     pollResponse.kind === 'ok' ? updateTrackedRelease(input, release, pollResponse.value) : release;
   if (note.leftAt !== null)
-    await Promise.all([input.reportOther(updatedRelease.rollout), notifyBeforeLeavingRelease(input, updatedRelease)]);
+    await Promise.all([
+      input.reportOtherRelease(updatedRelease.rollout),
+      notifyBeforeLeavingRelease(input, updatedRelease),
+    ]);
   return toJobResult(buildCommandSentOutcome(updatedRelease, name));
 };
 

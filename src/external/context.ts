@@ -25,12 +25,12 @@ export interface FollowContext
   /** The workflow run that this job belongs to. */
   readonly run: RunInfo;
   /** Called when the job takes on a release. From then on, the post step has work to finish. */
-  readonly began: (namespace: string, note: ReleaseNote) => void;
+  readonly onReleaseStarted: (namespace: string, note: ReleaseNote) => void;
   /**
    * Reports on a release that another job started, in the places where that job would have. Returns false if any report
    * failed.
    */
-  readonly reportOther: (rollout: Rollout) => Promise<boolean>;
+  readonly reportOtherRelease: (rollout: Rollout) => Promise<boolean>;
 }
 
 export interface ControllerPoll extends ControllerSnapshot {
@@ -45,7 +45,7 @@ export interface TrackedRelease {
   readonly note: ReleaseNote;
   readonly rollout: Rollout;
   /** The RBAC error that prevents this job from aborting the release. Unset if no abort was denied. */
-  readonly denied?: string;
+  readonly abortDeniedMessage?: string;
 }
 
 const API_CALL_TIMEOUT_MS: Ms = 15_000;

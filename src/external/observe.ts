@@ -33,11 +33,11 @@ type PollContext = Pick<FollowContext, 'controllers' | 'cluster' | 'clock' | 'ca
 /** Creates a snapshot that holds only the controller's object, without its related objects. */
 const createInitialSnapshot = (controller: ExternalController, object: KubeObject): ControllerPoll => {
   const ref = createObjectRef(controller.kind, object.metadata.namespace ?? '', object.metadata.name);
-  return { controller, ref, object, seen: { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() }, at: 0 };
+  return { controller, ref, object, cache: { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() }, at: 0 };
 };
 
 export const findPodTemplateObject = (snapshot: ControllerPoll): KubeObject | null =>
-  getCachedObject(snapshot.seen, snapshot.controller.holder(snapshot));
+  getCachedObject(snapshot.cache, snapshot.controller.holder(snapshot));
 
 export interface ControllerListing {
   readonly snapshots: readonly ControllerPoll[];
@@ -114,8 +114,9 @@ const readRelatedObjects = async (
   input: PollContext,
   snapshot: ControllerPoll,
 ): Promise<CallResult<ControllerPoll>> => {
-  const { controller, seen } = snapshot;
-  const isUncached = (ref: ReadRef): boolean => !seen.objects.has(toCacheKey(ref)) && !seen.lists.has(toCacheKey(ref));
+  const { controller, cache } = snapshot;
+  const isUncached = (ref: ReadRef): boolean =>
+    !cache.objects.has(toCacheKey(ref)) && !cache.lists.has(toCacheKey(ref));
   const refs = [controller.holder(snapshot), ...controller.reads(snapshot), ...listPodReads(snapshot)].filter(
     isUncached,
   );
@@ -127,13 +128,13 @@ const readRelatedObjects = async (
     );
     return {
       kind: 'ok',
-      value: details.kind === 'read' ? { ...snapshot, seen: mergeCaches(seen, details.seen) } : snapshot,
+      value: details.kind === 'read' ? { ...snapshot, cache: mergeCaches(cache, details.cache) } : snapshot,
     };
   }
   const readResult = await readObjectsIntoCache(input.cluster, refs, createCancellableTimeout(input));
   return readResult.kind === 'failed'
     ? readResult.problem
-    : readRelatedObjects(input, { ...snapshot, seen: mergeCaches(seen, readResult.seen) });
+    : readRelatedObjects(input, { ...snapshot, cache: mergeCaches(cache, readResult.cache) });
 };
 
 /**
@@ -175,7 +176,7 @@ const listPodReads = (snapshot: ControllerPoll): readonly ListRef[] =>
 
 /** Terminating pods are excluded, because they may belong to the previous revision. */
 export const listControllerVersionPods = (snapshot: ControllerPoll, version: VersionRole): readonly KubeObject[] =>
-  getCachedList(snapshot.seen, getPodListRef(snapshot, version)).filter(
+  getCachedList(snapshot.cache, getPodListRef(snapshot, version)).filter(
     ({ metadata }) => metadata.deletionTimestamp === undefined,
   );
 

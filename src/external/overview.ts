@@ -37,7 +37,7 @@ const sweepFinishedRelease = async (input: FollowContext, release: TrackedReleas
       'Finished. A sweep in its own repository reports the result',
     );
   await notifyBeforeLeavingRelease(input, release);
-  const isReported = await input.reportOther(release.rollout);
+  const isReported = await input.reportOtherRelease(release.rollout);
   const shouldRetryReport = !isReported && note.tries + 1 < MAX_REPORT_ATTEMPTS;
   if (shouldRetryReport) await saveReleaseNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
   const cleanedRelease = await cleanUpControllerObject(input, release, shouldRetryReport);
@@ -81,7 +81,7 @@ const sweepControllerRelease = async (
     note.leftAt !== null &&
     statusKey !== note.told &&
     belongsToThisRepository(input, note) &&
-    (await input.reportOther(rollout))
+    (await input.reportOtherRelease(rollout))
   )
     await saveReleaseNote(input, { snapshot, note: { ...release.note, told: statusKey, steps: rollout.steps } });
   return failure === null

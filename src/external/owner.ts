@@ -44,7 +44,7 @@ const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: Co
   // leftover.
   const ref = createObjectRef(SERVICE, snapshot.ref.namespace, input.spec.service ?? deployment);
   const readResult = await readObjectsIntoCache(input.cluster, [ref], createApiCallTimeout());
-  const service = readResult.kind === 'read' ? getCachedObject(readResult.seen, ref) : null;
+  const service = readResult.kind === 'read' ? getCachedObject(readResult.cache, ref) : null;
   return service !== null && serviceSelectsLabels(service, labels);
 };
 

@@ -42,7 +42,7 @@ export interface ControllerPreflight {
   readonly snapshot: ControllerPoll;
   readonly version: ReleaseVersion;
   /** True if the pod template already has the requested version. */
-  readonly isThere: boolean;
+  readonly isTemplateApplied: boolean;
   readonly note: ReleaseNote;
   readonly permissions: readonly Permission[];
   readonly findings: readonly Finding[];
@@ -93,7 +93,7 @@ const dryRunTemplateWrite = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,
   version: ReleaseVersion,
-): Promise<Pick<ControllerPreflight, 'isThere' | 'findings'>> => {
+): Promise<Pick<ControllerPreflight, 'isTemplateApplied' | 'findings'>> => {
   const { cluster, spec } = input;
   const { holder, images, owner, template } = version;
   const liveTemplate = parseDeployment(holder).template;
@@ -106,10 +106,10 @@ const dryRunTemplateWrite = async (
       spec.manifest === null ||
       listPathsDifferingFromManifest(liveTemplate, template, '').length === 0
     )
-      return { isThere: isTemplateApplied, findings: [] };
+      return { isTemplateApplied, findings: [] };
     const message = `${describeManagingTool(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
     return {
-      isThere: isTemplateApplied,
+      isTemplateApplied,
       findings: [
         createFinding(
           'controller-manifest-same-images',
@@ -123,10 +123,13 @@ const dryRunTemplateWrite = async (
   const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(holder));
   const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
   if (response.kind !== 'ok')
-    return { isThere: false, findings: [toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server)] };
+    return {
+      isTemplateApplied: false,
+      findings: [toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server)],
+    };
   const request = { cluster, spec, namespace: snapshot.ref.namespace, signal: createApiCallTimeout() };
   return {
-    isThere: areTemplatesSameVersion(parseDeployment(response.value).template, liveTemplate),
+    isTemplateApplied: areTemplatesSameVersion(parseDeployment(response.value).template, liveTemplate),
     findings: spec.manifest === null ? [] : await checkPodTemplate(request, toJson(template)),
   };
 };
@@ -189,7 +192,7 @@ export const runControllerPreflight = async (
     ...rbacFindings,
   ];
   if (hasErrors(earlyFindings)) return problem(withoutAllowedWarnings(earlyFindings, spec.surroundings.allow));
-  const { isThere: isTemplateApplied, findings: writeFindings } = await dryRunTemplateWrite(input, snapshot, version);
+  const { isTemplateApplied, findings: writeFindings } = await dryRunTemplateWrite(input, snapshot, version);
   const revision = { ...readCurrentRevision(snapshot), images: version.images };
   if (
     isTemplateApplied &&
@@ -215,7 +218,7 @@ export const runControllerPreflight = async (
   );
   return hasErrors(findings)
     ? problem(findings)
-    : ok({ snapshot, version, isThere: isTemplateApplied, note: analysis.note, permissions, findings });
+    : ok({ snapshot, version, isTemplateApplied, note: analysis.note, permissions, findings });
 };
 
 /** Builds the outcome of `command: plan` for a release that an external controller runs. */

@@ -101,14 +101,14 @@ export const prepareMetricAnalysis = async (
   const metricsResult = await validateMetrics(
     { ...request, now: input.clock.now(), signal: input.cancelled },
     target,
-    snapshot.seen,
+    snapshot.cache,
   );
   const planResult = buildRolloutPlan(spec, {
     ...basePlan,
     ...metricsResult,
     settleMs: 0,
     revertMs: 0,
-    readsPerLook: 1,
+    readsPerPoll: 1,
     smoke: [],
   });
   if (!planResult.ok) return { note, findings: [planResult.problem] };

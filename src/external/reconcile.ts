@@ -85,7 +85,7 @@ const sampleReleaseMetrics = async (
   const queries = bindMetricQueries(
     metrics,
     createControllerWorkload(input.workload, snapshot),
-    snapshot.seen,
+    snapshot.cache,
     target,
     {
       ...sampleRequest,
@@ -150,10 +150,10 @@ const findReasonToStopFollowing = (
 export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason | null => {
   const { snapshot, note, rollout } = release;
   const { phase, reason, wait } = getControllerStatus(release);
-  if (release.denied !== undefined)
+  if (release.abortDeniedMessage !== undefined)
     return createReason(
       'forbidden',
-      `The release continues, because the job lacks RBAC permissions to abort it: ${release.denied}`,
+      `The release continues, because the job lacks RBAC permissions to abort it: ${release.abortDeniedMessage}`,
     );
   if (phase === 'stuck' && unchangedMs >= STUCK_GRACE_MS) return reason;
   if (wait !== null || unchangedMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
@@ -294,7 +294,7 @@ const startPodDiagnostics = (
     : readPodDiagnostics(
         { ...input, workload: createControllerWorkload(input.workload, snapshot) },
         rollout,
-        snapshot.seen,
+        snapshot.cache,
         createCancellableTimeout(input),
       );
 

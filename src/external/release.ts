@@ -119,7 +119,10 @@ const START_POLL_MS = 10_000;
 /**
  * Describes the event that the job must wait for before there is a release to follow. Returns null if there is none.
  */
-const describeStartBlocker = ({ version, isThere }: ControllerPreflight, snapshot: ControllerPoll): string | null => {
+const describeStartBlocker = (
+  { version, isTemplateApplied }: ControllerPreflight,
+  snapshot: ControllerPoll,
+): string | null => {
   const { controller } = snapshot;
   if (version.owner !== null)
     return hasRevisionTemplate(findPodTemplateObject(snapshot), { images: version.images, mark: null })
@@ -127,7 +130,7 @@ const describeStartBlocker = ({ version, isThere }: ControllerPreflight, snapsho
       : `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.holder(snapshot))}`;
   const isBusy =
     !controller.startsWhilePromoting && controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoting';
-  return isBusy && !isThere ? `${controller.title} to finish promoting the previous release` : null;
+  return isBusy && !isTemplateApplied ? `${controller.title} to finish promoting the previous release` : null;
 };
 
 interface StartSnapshots {
@@ -184,12 +187,15 @@ const chooseRevisionToFollow = (
   const { images, owner } = preflight.version;
   const { controller } = snapshot;
   if (owner !== null)
-    return [{ images, mark: null, baseline: controller.baseline(before), wasThere: preflight.isThere }, false];
+    return [
+      { images, mark: null, baseline: controller.baseline(before), wasThere: preflight.isTemplateApplied },
+      false,
+    ];
   const currentRevision = { ...readCurrentRevision(snapshot), images };
   const isBusy = isControllerReleaseInProgress(controller.read(snapshot, readCurrentRevision(snapshot)));
   const isStopped = (readReleaseNote(snapshot.object)?.stop ?? null) !== null;
   if (
-    preflight.isThere &&
+    preflight.isTemplateApplied &&
     hasRevisionTemplate(findPodTemplateObject(snapshot), currentRevision) &&
     isBusy &&
     !isStopped
@@ -205,7 +211,7 @@ const chooseRevisionToFollow = (
   // configuration.
   if (
     isReturnToStable &&
-    preflight.isThere &&
+    preflight.isTemplateApplied &&
     hasRevisionTemplate(findPodTemplateObject(snapshot), currentRevision) &&
     currentRevision.mark === getRevisionAnnotation(stable)
   )
@@ -228,8 +234,8 @@ const reportPreviousRelease = async (
   const finishedRelease = snapshots
     .map((snapshot) => updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, previousNote)))
     .find((release) => isControllerReleaseOver(getControllerStatus(release)));
-  if (finishedRelease !== undefined) void input.notifier?.parting(withPromotionCaveats(finishedRelease).rollout);
-  if (finishedRelease !== undefined) await input.reportOther(withPromotionCaveats(finishedRelease).rollout);
+  if (finishedRelease !== undefined) void input.notifier?.reportAndFlush(withPromotionCaveats(finishedRelease).rollout);
+  if (finishedRelease !== undefined) await input.reportOtherRelease(withPromotionCaveats(finishedRelease).rollout);
 };
 
 const writePodTemplate = async (
@@ -317,7 +323,7 @@ const startOrJoinRelease = async (
     asked,
     steps,
   };
-  input.began(snapshot.ref.namespace, note);
+  input.onReleaseStarted(snapshot.ref.namespace, note);
   const writeProblem = shouldWrite ? await writePodTemplate(input, snapshot, revision) : null;
   if (writeProblem !== null) return problem(writeProblem);
   logFollowMessage(

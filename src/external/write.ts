@@ -120,7 +120,7 @@ export const sendPendingAbort = async (input: FollowContext, release: TrackedRel
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), 'abort');
   const writeProblem =
     release.note.stop !== null && requests.ok ? await sendRequestsInOrder(input, requests.value) : null;
-  if (writeProblem?.kind === 'forbidden') return { ...release, denied: writeProblem.message };
+  if (writeProblem?.kind === 'forbidden') return { ...release, abortDeniedMessage: writeProblem.message };
   return writeProblem === null || writeProblem.kind === 'conflict'
     ? release
     : withReleaseWarnings(release, `The abort request failed and will be retried: ${writeProblem.message}`);
@@ -213,6 +213,6 @@ export const saveNotifierState = async (
  * repeat it.
  */
 export const notifyBeforeLeavingRelease = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
-  await input.notifier?.parting(release.rollout);
+  await input.notifier?.reportAndFlush(release.rollout);
   await saveNotifierState(input, release);
 };

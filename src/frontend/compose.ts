@@ -60,7 +60,7 @@ interface ClusterLabel {
 }
 
 export interface ReportingContext {
-  readonly early: EarlyWarningLog;
+  readonly earlyWarnings: EarlyWarningLog;
   readonly journal: Journal;
   readonly reporters: Reporters;
   readonly reports: ReporterGroup;
@@ -72,13 +72,13 @@ export interface ReportingContext {
    * The time limits for GitHub API calls. Code that blocks the job on GitHub runs inside `during`, which applies
    * shorter limits.
    */
-  readonly waits: GitHubTimeouts;
+  readonly timeouts: GitHubTimeouts;
   readonly settings: Settings;
   /** Passes the cluster connection to the reporters that read from the cluster. */
-  readonly connected: (cluster: Cluster) => void;
+  readonly onConnected: (cluster: Cluster) => void;
   readonly fleet: FleetReporting;
   /** The cluster's name in reports, or an empty object if `cluster-name` is unset. */
-  readonly named: ClusterLabel;
+  readonly clusterLabel: ClusterLabel;
 }
 
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
@@ -133,7 +133,7 @@ export const createReportingContext = (
   const outbox = createGitHubOutbox({
     client: github,
     settings: reportSettings,
-    clusterMark: clusterId.of,
+    clusterMark: clusterId.getId,
     sending: (unsentReports) => run.post?.saveUnsent(unsentReports),
   });
   const reporters = (run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters)({
@@ -151,25 +151,25 @@ export const createReportingContext = (
     workload: spec?.workload,
     now: systemClock.now,
   });
-  const notifier = createRunNotifier(run, settings, fleet.kept);
+  const notifier = createRunNotifier(run, settings, fleet.savedSettings);
   const allReporters = [outbox.reporter, ...reporters.all, fleet.records, ...(notifier === null ? [] : [notifier])];
   const reports = createReporterGroup(allReporters, warn);
   const onConnected = (cluster: Cluster): void => {
-    clusterId.connected(cluster);
-    fleet.connected(cluster);
+    clusterId.setCluster(cluster);
+    fleet.onConnected(cluster);
   };
   return {
-    early: createEarlyWarningLog(run, allow),
+    earlyWarnings: createEarlyWarningLog(run, allow),
     journal: createJournal(),
     reporters,
     reports,
     outbox,
     notifier,
     github,
-    waits: timeouts,
+    timeouts,
     settings,
-    connected: onConnected,
-    named: clusterLabel,
+    onConnected,
+    clusterLabel,
     fleet,
   };
 };
@@ -196,7 +196,7 @@ const createInputRedactor = ({ inputs }: Invocation) =>
 
 export const connectToCluster = (
   run: Invocation,
-  { settings, early }: Pick<ReportingContext, 'settings' | 'early'>,
+  { settings, earlyWarnings }: Pick<ReportingContext, 'settings' | 'earlyWarnings'>,
   holder: string,
 ): ReturnType<typeof createClusterClient> => {
   const { environment, log } = run;
@@ -213,7 +213,7 @@ export const connectToCluster = (
   if (!connection.ok)
     return problem({ ...connection.problem, message: createInputRedactor(run)(connection.problem.message) });
   log.headline(`canary-rollout: ${connection.value.chosenBy}`);
-  early.warn(connection.value.warnings);
+  earlyWarnings.warn(connection.value.warnings);
   const logDelete = (text: string): void =>
     log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
   return ok(withGuardedDeletes(connection.value, logDelete));
@@ -244,7 +244,7 @@ const reportOtherRollout = async (
   // environment variables must not count as a failed GitHub report.
   const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
   const reporting = createReportingContext({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
-  reporting.connected(cluster);
+  reporting.onConnected(cluster);
   const outcome = { kind: 'finished', rollout } as const;
   const sendReport = (reporter: Reporter): Promise<void> =>
     rollout.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
@@ -264,7 +264,7 @@ export const createCommandHost = (
   cluster: Cluster,
   ids: RunIds,
 ): Host => {
-  reporting.connected(cluster);
+  reporting.onConnected(cluster);
   return {
     log: {
       entry: (entry) => {
@@ -279,7 +279,7 @@ export const createCommandHost = (
       saveRun: (savedRun) => run.post?.saveRun(savedRun),
     },
     identity: {
-      run: { ...toPlanRun(run.context), ...reporting.fleet.kept },
+      run: { ...toPlanRun(run.context), ...reporting.fleet.savedSettings },
       holder: { id: ids.holder, runUrl: run.context.runUrl },
       rolloutId: ids.rolloutId,
     },
@@ -394,14 +394,14 @@ export interface FleetReporting {
    * The inputs of this run that are saved with the rollout, so that a later run that finishes it reports in the same
    * way.
    */
-  readonly kept: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
+  readonly savedSettings: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
   readonly records: Reporter;
-  connected(cluster: Cluster): void;
+  onConnected(cluster: Cluster): void;
   /**
    * Writes the status page if `page` is set. Returns the outcome unchanged, or a rejection if the page could not be
    * written.
    */
-  page(spec: ControlSpec, outcome: RunOutcome): Promise<RunOutcome>;
+  writeStatusPage(spec: ControlSpec, outcome: RunOutcome): Promise<RunOutcome>;
 }
 
 interface FleetReportingOptions {
@@ -419,7 +419,7 @@ const pickSavedRunSettings = ({
   services,
   environment,
   isRecorded,
-}: Settings): FleetReporting['kept'] => ({
+}: Settings): FleetReporting['savedSettings'] => ({
   ...(clusterName === undefined ? {} : { cluster: clusterName }),
   ...(clusters === undefined ? {} : { clusters }),
   ...(services === undefined ? {} : { services }),
@@ -442,24 +442,24 @@ export const createFleetReporting = ({
   const isEnterprise = isGitHubEnterpriseServer(context.apiUrl);
   let cluster: Cluster | null = null;
   return {
-    kept: savedSettings,
+    savedSettings,
     records: createDeploymentRecordReporter({
       ...logging,
       client,
       cluster: () => cluster,
       place: deploymentSite,
       isKnative,
-      isServer: isEnterprise,
+      isEnterpriseServer: isEnterprise,
     }),
-    connected: (connectedCluster) => {
+    onConnected: (connectedCluster) => {
       cluster = connectedCluster;
     },
-    page: async (spec, outcome) => {
+    writeStatusPage: async (spec, outcome) => {
       const { page, clusterName: name, clusters = [] } = settings;
       if (page === undefined || name === undefined) return outcome;
       const expectedClusters = clusters.flat();
       return writeStatusPage(
-        { ...logging, ...page, client, context, cluster, name, expected: expectedClusters, spec, now: now() },
+        { ...logging, ...page, client, context, cluster, name, expectedClusters, spec, now: now() },
         outcome,
       );
     },

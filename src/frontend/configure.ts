@@ -31,7 +31,7 @@ const loadConfigFile = ({
   inputs,
   context,
   namedPaths = [],
-}: Invocation): Pick<RawConfigText, 'file' | 'spareFile'> & { readonly issue: ConfigFinding | null } => {
+}: Invocation): Pick<RawConfigText, 'file' | 'shadowedFile'> & { readonly issue: ConfigFinding | null } => {
   const configInput = inputs.values['config'];
   const workspace = context.workspace ?? process.cwd();
   const existingPaths = DEFAULT_CONFIG_PATHS.filter(
@@ -48,7 +48,11 @@ const loadConfigFile = ({
   const result =
     pathError === null ? readWorkspaceFile(root, pathInRoot) : ({ kind: 'refused', why: pathError } as const);
   if (result.kind === 'read')
-    return { file: { path, text: result.text }, issue: null, ...(spareFile === undefined ? {} : { spareFile }) };
+    return {
+      file: { path, text: result.text },
+      issue: null,
+      ...(spareFile === undefined ? {} : { shadowedFile: spareFile }),
+    };
   const message =
     result.kind === 'missing'
       ? describeMissingFile(path, 'Check that the repository is checked out before this step', (candidatePath) =>
@@ -110,10 +114,10 @@ export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followe
       unknownInputs: unknown,
       ...files,
       fileIssue: issue,
-      workspaceFile: readInputFile,
-      isOfJob: isJobFile,
+      readWorkspaceFile: readInputFile,
+      isJobFile,
       findConversions: run.findConversions,
-      follows: mode === 'followed',
+      hasExternalController: mode === 'followed',
     },
     ADAPTER_CATALOG,
   );

@@ -30,9 +30,9 @@ export const generateRunIds = (): RunIds => ({ holder: generateRandomToken(), ro
 
 export interface ExecutionResult {
   readonly reporting: ReportingContext;
-  readonly ended: JobResult;
+  readonly result: JobResult;
   /** The parsed spec, or null if the configuration is invalid. */
-  readonly asked: Spec | ControlSpec | null;
+  readonly spec: Spec | ControlSpec | null;
 }
 
 /** Runs any command except `migrate`. */
@@ -45,9 +45,9 @@ export const executeInvocation = async (
   const reporting = createReportingContext(run, read.settings, spec, read.allow);
   // The `metrics-not-configured` warning is deferred, because it does not apply if Flagger or Argo Rollouts analyses
   // the canary.
-  reporting.early.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
+  reporting.earlyWarnings.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
   if ('control' in read)
-    return { reporting, asked: spec, ended: await runControlCommandAndReply(run, reporting, read.control, ids) };
+    return { reporting, spec, result: await runControlCommandAndReply(run, reporting, read.control, ids) };
   const result =
     'spec' in read
       ? await authoriseAndRunRelease(run, reporting, read.spec, ids)
@@ -57,7 +57,7 @@ export const executeInvocation = async (
           run.inputs.values['command'] ?? 'run',
           buildInvalidConfigRejection(read.issues),
         );
-  return { reporting, asked: spec, ended: result };
+  return { reporting, spec, result };
 };
 
 const authoriseAndRunRelease = async (
@@ -66,13 +66,13 @@ const authoriseAndRunRelease = async (
   spec: Spec,
   ids: RunIds,
 ): Promise<JobResult> => {
-  const { github, waits } = reporting;
+  const { github, timeouts } = reporting;
   if (spec.command === 'rollback') {
     const actor = await authorizeCommandActor(run.context, github, spec.command);
     if (!('ok' in actor))
       return replyWithRejection(run, reporting, spec.command, buildRejection(actor.refused.code, actor.refused.text));
   }
-  const context = await waits.during(async () =>
+  const context = await timeouts.during(async () =>
     withPullRequest(github, await resolvePullRequestHead(github, run.context)),
   );
   const denial = spec.command === 'run' ? await findReleaseDenialReason(context, github) : null;
@@ -96,7 +96,7 @@ const authoriseAndRunRelease = async (
 const openReplyThread = (run: Invocation, reporting: ReportingContext, commandName: string): CommandThread => {
   const warn = (text: string): void => run.log.warning(text);
   return openCommandThread({
-    ...reporting.named,
+    ...reporting.clusterLabel,
     client: reporting.outbox.replyClient,
     context: run.context,
     command: commandName,
@@ -116,7 +116,7 @@ const replyWithRejection = async (
   outcome: RunOutcome,
 ): Promise<JobResult> => {
   if (commandName !== 'run' && commandName !== 'plan')
-    await reporting.waits.during(() => openReplyThread(run, reporting, commandName).conclude(outcome));
+    await reporting.timeouts.during(() => openReplyThread(run, reporting, commandName).conclude(outcome));
   return toJobResult(outcome);
 };
 
@@ -132,8 +132,8 @@ const runControlCommandAndReply = async (
 ): Promise<JobResult> => {
   const thread = openReplyThread(run, reporting, spec.command);
   const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.seen());
-  await reporting.waits.during(() => thread.conclude(result.outcome));
-  return { ...result, outcome: await reporting.fleet.page(spec, result.outcome) };
+  await reporting.timeouts.during(() => thread.conclude(result.outcome));
+  return { ...result, outcome: await reporting.fleet.writeStatusPage(spec, result.outcome) };
 };
 
 const authoriseAndRunControlCommand = async (

@@ -77,7 +77,7 @@ const connectAndReadMigrationSources = async (
   settings: Settings,
   namespace: string | null,
 ): Promise<Result<MigrationSources, RunOutcome>> => {
-  const cluster = connectToCluster(run, { settings, early: createEarlyWarningLog(run) }, generateRandomToken());
+  const cluster = connectToCluster(run, { settings, earlyWarnings: createEarlyWarningLog(run) }, generateRandomToken());
   if (!cluster.ok) return problem(buildKubeconfigRejection(cluster.problem));
   const searchNamespace = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
   const sources = await readMigrationSourcesFromCluster(

@@ -155,10 +155,10 @@ const checkDiscussionEventSender = async (
 const checkSenderWriteAccess = async (
   { repository }: RunContext,
   github: GitHubClient | null,
-  { what, person }: Extract<EventSender, { kind: 'anybody' }>,
+  { eventDescription, person }: Extract<EventSender, { kind: 'anybody' }>,
 ): Promise<string | null> => {
   const { login, id, type } = person;
-  const explanation = `users without write access to this repository can trigger ${toSafeSingleLine(what, 120)}`;
+  const explanation = `users without write access to this repository can trigger ${toSafeSingleLine(eventDescription, 120)}`;
   if (repository === null || login === null || id === null)
     return `${explanation}, and the event does not name its sender`;
   if (type !== 'User') return `${explanation}, and ${toSafeSingleLine(login, 60)} is an app, which can act for anyone`;

@@ -210,7 +210,7 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
         return firstAttempt.result;
       // No retry is made if the job became blocked on GitHub during the request, because it has newer reports to send.
       // A blocked job also has no time to repeat a request that timed out.
-      if (waits.isAwaited() && (!wasAwaited || firstAttempt.isLate)) return firstAttempt.result;
+      if (waits.isAwaited() && (!wasAwaited || firstAttempt.isTimeout)) return firstAttempt.result;
       // The extra millisecond is needed because a timer may fire a millisecond early.
       await sleep(firstAttempt.retryMs + 1);
       return (await sendOnce(route, parameters)).result;
@@ -223,7 +223,7 @@ interface Attempt {
   /** The delay after which a retry may succeed. Null if a retry cannot help. */
   readonly retryMs: number | null;
   /** True if the request timed out before GitHub responded. */
-  readonly isLate?: boolean;
+  readonly isTimeout?: boolean;
 }
 
 const discardLogMessage = (): void => {};
@@ -267,9 +267,9 @@ const classifyRequestError = (error: unknown, { retryMs, redact, limit }: Failur
   const status = getJsonNumber(error, 'status');
   const headers = getJsonField(error, 'response', 'headers');
   if (status === null || headers === null) {
-    const { message, isLate } = describeNetworkError(error);
+    const { message, isTimeout } = describeNetworkError(error);
     const unreachable = { kind: 'unreachable', status: null, message: toSafeSingleLine(redact(message), 200) } as const;
-    return { result: problem(unreachable), retryMs, isLate };
+    return { result: problem(unreachable), retryMs, isTimeout };
   }
   const responseMessage = getJsonString(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
   const message = toSafeSingleLine(redact(responseMessage), 200);
@@ -290,19 +290,19 @@ const classifyHttpStatus = (status: number): GitHubProblem['kind'] => {
 };
 
 /** Octokit and undici wrap the underlying network error in `cause`, so the chain of causes is searched. */
-const describeNetworkError = (error: unknown): { readonly message: string; readonly isLate: boolean } => {
+const describeNetworkError = (error: unknown): { readonly message: string; readonly isTimeout: boolean } => {
   const chain = [error, getJsonField(error, 'cause'), getJsonField(error, 'cause', 'cause')];
   const timeoutError = chain.find((link) => link instanceof Error && link.name === 'TimeoutError');
-  if (timeoutError instanceof Error) return { message: timeoutError.message, isLate: true };
+  if (timeoutError instanceof Error) return { message: timeoutError.message, isTimeout: true };
   const code = chain.map((link) => getJsonString(link, 'code')).find((text) => text !== null);
-  return { message: code ?? (error instanceof Error ? error.message : 'no response'), isLate: false };
+  return { message: code ?? (error instanceof Error ? error.message : 'no response'), isTimeout: false };
 };
 
 /** Limits a reporter to one warning for each run, and stops its requests after GitHub returns 401 or 403. */
 interface ErrorTracker {
-  readonly isHopeless: () => boolean;
-  readonly meet: (problem: GitHubProblem) => void;
-  readonly say: (text: string) => void;
+  readonly isAccessDenied: () => boolean;
+  readonly recordProblem: (problem: GitHubProblem) => void;
+  readonly warnOnce: (text: string) => void;
 }
 
 /**
@@ -321,12 +321,12 @@ export const createGitHubErrorTracker = (
     hasWarned = true;
   };
   return {
-    isHopeless: () => isAccessDenied,
-    meet: (problem) => {
+    isAccessDenied: () => isAccessDenied,
+    recordProblem: (problem) => {
       isAccessDenied = isAccessDenied || problem.kind === 'forbidden' || problem.kind === 'unauthorised';
       warnOnce(`Could not ${action}: ${describeGitHubProblem(problem, permission)}. The rollout is not affected.`);
     },
-    say: warnOnce,
+    warnOnce,
   };
 };
 

@@ -62,9 +62,9 @@ export const openCommandThread = ({
   const errors = createGitHubErrorTracker('reply to the comment', 'pull-requests: write', warn);
   const repoParameters = { owner: repository.owner, repo: repository.name };
   const sendRequest = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<void> => {
-    if (errors.isHopeless()) return;
+    if (errors.isAccessDenied()) return;
     const response = await client.call(route, { ...repoParameters, ...parameters });
-    if (!response.ok && response.problem.kind !== 'not-found') errors.meet(response.problem);
+    if (!response.ok && response.problem.kind !== 'not-found') errors.recordProblem(response.problem);
   };
   const addReaction = (content: Reaction): Promise<void> =>
     sendRequest('POST /repos/{owner}/{repo}/issues/comments/{comment_id}/reactions', { comment_id: id, content });

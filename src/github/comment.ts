@@ -118,17 +118,17 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
   let lastWrittenText = '';
   const write = async (update: CommentUpdate): Promise<void> => {
     const reportText = update.render([]);
-    if (errors.isHopeless() || hasNoPullRequest || reportText === lastWrittenText) return;
+    if (errors.isAccessDenied() || hasNoPullRequest || reportText === lastWrittenText) return;
     const pullRequestResult = place === null ? await findPullRequestToComment(client, context) : ok(place);
-    if (!pullRequestResult.ok) return errors.meet(pullRequestResult.problem);
+    if (!pullRequestResult.ok) return errors.recordProblem(pullRequestResult.problem);
     place = pullRequestResult.value;
     hasNoPullRequest = place === null;
     if (place === null) {
-      if (isRequired) errors.say(NO_PULL_REQUEST_WARNING);
+      if (isRequired) errors.warnOnce(NO_PULL_REQUEST_WARNING);
       return;
     }
     const location = await locateComment(place, update, comment);
-    if (!location.ok) return errors.meet(location.problem);
+    if (!location.ok) return errors.recordProblem(location.problem);
     const { existing, other, signature, mayWrite } = location.value;
     if (!mayWrite) return;
     const deployment = formatReportTargetName(update.target);
@@ -140,7 +140,7 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
       otherClusters.length === 0 ? reportText : update.render(otherClusters),
     ].join('\n');
     const saveResult = await upsertComment(client, place, existing, body);
-    if (!saveResult.ok) return errors.meet(saveResult.problem);
+    if (!saveResult.ok) return errors.recordProblem(saveResult.problem);
     comment = saveResult.value;
     lastWrittenText = reportText;
     for (const otherCluster of otherClusters) await options.met(otherCluster);

@@ -9,7 +9,7 @@ export type EventSender =
   | {
       readonly kind: 'anybody';
       /** A description of the event, for error messages. */
-      readonly what: string;
+      readonly eventDescription: string;
       readonly person: GitHubUser;
       /** True if a fork's pull request may have triggered the run, although the event does not show it. */
       readonly hidesFork: boolean;
@@ -65,7 +65,7 @@ const TRUSTED_SENDER: EventSender = { kind: 'writer' };
 
 const buildUnverifiedSender = (eventDescription: string, person: unknown): EventSender => ({
   kind: 'anybody',
-  what: eventDescription,
+  eventDescription,
   person: parseGitHubUser(person),
   hidesFork: false,
   isLongChain: false,
@@ -117,7 +117,7 @@ const classifyUpstreamRunSender = (run: unknown): EventSender => {
     : `\`${event}\`, which started the previous run`;
   return {
     kind: 'anybody',
-    what: eventDescription,
+    eventDescription,
     person,
     hidesFork: EVENTS_THAT_HIDE_FORKS.has(event),
     isLongChain,

@@ -177,7 +177,7 @@ const createOtherClusterWarner =
     if (otherClusters.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;
     otherClusters.push(other);
     warn(formatOtherClusterWarning(other));
-    await summary.again();
+    await summary.rewrite();
   };
 
 const getNullClusterId = (): Promise<null> => Promise.resolve(null);
@@ -220,7 +220,7 @@ interface SummaryReporter extends Reporter {
   /** Returns the path of the report file, or null if it has not been written yet. */
   path(): string | null;
   /** Writes the last summary again, including any other clusters found since then. */
-  again(): Promise<void>;
+  rewrite(): Promise<void>;
 }
 
 interface SummaryFile extends Pick<SummaryReporter, 'path'> {
@@ -266,6 +266,6 @@ export const createJobSummaryReporter = (options: SummaryOptions): SummaryReport
     report: (rollout, journal) => updateSummary({ kind: 'running', rollout }, { journal, pods: [] }),
     conclude: (outcome, journal, pods) => updateSummary(outcome, { journal, pods }),
     path,
-    again: () => rewrite(),
+    rewrite: () => rewrite(),
   };
 };

@@ -54,7 +54,7 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
   let lastWrittenKey = '';
   const write = async ({ place, target, status, isLast }: StatusUpdate): Promise<void> => {
     const key = JSON.stringify([place.sha, buildCommitStatusName(target), status]);
-    if (errors.isHopeless() || key === lastWrittenKey) return;
+    if (errors.isAccessDenied() || key === lastWrittenKey) return;
     if (place === options.context) resolvedContext ??= await resolvePullRequestHead(client, place);
     const { repository, sha, runUrl } = (place === options.context ? resolvedContext : null) ?? place;
     if (repository === null || sha === null) return;
@@ -66,7 +66,7 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
       context,
       ...(runUrl === null ? {} : { target_url: withClusterIdFragment(runUrl, mark) }),
     });
-    if (!response.ok) return errors.meet(response.problem);
+    if (!response.ok) return errors.recordProblem(response.problem);
     lastWrittenKey = key;
     if (taken !== null)
       await options.met({ kind: 'status', deployment: formatReportTargetName(target), taken, own: context });

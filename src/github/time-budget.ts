@@ -44,7 +44,7 @@ interface PendingRequest {
   readonly sentAt: Ms;
   readonly stop: AbortController;
   /** True if the request was sent before the job became blocked on GitHub. */
-  isEarlier: boolean;
+  wasSentInBackground: boolean;
   timer: NodeJS.Timeout | undefined;
 }
 
@@ -61,9 +61,9 @@ export const createGitHubTimeouts = (
     if (blockedCallerCount > 0 && requests.size > 0) silentMs += at - countedUntil;
     countedUntil = at;
   };
-  const computeDeadline = ({ sentAt, isEarlier }: PendingRequest): Ms => {
+  const computeDeadline = ({ sentAt, wasSentInBackground }: PendingRequest): Ms => {
     if (blockedCallerCount === 0) return sentAt + limits.unawaitedMs;
-    const remainingMs = limits.silenceMs - silentMs - (isEarlier ? limits.nextMs : 0);
+    const remainingMs = limits.silenceMs - silentMs - (wasSentInBackground ? limits.nextMs : 0);
     return Math.min(sentAt + limits.answerMs, countedUntil + remainingMs);
   };
   const scheduleTimeout = (request: PendingRequest): void => {
@@ -91,7 +91,7 @@ export const createGitHubTimeouts = (
       }),
     during: async (work) => {
       updateAndReschedule(() => {
-        for (const request of requests) request.isEarlier = true;
+        for (const request of requests) request.wasSentInBackground = true;
         blockedCallerCount += 1;
       });
       try {
@@ -106,7 +106,7 @@ export const createGitHubTimeouts = (
       const request: PendingRequest = {
         sentAt: now(),
         stop: new AbortController(),
-        isEarlier: false,
+        wasSentInBackground: false,
         timer: undefined,
       };
       updateAndReschedule(() => requests.add(request));

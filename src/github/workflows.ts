@@ -127,7 +127,7 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   return {
     ...finder,
     needsRunName: isGitHubEnterpriseServer(apiUrl),
-    look: pollRun,
+    poll: pollRun,
     start: async (request) => {
       // The workflow may already be running, if the response to an earlier dispatch was lost or its runner died.
       const isNew = (lastConfirmedIds.get(request.file) ?? request.id) !== request.id;

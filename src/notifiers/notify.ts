@@ -68,7 +68,7 @@ const withNotifierStateSaved = (
     const memos = dispatcher.memos();
     const saveResult = await store.save({ ...rollout, memos }, signal);
     if (saveResult.kind !== 'saved' || !isTerminalPhase(rollout.phase)) return saveResult;
-    await dispatcher.settled(giveUpSignal);
+    await dispatcher.waitForDelivery(giveUpSignal);
     if (toCanonicalJson(dispatcher.memos()) !== toCanonicalJson(memos))
       await store.save({ ...rollout, memos: dispatcher.memos() }, signal);
     return saveResult;
@@ -81,7 +81,7 @@ const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, 
   const rollout = findReportedRollout(subject);
   const dispatcher = getDispatcher(rollout, notification.facts.id);
   // A first release has no rollout state, and therefore no activities to record.
-  if (rollout !== null) dispatcher.doing(listCurrentActivities(rollout));
+  if (rollout !== null) dispatcher.recordActivities(listCurrentActivities(rollout));
   // After losing the lock, this run sends nothing more, because the lock's new holder updates the messages.
   if (notification.facts.reasonCode === 'lock-lost') dispatcher.close();
   else dispatcher.notify(notification);
@@ -114,18 +114,20 @@ export const createNotificationReporter = (options: NotifierOptions): (Reporter 
     dispatchNotification({ kind: 'running', rollout }, options, getDispatcher);
   return {
     name: 'notifications',
-    turned: (rollout) => getDispatcher(rollout).doing(listCurrentActivities(rollout)),
+    onRolloutEvent: (rollout) => getDispatcher(rollout).recordActivities(listCurrentActivities(rollout)),
     withMemos: (store) => withNotifierStateSaved(store, getDispatcher, stateSaveDeadline),
     memos: (rollout) => getDispatcher(rollout).memos(),
-    parting: (rollout) =>
+    reportAndFlush: (rollout) =>
       report(rollout).then(
-        () => getDispatcher(rollout).settled(stateSaveDeadline),
+        () => getDispatcher(rollout).waitForDelivery(stateSaveDeadline),
         () => undefined,
       ),
     report,
     conclude: async (outcome) => {
       dispatchNotification(outcome, options, getDispatcher);
-      await Promise.all([...dispatchers.values()].map((dispatcher) => dispatcher.settled(finalDeliveryDeadline)));
+      await Promise.all(
+        [...dispatchers.values()].map((dispatcher) => dispatcher.waitForDelivery(finalDeliveryDeadline)),
+      );
       for (const dispatcher of dispatchers.values()) dispatcher.close();
     },
   };

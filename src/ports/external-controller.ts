@@ -18,7 +18,7 @@ import type { Ms, Result, VersionRole } from '../util/units.ts';
 export interface ControllerSnapshot {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
-  readonly seen: ObjectCache;
+  readonly cache: ObjectCache;
 }
 
 export interface ControllerVersion {

@@ -22,7 +22,7 @@ export interface HttpOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   /** The maximum response size, 16 MiB by default. A larger response is reported as `unreachable`. */
-  readonly largestBytes?: number;
+  readonly maxResponseBytes?: number;
   /** The number of retries after a network error or a 5xx response. The default for a GET is 2. */
   readonly retries?: number;
 }

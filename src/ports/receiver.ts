@@ -56,13 +56,13 @@ export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' 
   /** The content type of the body, unless a header sets another. The default is JSON. */
   readonly type?: string;
   /** The HTTP statuses that are retried. The default is 408, 429 and all 5xx. */
-  readonly passing?: readonly number[];
+  readonly retryableStatuses?: readonly number[];
 }
 
 /** The hooks into a rollout that notification targets need in addition to its reports. */
 export interface Notifier {
   /** Called after every rollout event, because reports are too infrequent to measure how long a wait took. */
-  turned(rollout: Rollout): void;
+  onRolloutEvent(rollout: Rollout): void;
   /** Wraps the state store so that the notification targets' memos are saved with the rollout state. */
   withMemos(store: StateStore): StateStore;
   /** Returns the notification targets' memos, for a release that has no state store. */
@@ -71,5 +71,5 @@ export interface Notifier {
    * Sends a report, and waits up to a few seconds until its delivery is recorded in the memos. The promise never
    * rejects.
    */
-  parting(rollout: Rollout): Promise<void>;
+  reportAndFlush(rollout: Rollout): Promise<void>;
 }

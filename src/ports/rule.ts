@@ -12,8 +12,8 @@ export interface TrafficPathKind {
   readonly router: string;
   /** The name that users write for this kind before the slash in `route`. Null if the kind cannot split traffic. */
   readonly word: string | null;
-  readonly leadsTo: TrafficRouter['leadsTo'];
-  readonly joined?: TrafficRouter['joined'];
+  readonly routesToService: TrafficRouter['routesToService'];
+  readonly sharesSplit?: TrafficRouter['sharesSplit'];
   /** Returns true if the router would accept the object as a route to the Service. */
   readonly splits: (object: KubeObject, service: ServiceHost) => boolean;
 }
@@ -40,7 +40,7 @@ export interface ClusterCheck {
   /** The check's name in kebab-case. The e2e suite `clusters` uses the same name. */
   readonly name: string;
   /** Set if the check also runs when the released workload is not a Deployment. */
-  readonly ofAll?: true;
+  readonly appliesToAllWorkloads?: true;
   /**
    * Set if the check's errors do not depend on the route. They are then also reported after an earlier rejection, when
    * there is no plan or router.

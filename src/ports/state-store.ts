@@ -104,6 +104,6 @@ export interface StateStore {
    */
   pending(signal: AbortSignal): Promise<CallResult<RolloutCommand | null>>;
   /** Stores a control command for the run that holds the lock. Returns `missing` if no rollout is open. */
-  hand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
+  submitCommand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
   acknowledge(command: RolloutCommand, signal: AbortSignal): Promise<StateWriteResult>;
 }

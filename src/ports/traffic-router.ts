@@ -118,12 +118,12 @@ export interface TrafficRouter {
    * Returns true if the object currently sends requests to the Service, even in a form that cannot be split. A backend
    * with weight 0 does not count. Returns null if this router does not handle the object.
    */
-  leadsTo(object: KubeObject, service: StableService): boolean | null;
+  routesToService(object: KubeObject, service: StableService): boolean | null;
   /**
    * Returns true if splitting one object's traffic also splits the other's, because the controller splits by Service
    * and port. If unset, each object is split independently.
    */
-  readonly joined?: (
+  readonly sharesSplit?: (
     object: KubeObject,
     other: KubeObject,
     service: { readonly namespace: string; readonly name: string },
@@ -132,7 +132,7 @@ export interface TrafficRouter {
    * For an object that belongs to a different controller, returns that controller and an alternative that works with
    * it, as clauses. Returns null if the object does not reveal one.
    */
-  readonly others?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
+  readonly describeOtherController?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
   /** Lists everything that must be in the cache before the router's other methods are called. */
   reads(target: Target): readonly ReadRef[];
   /**
@@ -165,17 +165,17 @@ export interface TrafficRouter {
    * Returns the API requests that send all traffic back to stable, or none if it already has it. They keep the canary
    * backend. They test the rollback token and the backend names, but not the generation.
    */
-  wayBack(cache: ObjectCache, target: Target, guard: FencingGuard, original: Json): readonly WriteRequest[];
+  planRollback(cache: ObjectCache, target: Target, guard: FencingGuard, original: Json): readonly WriteRequest[];
   /**
    * Returns rollback patches that the watchdog can send later, whatever the weight is by then. There is one for each
    * object with a canary backend, even at weight 0. They test the rollback token and the backend names.
    */
-  returns(cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[];
+  planDeferredRollback(cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[];
   /**
    * Lists routes that reference the canary but can no longer be parsed. Neither rollback nor `restore` can change them,
    * and their controller may keep serving the previous weights. Unset if this cannot happen.
    */
-  readonly unread?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
+  readonly listUnreadableRoutes?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns the API requests that remove the canary from the routes and restore their original fields, or none if that
    * is done. They test the backend names and the lock holder's fencing token.
@@ -197,12 +197,12 @@ export interface TrafficRouter {
    */
   readonly narrowAbilities?: (abilities: RouterCapabilities, cache: ObjectCache, target: Target) => RouterCapabilities;
   /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */
-  readonly hints?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
+  readonly granularityReads?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns a limit if the routes' controller is not known to apply weights as fine as `abilities` states, and null
    * otherwise. It is called before the rollout starts.
    */
-  readonly coarser?: (cache: ObjectCache, target: Target) => GranularityLimit | null;
+  readonly findGranularityLimit?: (cache: ObjectCache, target: Target) => GranularityLimit | null;
   /**
    * Lists the fields that `plan` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result is keyed
    * by `toCacheKey`.

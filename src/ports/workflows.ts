@@ -43,6 +43,6 @@ export interface Workflows {
   /** Starts a workflow run, unless one already exists for this request. */
   start(request: WorkflowRunRequest): Promise<WorkflowOutcome>;
   /** Polls a workflow run. If `run` is null because GitHub did not return it on dispatch, the run is searched for. */
-  look(request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome>;
+  poll(request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome>;
   cancel(request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome>;
 }

@@ -272,7 +272,7 @@ export const withInferredService = async (
     sources.map(({ ref }) => readObjectsIntoCache(input.cluster, [ref], input.signal)),
   );
   const cache = responses.reduce(
-    (merged, response) => (response.kind === 'read' ? mergeCaches(merged, response.seen) : merged),
+    (merged, response) => (response.kind === 'read' ? mergeCaches(merged, response.cache) : merged),
     EMPTY_CACHE,
   );
   const filterServiceNames = (
@@ -284,10 +284,10 @@ export const withInferredService = async (
   // A route left over from Argo Rollouts has two Services that select the same pods. The Service with weight 0 is not
   // stable's.
   const [activeService, ...otherActiveServices] = filterServiceNames(
-    (path, object, host) => path.splits(object, host) && path.leadsTo(object, host) === true,
+    (path, object, host) => path.splits(object, host) && path.routesToService(object, host) === true,
   );
   const routedServices = filterServiceNames(
-    (path, object, host) => path.splits(object, host) || path.leadsTo(object, host) === true,
+    (path, object, host) => path.splits(object, host) || path.routesToService(object, host) === true,
   );
   // A header rule for testers may still reference `web-canary` next to `web`. The `-canary` Service is not stable's.
   const [firstService, ...otherServices] = routedServices.filter(

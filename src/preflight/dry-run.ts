@@ -118,7 +118,7 @@ export const dryRunPlannedWrites = async (input: DryRunInput, signal: AbortSigna
       ...workload.reads(plan.target, true),
     ];
     const reread = await readObjectsIntoCache(cluster, refs, signal);
-    if (reread.kind === 'read') seen = mergeCaches(seen, reread.seen);
+    if (reread.kind === 'read') seen = mergeCaches(seen, reread.cache);
   }
 };
 

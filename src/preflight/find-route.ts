@@ -157,7 +157,7 @@ const areRoutesSplitTogether = (candidates: readonly RouteCandidate[], service: 
         candidate.router === other.router &&
         candidate.object !== null &&
         other.object !== null &&
-        candidate.router.joined?.(candidate.object, other.object, service) === true,
+        candidate.router.sharesSplit?.(candidate.object, other.object, service) === true,
     ),
   );
 
@@ -271,7 +271,7 @@ const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string =
 };
 
 const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =>
-  candidates.flatMap(({ router, object }) => (object === null ? [] : (router.others?.(object) ?? [])));
+  candidates.flatMap(({ router, object }) => (object === null ? [] : (router.describeOtherController?.(object) ?? [])));
 
 /**
  * Explains why routes that reference the Service were skipped, such as an Ingress without a class or with a controller

@@ -54,7 +54,7 @@ export const checkRouteToConflictingService = async (
   const readResult = await readObjectsIntoCache(cluster, selection.router.reads(target), signal);
   if (readResult.kind === 'failed') return [];
   return selection.router
-    .check(mergeCaches(discoveryCache, readResult.seen), target)
+    .check(mergeCaches(discoveryCache, readResult.cache), target)
     .filter(({ severity, code, allow }) => severity === 'error' && code === 'route-unsupported' && allow === undefined)
     .map((finding) => ({ ...finding, code: 'object-exists' }));
 };
@@ -161,7 +161,7 @@ export const findRouteIndependentErrors = async (
     cluster,
     rules,
     context,
-    mergeCaches(discoveryCache, readResult.seen),
+    mergeCaches(discoveryCache, readResult.cache),
     signal,
   );
   return downgradeAllowedErrors(findings, spec.surroundings.allow).filter(({ severity }) => severity === 'error');

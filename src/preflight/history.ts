@@ -32,9 +32,13 @@ export const readMetricHistory = async (
 ): Promise<readonly Sample[]> => {
   const historyQueries = queries.filter((query): query is HistoryQuery => query.kind !== 'measured');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-  let progress: readonly QueryProgress[] = historyQueries.map((query) => ({ query, sample: null, isOpen: true }));
-  for (let end = to; end > from && progress.some(({ isOpen }) => isOpen); end -= HISTORY_CHUNK_MS) {
-    const pendingQueries = progress.filter(({ isOpen }) => isOpen).map(({ query }) => query);
+  let progress: readonly QueryProgress[] = historyQueries.map((query) => ({
+    query,
+    sample: null,
+    needsOlderChunk: true,
+  }));
+  for (let end = to; end > from && progress.some(({ needsOlderChunk }) => needsOlderChunk); end -= HISTORY_CHUNK_MS) {
+    const pendingQueries = progress.filter(({ needsOlderChunk }) => needsOlderChunk).map(({ query }) => query);
     const chunkSamples = await raceWithAbort(
       provider.history(pendingQueries, Math.max(from, end - HISTORY_CHUNK_MS), end, deadline),
       deadline,
@@ -46,7 +50,7 @@ export const readMetricHistory = async (
       );
     }
     progress = progress.map((queryProgress) =>
-      queryProgress.isOpen ? withOlderChunk(queryProgress, chunkSamples) : queryProgress,
+      queryProgress.needsOlderChunk ? withOlderChunk(queryProgress, chunkSamples) : queryProgress,
     );
   }
   return progress.map(
@@ -62,7 +66,7 @@ interface QueryProgress {
    * True while older chunks should be queried. Reading stops at a missing chunk, because the gap would look like a
    * period without traffic.
    */
-  readonly isOpen: boolean;
+  readonly needsOlderChunk: boolean;
 }
 
 const raceWithAbort = async <T>(promise: Promise<T>, signal: AbortSignal): Promise<T | null> => {
@@ -88,10 +92,10 @@ const buildUnreachableSample = ({ metric, arm }: HistoryQuery, message: string):
 
 const withOlderChunk = ({ query, sample }: QueryProgress, chunkSamples: readonly Sample[]): QueryProgress => {
   const older = chunkSamples.find(({ metric, arm }) => metric === query.metric && arm === query.arm);
-  if (older === undefined) return { query, sample, isOpen: false };
-  if (sample === null) return { query, sample: older, isOpen: hasPoints(older) };
+  if (older === undefined) return { query, sample, needsOlderChunk: false };
+  if (sample === null) return { query, sample: older, needsOlderChunk: hasPoints(older) };
   const joined = joinSamples(older, sample);
-  return joined === null ? { query, sample, isOpen: false } : { query, sample: joined, isOpen: true };
+  return joined === null ? { query, sample, needsOlderChunk: false } : { query, sample: joined, needsOlderChunk: true };
 };
 
 const hasPoints = ({ kind }: Sample): boolean => kind === 'counters' || kind === 'buckets';

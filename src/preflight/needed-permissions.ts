@@ -96,24 +96,24 @@ export const discoverTarget = async (
   const { cluster, workload, spec, signal } = input;
   const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(initialRequest), signal);
   if (readResult.kind === 'failed') return { target: null, chosen: null, seen: EMPTY_CACHE };
-  const request = await withInferredService(input, initialRequest, readResult.seen);
-  const initialTarget = workload.resolve(readResult.seen, request).target;
-  const route = await chooseRouteForWorkload(input, initialTarget?.service ?? spec.service, request, readResult.seen);
+  const request = await withInferredService(input, initialRequest, readResult.cache);
+  const initialTarget = workload.resolve(readResult.cache, request).target;
+  const route = await chooseRouteForWorkload(input, initialTarget?.service ?? spec.service, request, readResult.cache);
   if (!route.ok)
     return {
       target: initialTarget && { ...initialTarget, router: '', routes: [] },
       chosen: null,
-      seen: readResult.seen,
+      seen: readResult.cache,
     };
   const { router } = route.value;
   const resolvedTarget = router.bySubsets
-    ? workload.resolve(readResult.seen, { ...request, bySubsets: true }).target
+    ? workload.resolve(readResult.cache, { ...request, bySubsets: true }).target
     : initialTarget;
   const targetWithPreview = resolvedTarget && withPreviewAndMirror(resolvedTarget, spec, router, input.routers).target;
   return {
     target: targetWithPreview && withRoutes(targetWithPreview, route.value),
     chosen: route.value,
-    seen: readResult.seen,
+    seen: readResult.cache,
   };
 };
 

@@ -10,7 +10,10 @@ import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
 const MAX_COMPARED_OBJECTS = 50;
 const MAX_NAMED_OBJECTS = 10;
 
-type ObjectComparison = { readonly object: ManifestObject; readonly how: 'same' | 'differs' | 'missing' | 'unknown' };
+type ObjectComparison = {
+  readonly object: ManifestObject;
+  readonly outcome: 'same' | 'differs' | 'missing' | 'unknown';
+};
 
 /**
  * Warns about manifest objects that are not released: those that differ from the cluster, then those that could not be
@@ -30,8 +33,8 @@ export const checkUnreleasedManifestObjects = async (
   );
   const podReferences = listRequiredConfigReferences(getManifestPodTemplate(manifest));
   const staleConfigs = comparisons.filter(
-    ({ object, how }) =>
-      how === 'differs' && podReferences.some(({ kind, name }) => kind === object.kind && name === object.name),
+    ({ object, outcome }) =>
+      outcome === 'differs' && podReferences.some(({ kind, name }) => kind === object.kind && name === object.name),
   );
   return [
     ...buildStaleConfigFindings(file, staleConfigs),
@@ -59,8 +62,8 @@ const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectCom
       ];
 
 const buildUnreleasedObjectFindings = (file: string, comparisons: readonly ObjectComparison[]): readonly Finding[] => {
-  const listNamesByOutcome = (...outcomes: readonly ObjectComparison['how'][]): readonly string[] =>
-    comparisons.filter(({ how }) => outcomes.includes(how)).map(formatComparedObject);
+  const listNamesByOutcome = (...outcomes: readonly ObjectComparison['outcome'][]): readonly string[] =>
+    comparisons.filter(({ outcome }) => outcomes.includes(outcome)).map(formatComparedObject);
   const changedNames = listNamesByOutcome('differs', 'missing');
   const uncomparedNames = listNamesByOutcome('unknown');
   if (changedNames.length + uncomparedNames.length === 0) return [];
@@ -103,13 +106,13 @@ const compareWithLiveObject = async (
   shouldRead: boolean,
   signal: AbortSignal,
 ): Promise<ObjectComparison> => {
-  if (object.content === null || !shouldRead) return { object, how: 'unknown' };
+  if (object.content === null || !shouldRead) return { object, outcome: 'unknown' };
   // Only kinds with regular plurals have `content`, so the plural can be derived from the kind.
   const { apiVersion, kind } = object;
   const type = { apiVersion, kind, plural: `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}` };
   const live = await cluster.read(createObjectRef(type, object.namespace ?? namespace, object.name), signal);
-  if (live.kind === 'missing') return { object, how: 'missing' };
-  if (live.kind !== 'ok') return { object, how: 'unknown' };
+  if (live.kind === 'missing') return { object, outcome: 'missing' };
+  if (live.kind !== 'ok') return { object, outcome: 'unknown' };
   const { content } = object;
   // A ConfigMap is compared in both directions, because applying the file also removes the keys that it lacks.
   const members = object.kind === 'ConfigMap' ? ['data', 'binaryData'] : ['spec'];
@@ -118,15 +121,15 @@ const compareWithLiveObject = async (
       ? hasSameConfigMapData(live.value[member], content[member])
       : listPathsDifferingFromManifest(live.value[member], content[member] ?? {}, member).length === 0,
   );
-  return { object, how: isSame ? 'same' : 'differs' };
+  return { object, outcome: isSame ? 'same' : 'differs' };
 };
 
 const hasSameConfigMapData = (live: unknown, desired: unknown): boolean =>
   listPathsDifferingFromManifest(live ?? {}, desired ?? {}, '').length === 0 &&
   listPathsDifferingFromManifest(desired ?? {}, live ?? {}, '').length === 0;
 
-const formatComparedObject = ({ object: { kind, name, line }, how }: ObjectComparison): string =>
-  `${kind} ${name} (line ${line}${how === 'missing' ? ', does not exist' : ''})`;
+const formatComparedObject = ({ object: { kind, name, line }, outcome }: ObjectComparison): string =>
+  `${kind} ${name} (line ${line}${outcome === 'missing' ? ', does not exist' : ''})`;
 
 const formatTruncatedList = (names: readonly string[]): string =>
   names.length <= MAX_NAMED_OBJECTS

@@ -21,8 +21,8 @@ const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): Tra
   type: { apiVersion, kind: kind.kind, plural: kind.plural },
   router: router.name,
   word,
-  leadsTo: (object, service) => router.leadsTo(object, service),
-  ...(router.joined === undefined ? {} : { joined: router.joined }),
+  routesToService: (object, service) => router.routesToService(object, service),
+  ...(router.sharesSplit === undefined ? {} : { sharesSplit: router.sharesSplit }),
   splits: (object, service) => router.candidates([object], service).length > 0,
 });
 

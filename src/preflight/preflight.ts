@@ -160,22 +160,22 @@ const runAllPreflightChecks = async (input: PreflightContext): Promise<Preflight
     return { kind: 'rejected', findings: [toApiErrorFinding(discovery.problem, discovery.what, cluster.server)] };
   const namespaceFinding = await checkEmptyNamespaceExists(
     cluster,
-    discovery.seen,
+    discovery.cache,
     namespace,
     signal,
     spec.manifest !== null,
   );
   if (namespaceFinding !== null) return { kind: 'rejected', findings: [namespaceFinding] };
-  const inferredRequest = await withInferredService(input, initialRequest, discovery.seen);
+  const inferredRequest = await withInferredService(input, initialRequest, discovery.cache);
   const {
     request,
     creation,
     findings: manifestFindings,
-  } = await completeManifestByDryRun(input, inferredRequest, discovery.seen);
+  } = await completeManifestByDryRun(input, inferredRequest, discovery.cache);
   if (creation !== null) {
     // A missing Deployment is expected in a first release. The other findings are kept, because another kind of
     // workload may have the same name.
-    const nameConflicts = (await resolveWorkload(input, request, discovery.seen)).findings.filter(
+    const nameConflicts = (await resolveWorkload(input, request, discovery.cache)).findings.filter(
       ({ where }) => where !== formatObjectRef(creation.ref),
     );
     return checkFirstRelease(
@@ -184,12 +184,12 @@ const runAllPreflightChecks = async (input: PreflightContext): Promise<Preflight
       spec.surroundings.allow,
     );
   }
-  if (!hasErrors(manifestFindings) && workload.isUnchanged(discovery.seen, request))
+  if (!hasErrors(manifestFindings) && workload.isUnchanged(discovery.cache, request))
     return {
       kind: 'unchanged',
       left: [...manifestFindings, ...(await checkChangedManifestObjects(cluster, namespace, spec.manifest, signal))],
     };
-  const initialResolution = await resolveWorkload(input, request, discovery.seen);
+  const initialResolution = await resolveWorkload(input, request, discovery.cache);
   // If the Deployment or the Service is missing, findings about routes would only be noise.
   const isWorkloadMissing =
     spec.service === null
@@ -198,9 +198,9 @@ const runAllPreflightChecks = async (input: PreflightContext): Promise<Preflight
   if (isWorkloadMissing) return { kind: 'rejected', findings: [...manifestFindings, ...initialResolution.findings] };
   return chooseRouteAndValidate(input, {
     request,
-    discovered: discovery.seen,
-    first: initialResolution,
-    ofManifest: manifestFindings,
+    discovered: discovery.cache,
+    initialResolution,
+    manifestFindings,
     permissions,
   });
 };
@@ -209,8 +209,8 @@ interface WorkloadDiscovery {
   readonly request: WorkloadRequest;
   readonly discovered: ObjectCache;
   /** The workload as resolved before the router was known. */
-  readonly first: ReturnType<Workload['resolve']>;
-  readonly ofManifest: readonly Finding[];
+  readonly initialResolution: ReturnType<Workload['resolve']>;
+  readonly manifestFindings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
 
@@ -219,7 +219,7 @@ interface WorkloadDiscovery {
  */
 const chooseRouteAndValidate = async (
   input: PreflightContext,
-  { request, discovered, first: initialResolution, ofManifest: manifestFindings, permissions }: WorkloadDiscovery,
+  { request, discovered, initialResolution, manifestFindings, permissions }: WorkloadDiscovery,
 ): Promise<PreflightResult> => {
   const { spec } = input;
   const name = initialResolution.target?.service ?? spec.service;
@@ -229,9 +229,9 @@ const chooseRouteAndValidate = async (
     const retryDiscovery = {
       request,
       discovered,
-      first: initialResolution,
+      initialResolution,
       permissions,
-      ofManifest: [...manifestFindings, fallback.note],
+      manifestFindings: [...manifestFindings, fallback.note],
     };
     return chooseRouteAndValidate({ ...input, spec: fallback.spec }, retryDiscovery);
   }
@@ -269,7 +269,7 @@ const chooseRouteAndValidate = async (
     discovered,
     withRoutes(withPreview.target, selection.value),
   );
-  const { found: rbacFindings, needed } = await checkTargetRbac(input, target, permissions, selection.value);
+  const { findings: rbacFindings, needed } = await checkTargetRbac(input, target, permissions, selection.value);
   if (rbacFindings.length > 0) return rejectWith([...earlierFindings, ...rbacFindings]);
   return planAndValidateRollout(input, target, selection.value, discovered, [...earlierFindings, ...findings], needed);
 };
@@ -288,7 +288,7 @@ const resolveWorkload = async (
     workload.sameNameWorkloads(request).map((ref) => readObjectsIntoCache(cluster, [ref], signal)),
   );
   const mergedCache = readResults.reduce(
-    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(merged, readResult.seen) : merged),
+    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(merged, readResult.cache) : merged),
     cache,
   );
   return workload.resolve(mergedCache, request);
@@ -343,7 +343,7 @@ const planAndValidateRollout = async (
       kind: 'rejected',
       findings: [...earlierFindings, toApiErrorFinding(readResult.problem, readResult.what, cluster.server)],
     };
-  const cache = mergeCaches(discoveryCache, readResult.seen);
+  const cache = mergeCaches(discoveryCache, readResult.cache);
   const target = withServiceSelectors(withPreviewAddress(routedTarget, router, cache), cache);
   const routeExists = (ref: (typeof routes)[number]): boolean => getCachedObject(cache, ref) !== null;
   const missingRouteFindings = await checkMissingRoutes(
@@ -432,7 +432,9 @@ const planAndValidateRollout = async (
 export const buildPreflightContext = async (rawInput: PreflightInput): Promise<PreflightContext> => {
   const { workload } = rawInput.spec;
   const routers = rawInput.routers.filter((router) => router.workload === workload);
-  const checks = rawInput.checks.filter(({ ofAll }) => workload === undefined || ofAll === true);
+  const checks = rawInput.checks.filter(
+    ({ appliesToAllWorkloads }) => workload === undefined || appliesToAllWorkloads === true,
+  );
   const cluster = withDiscoveryCache(rawInput.cluster);
   return { ...rawInput, cluster, routers, checks, paths: await discoverPathKinds(cluster, routers, rawInput.signal) };
 };
@@ -476,7 +478,7 @@ export const readNamespaceWhenSettled = async (
   if (clock === undefined || log === undefined) return discovery;
   const deadline = clock.now() + MAX_TRANSIENT_WAIT_MS;
   for (let isLogged = false; discovery.kind === 'read' && !signal.aborted; isLogged = true) {
-    const transientError = findTransientError(discovery.seen, workload, request);
+    const transientError = findTransientError(discovery.cache, workload, request);
     const now = clock.now();
     if (transientError === null || now >= deadline) return discovery;
     const text = `${transientError.message.replace(/\.$/, '')}. Waiting up to ${MAX_TRANSIENT_WAIT_MS / 1000}s`;
@@ -536,7 +538,7 @@ const planRolloutForTarget = (
     ahead,
     metrics,
     calibrations,
-    readsPerLook: lightReads.length,
+    readsPerPoll: lightReads.length,
     smoke: planSmokeTests(spec, target, cache),
     load: planLoadTest(spec, target, cache),
   });
@@ -611,12 +613,12 @@ export const resolveWeightGranularity = async (
 ): Promise<{ readonly abilities: RouterCapabilities; readonly findings: readonly Finding[] }> => {
   const listTooFineWeights = ({ granularity }: GranularityLimit): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
-  const initialLimit = router.coarser?.(cache, target) ?? null;
+  const initialLimit = router.findGranularityLimit?.(cache, target) ?? null;
   if (initialLimit === null) return { abilities: router.abilities, findings: [] };
   const coarseCapabilities = { ...router.abilities, granularity: initialLimit.granularity };
   if (listTooFineWeights(initialLimit).length === 0) return { abilities: coarseCapabilities, findings: [] };
-  const hints = await readRouterHintObjects(cluster, router.hints?.(cache, target) ?? [], signal);
-  const confirmedLimit = router.coarser?.(mergeCaches(cache, hints), target) ?? null;
+  const hints = await readRouterHintObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
+  const confirmedLimit = router.findGranularityLimit?.(mergeCaches(cache, hints), target) ?? null;
   if (confirmedLimit === null) return { abilities: router.abilities, findings: [] };
   const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.surroundings.allow);
   return {

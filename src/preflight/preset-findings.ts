@@ -47,7 +47,7 @@ export type PresetMiss =
       readonly preset: Preset;
       readonly counters: readonly string[];
       /** For each preset variant that has series, the reason why it would not show failed requests. */
-      readonly blind: readonly string[];
+      readonly noStatusReasons: readonly string[];
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };
 
@@ -147,7 +147,7 @@ export const rejectUnusablePreset = (
     const message = `The \`${preset.name}\` preset cannot distinguish canary from stable here: ${miss.why}.`;
     return rejectPreset('preset-cannot-separate', spec, message, getInseparablePresetAdvice(preset));
   }
-  const [noStatusReason] = miss.blind;
+  const [noStatusReason] = miss.noStatusReasons;
   if (noStatusReason !== undefined) {
     const message = `The metrics provider has request counts for the \`${preset.name}\` preset, but no usable status: ${noStatusReason}.`;
     return rejectPreset('preset-no-status', spec, message, 'Define a metric with your own `requests` and `failures`.');
@@ -169,7 +169,7 @@ const formatCodeList = (names: readonly string[]): string => names.map((name) =>
 
 export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]): PresetResolution => {
   const counters = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.counters : []));
-  const [noStatusReason] = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.blind : []));
+  const [noStatusReason] = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.noStatusReasons : []));
   const inseparableMisses = misses.flatMap((miss) => (miss.kind === 'blended' ? [miss] : []));
   const inseparableNotes = [...new Set(inseparableMisses.map(({ why }) => why))].map(
     (why) =>

@@ -50,7 +50,7 @@ interface AlternativePodLabels {
    * Selects any preset counter with these labels. This single query shows whether the presets are worth querying one by
    * one.
    */
-  readonly any: string;
+  readonly anyCounterSelector: string;
 }
 
 const listStandardLabelVariants = ({ variants }: Preset): readonly PresetVariant[] =>
@@ -63,7 +63,10 @@ const listAlternativePodLabels = (presets: readonly Preset[]): readonly Alternat
   ];
   return names.length === 0
     ? []
-    : ALTERNATIVE_POD_MATCHERS.map((pods) => ({ pods, any: `{__name__=~"${names.join('|')}", ${pods}}` }));
+    : ALTERNATIVE_POD_MATCHERS.map((pods) => ({
+        pods,
+        anyCounterSelector: `{__name__=~"${names.join('|')}", ${pods}}`,
+      }));
 };
 
 /** Returns the pod-based presets, with the standard pod labels replaced by these alternative ones. */
@@ -117,7 +120,7 @@ interface AppCounter extends PresetVariant {
    * True if the name shows that the counter counts incoming requests. A counter of outgoing requests might not reveal a
    * bad version.
    */
-  readonly isServed: boolean;
+  readonly countsIncomingRequests: boolean;
 }
 
 const REQUEST_COUNTER_NAME_PATTERN = '.*(http|request|response).*_(total|count)|.*([cC]ode|[sS]tatus)(_total)?';
@@ -158,7 +161,8 @@ const extractAppCounters = (series: readonly Series[], pods: string, deployment:
       requests: `${name}{${pods}, ${status}!=""}`,
       failures: `${name}{${pods}, ${status}=~"${HTTP_ERROR_PATTERN}"}`,
       ...findMatchingHistogram(name, names, pods),
-      isServed: /_(?:total|count)$/.test(name) && INCOMING_COUNTER_NAME.test(stripAppPrefix(name, deployment)),
+      countsIncomingRequests:
+        /_(?:total|count)$/.test(name) && INCOMING_COUNTER_NAME.test(stripAppPrefix(name, deployment)),
     };
   });
 };
@@ -256,7 +260,7 @@ const resolvePreset = async (
   const standardResult = await resolveFirstPresetWithData(spec, candidates, target, probe, browse);
   if (!Array.isArray(standardResult)) return standardResult;
   for (const labels of listAlternativePodLabels(candidates)) {
-    const selectors = { requests: labels.any, failures: labels.any };
+    const selectors = { requests: labels.anyCounterSelector, failures: labels.anyCounterSelector };
     if ((await probe(buildErrorRateMetric(spec, spec.name, selectors, target))) !== true) continue;
     const alternativeResult = await resolveFirstPresetWithData(
       spec,
@@ -282,7 +286,7 @@ const resolveFromAppCounters = async (
   browse: SeriesBrowser,
 ): Promise<PresetResolution | null> => {
   const counters = detectRouteProtocols(target) === 'grpc' ? [] : await discoverAppCounters(browse, target.deployment);
-  const variant = counters.find(({ isServed }) => isServed);
+  const variant = counters.find(({ countsIncomingRequests }) => countsIncomingRequests);
   if (variant === undefined) return rejectAmbiguousCounters(spec, counters);
   const preset = { name: 'http', advice: CUSTOM_HISTOGRAM_ADVICE };
   return buildPresetMetrics(spec, { preset, variant }, target, probe, buildAppCounterSelectedFinding(spec, variant));
@@ -335,13 +339,13 @@ const findPresetVariantWithData = async (
   }
   const { blended } = preset;
   const counters = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
-  if (blended === null) return { kind: 'empty', preset, counters, blind: noStatusReasons };
+  if (blended === null) return { kind: 'empty', preset, counters, noStatusReasons };
   const selectors = { requests: blended.requests, failures: blended.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
   if (typeof probeResult === 'object') return { kind: 'unasked', finding: probeResult };
   return probeResult
     ? { kind: 'blended', preset, why: blended.why }
-    : { kind: 'empty', preset, counters, blind: noStatusReasons };
+    : { kind: 'empty', preset, counters, noStatusReasons };
 };
 
 /**

@@ -331,7 +331,7 @@ export const checkTargetRbac = async (
   target: Target,
   permissions: readonly Permission[],
   { router, words }: Pick<RouteSelection, 'router' | 'words'>,
-): Promise<{ readonly found: readonly Finding[]; readonly needed: readonly Permission[] }> => {
+): Promise<{ readonly findings: readonly Finding[]; readonly needed: readonly Permission[] }> => {
   const routeRbac = [
     ...(spec.route === null ? listRoutePermissions(router, words, true) : []),
     ...listPreviewPermissions(spec, router, words),
@@ -341,7 +341,7 @@ export const checkTargetRbac = async (
     routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),
   ]);
-  return { found: findingLists.flat(), needed: neededPermissions };
+  return { findings: findingLists.flat(), needed: neededPermissions };
 };
 
 const SELF_SUBJECT_REVIEW: ResourceKind = {

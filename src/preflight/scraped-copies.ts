@@ -42,7 +42,7 @@ const withMonitorsAndQuotas = async (
   );
   const readResults = await Promise.all(refs.map((ref) => readObjectsIntoCache(cluster, [ref], signal)));
   return readResults.reduce(
-    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(readResult.seen, merged) : merged),
+    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(readResult.cache, merged) : merged),
     discoveryCache,
   );
 };

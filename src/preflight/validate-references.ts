@@ -28,7 +28,7 @@ const REFERENCE_KINDS = { ConfigMap: CONFIG_MAP, Secret: SECRET } as const;
 /** References beyond this limit are reported as not checked. */
 const MAX_CHECKED_REFERENCES = 100;
 
-type ReferenceLookup = { readonly reference: ConfigReference; readonly answer: CallResult<KubeObject> };
+type ReferenceLookup = { readonly reference: ConfigReference; readonly response: CallResult<KubeObject> };
 
 /**
  * Checks that the ConfigMaps and Secrets that a pod template references exist. For Secrets, only the metadata is
@@ -44,11 +44,11 @@ export const checkConfigReferences = async (
     references.slice(0, MAX_CHECKED_REFERENCES).map(async (reference): Promise<ReferenceLookup> => {
       const ref = createObjectRef(REFERENCE_KINDS[reference.kind], source.namespace, reference.name);
       const readRef = reference.kind === 'Secret' ? { ...ref, nameOnly: true as const } : ref;
-      return { reference, answer: await cluster.read(readRef, signal) };
+      return { reference, response: await cluster.read(readRef, signal) };
     }),
   );
-  const missing = lookups.filter(({ answer }) => answer.kind === 'missing').map(({ reference }) => reference);
-  const unreadableLookups = lookups.filter(({ answer }) => answer.kind !== 'missing' && answer.kind !== 'ok');
+  const missing = lookups.filter(({ response }) => response.kind === 'missing').map(({ reference }) => reference);
+  const unreadableLookups = lookups.filter(({ response }) => response.kind !== 'missing' && response.kind !== 'ok');
   return [
     ...(await buildMissingReferenceFindings(cluster, source, missing, signal)),
     ...lookups.flatMap((lookup) => checkConfigMapKeys(lookup, source)),
@@ -164,9 +164,9 @@ const findSimilarName = (name: string, names: readonly string[]): string | null 
 };
 
 /** Reports referenced keys that a ConfigMap lacks. Secrets are skipped, because their keys are never read. */
-const checkConfigMapKeys = ({ reference, answer }: ReferenceLookup, source: TemplateSource): readonly Finding[] => {
-  if (answer.kind !== 'ok' || reference.kind === 'Secret') return [];
-  const { data, binaryData } = asBuiltInKind('ConfigMap', answer.value);
+const checkConfigMapKeys = ({ reference, response }: ReferenceLookup, source: TemplateSource): readonly Finding[] => {
+  if (response.kind !== 'ok' || reference.kind === 'Secret') return [];
+  const { data, binaryData } = asBuiltInKind('ConfigMap', response.value);
   const existingKeys = Object.keys({ ...data, ...binaryData });
   const missingKeys = reference.keys.filter((key) => !existingKeys.includes(key));
   if (missingKeys.length === 0) return [];

@@ -23,7 +23,7 @@ export const evaluateConstantExpression = (expression: Expression | undefined): 
 export interface LinearForm {
   readonly offset: number;
   readonly factor: number;
-  readonly of: Expression;
+  readonly operand: Expression;
 }
 
 /**
@@ -31,7 +31,7 @@ export interface LinearForm {
  * form.
  */
 export const toLinearForm = (expression: Expression): LinearForm => {
-  const identity = { offset: 0, factor: 1, of: expression };
+  const identity = { offset: 0, factor: 1, operand: expression };
   const [left, right] = expression.args;
   if (left !== undefined && isFunctionCall(expression, 'scalar', 'vector')) return toLinearForm(left);
   if (expression.kind !== 'binary' || left === undefined || right === undefined) return identity;
@@ -48,10 +48,10 @@ export const toLinearForm = (expression: Expression): LinearForm => {
     : addToLinearForm(inner, -constant);
 };
 
-const scaleLinearForm = ({ offset, factor, of }: LinearForm, multiplier: number): LinearForm => ({
+const scaleLinearForm = ({ offset, factor, operand }: LinearForm, multiplier: number): LinearForm => ({
   offset: offset * multiplier,
   factor: factor * multiplier,
-  of,
+  operand,
 });
 const addToLinearForm = (linear: LinearForm, constant: number): LinearForm => ({
   ...linear,
@@ -77,6 +77,6 @@ export const roundOffFloatError = (value: number): number => Number(value.toPrec
 export const findQuantileScaleFactor = (query: string): number | null => {
   const expression = parsePromql(query);
   if (expression === null) return null;
-  const { offset, factor, of } = toLinearForm(expression);
-  return offset === 0 && factor > 0 && isFunctionCall(of, 'histogram_quantile') ? factor : null;
+  const { offset, factor, operand } = toLinearForm(expression);
+  return offset === 0 && factor > 0 && isFunctionCall(operand, 'histogram_quantile') ? factor : null;
 };

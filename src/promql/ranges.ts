@@ -49,13 +49,15 @@ const PROPORTIONAL_FUNCTIONS = ['sum', 'avg', 'max', 'min', 'topk', 'bottomk', '
  */
 export const isProportionalToEventCount = (expression: Expression | null | undefined): boolean => {
   if (expression == null) return false;
-  const { offset, factor, of } = toLinearForm(expression);
+  const { offset, factor, operand } = toLinearForm(expression);
   if (offset !== 0 || factor <= 0) return false;
-  if (isFunctionCall(of, ...COUNTER_FUNCTIONS)) return true;
-  if (isFunctionCall(of, ...PROPORTIONAL_FUNCTIONS)) return of.args.some(isProportionalToEventCount);
-  if (isBinaryOperation(of, '+', 'or'))
-    return of.args.every((operand) => evaluateConstantExpression(operand) === 0 || isProportionalToEventCount(operand));
-  return isProportionalToEventCount(findFilteredOperand(of));
+  if (isFunctionCall(operand, ...COUNTER_FUNCTIONS)) return true;
+  if (isFunctionCall(operand, ...PROPORTIONAL_FUNCTIONS)) return operand.args.some(isProportionalToEventCount);
+  if (isBinaryOperation(operand, '+', 'or'))
+    return operand.args.every(
+      (operand) => evaluateConstantExpression(operand) === 0 || isProportionalToEventCount(operand),
+    );
+  return isProportionalToEventCount(findFilteredOperand(operand));
 };
 
 /** How far a query looks back: not at all, by the `{{window}}` placeholder, or by a fixed range. */
@@ -77,7 +79,7 @@ export const classifyQueryLookback = (query: string): LookbackKind => {
 
 export interface RangeSelector {
   /** The name of the PromQL function that the range is passed to, such as `rate`. */
-  readonly of: string;
+  readonly functionName: string;
   readonly selector: string;
   /** The length of the range. It is 0 for `{{window}}`, which never has to be shortened or prorated. */
   readonly ms: Ms;
@@ -97,12 +99,14 @@ export const listVersionRangeSelectors = (expression: Expression | null): readon
       const [selector] = range.args;
       if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') return [];
       const ms = range.duration === 'window' ? 0 : range.duration;
-      return selector.matchers.some(hasVersionPlaceholder) ? [{ of, selector: selector.text, ms, at: range.at }] : [];
+      return selector.matchers.some(hasVersionPlaceholder)
+        ? [{ functionName: of, selector: selector.text, ms, at: range.at }]
+        : [];
     })
     .sort((a, b) => a.at[0] - b.at[0]);
 };
 
-export const isCounterRange = ({ of }: RangeSelector): boolean => COUNTER_FUNCTIONS.includes(of);
+export const isCounterRange = ({ functionName }: RangeSelector): boolean => COUNTER_FUNCTIONS.includes(functionName);
 
 /**
  * True if a shorter range gives the same value apart from noise. A peak or a sum would shrink with the range, which
@@ -117,7 +121,9 @@ export const isAverageOverRange = (
       isFunctionCall(part, 'histogram_quantile') ||
       (isBinaryOperation(part, '/') && evaluateConstantExpression(part.args[1]) === null),
   );
-  return rangeSelectors.every(({ of }) => ['rate', 'avg_over_time'].includes(of) || (of === 'increase' && isRatio));
+  return rangeSelectors.every(
+    ({ functionName }) => ['rate', 'avg_over_time'].includes(functionName) || (functionName === 'increase' && isRatio),
+  );
 };
 
 /**

@@ -15,7 +15,7 @@ export interface ZeroFilledQuery {
   /** The error selectors that may match no series in the rewritten query. */
   readonly selectors: readonly string[];
   /** The error selectors as reports show them, with only their error matchers, such as `r{code=~"5.."}`. */
-  readonly shown: readonly string[];
+  readonly displaySelectors: readonly string[];
 }
 
 /** The PromQL functions that return 0 when all of their inputs are 0. */
@@ -54,7 +54,7 @@ export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
   return {
     query: filled,
     selectors: listDistinct(({ selector }) => selector),
-    shown: listDistinct(({ shown }) => shown),
+    displaySelectors: listDistinct(({ shown }) => shown),
   };
 };
 

@@ -129,7 +129,7 @@ const findConflictingRuleIndex = (rules: readonly UnknownRecord[], service: stri
  * lua-resty-radixtree 2.9.2 (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f uses.
  */
 const previewRoute: PreviewRouteAdapter = {
-  isOf: ({ kind }) => kind === 'ApisixRoute',
+  handlesKind: ({ kind }) => kind === 'ApisixRoute',
   copy: (object, service, cohort) => {
     const rules = listHttpRules(object);
     const stableRules = rules.filter((rule) => listBackendsForService(rule, service).length > 0);
@@ -418,7 +418,7 @@ const apisixRouteAdapter: RouteAdapter = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   rules: parseApisixRouteRules,
-  leads: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
+  routesOutsideRules: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
   ...createBackendListWriters('serviceName', ({ text }) => text),
   check: checkApisixRoute,
   status: verifyApisixRouteStatus,
@@ -427,7 +427,7 @@ const apisixRouteAdapter: RouteAdapter = {
 const apisixWeightedRouter = createWeightedRouter({
   name: 'apisix',
   title: 'Apache APISIX: ApisixRoute',
-  dialects: [apisixRouteAdapter],
+  adapters: [apisixRouteAdapter],
   rung: 'V1',
   // The APISIX controller applies changes within a few seconds. No official figure is published.
   settleMs: 10_000,

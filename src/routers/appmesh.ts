@@ -202,7 +202,7 @@ const checkCanaryVirtualNode: NonNullable<Parameters<typeof createWeightedRouter
 export const appMeshRouter: TrafficRouter = createWeightedRouter({
   name: 'appmesh',
   title: 'AWS App Mesh (end of support): VirtualRouter',
-  dialects: [virtualRouterAdapter],
+  adapters: [virtualRouterAdapter],
   rung: 'V1',
   // A weight travels from the controller through AWS to the proxies. No propagation time is published.
   settleMs: 30_000,

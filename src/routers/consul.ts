@@ -227,7 +227,7 @@ const serviceRouter: UnsplittableKindAdapter = {
     plural: 'servicerouters',
     versions: SERVICE_SPLITTER.versions,
   },
-  leads: (object, { name }) =>
+  routesToService: (object, { name }) =>
     asArray(asRecord(object['spec'])['routes'])
       .map((route) => asRecord(asRecord(route)['destination']))
       .some(
@@ -243,7 +243,7 @@ const serviceRouter: UnsplittableKindAdapter = {
 export const consulRouter: TrafficRouter = createWeightedRouter({
   name: 'consul',
   title: 'Consul: ServiceSplitter',
-  dialects: [serviceSplitter],
+  adapters: [serviceSplitter],
   unsplit: [serviceRouter],
   // Consul's `Synced` condition has no generation, and there is no status for the proxies.
   rung: 'V0',

@@ -135,7 +135,7 @@ const wouldPreviewOverrideRoute = (
 const previewRules: PreviewRulesAdapter = {
   // Envoy may receive a route before the cluster that it references, and returns 503 in the meantime
   // (e2e/stack/README.md).
-  standsClosedFirst: true,
+  isCreatedDisabled: true,
   open: (object, service, targetService, cohort) => {
     const routes = listHttpProxyRoutes(object);
     const stableRoutes = routes.flatMap((route) => {
@@ -391,7 +391,7 @@ const httpProxyAdapter: RouteAdapter = {
 const contourWeightedRouter = createWeightedRouter({
   name: 'contour',
   title: 'Contour: HTTPProxy',
-  dialects: [httpProxyAdapter],
+  adapters: [httpProxyAdapter],
   rung: 'V1',
   // On the e2e stack, the first request follows a new weight 10 ms after the patch. One second allows for Envoy proxies
   // that lag behind.

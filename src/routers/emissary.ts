@@ -96,7 +96,7 @@ const mayShareHost = (spec: UnknownRecord, otherSpec: UnknownRecord): boolean =>
  * https://www.getambassador.io/docs/emissary/latest/topics/using/headers/headers
  */
 const previewRoute: PreviewRouteAdapter = {
-  isOf: ({ kind }) => kind === 'Mapping',
+  handlesKind: ({ kind }) => kind === 'Mapping',
   copy: (object, _service, cohort) => {
     const { weight: _weight, stats_name, ...spec } = getSpec(object);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
@@ -112,7 +112,7 @@ const previewRoute: PreviewRouteAdapter = {
     return isPattern ? null : formatPublicAddress(getMappingHost(spec), spec['prefix']);
   },
   /** A Mapping with the same prefix and different conditions would lose the requests that also match the preview. */
-  cannot: ({ object, siblings }, cohort) => {
+  describeObstacle: ({ object, siblings }, cohort) => {
     const spec = getSpec(object);
     const copy = withCohortCondition(spec, cohort);
     const conflictingMapping = siblings.find((sibling) => {
@@ -205,7 +205,7 @@ const formatHostAndPrefix = ({ hostname, host, prefix }: UnknownRecord): string 
   return truncateQuotedText(`${asString(hostname) ?? asString(host) ?? '*'}${asString(prefix) ?? ''}`, 80);
 };
 
-const findMappingLocations: SiblingRouteAdapter['places'] = (object, namespace, service) => {
+const findMappingLocations: SiblingRouteAdapter['findLocations'] = (object, namespace, service) => {
   const spec = getSpec(object);
   const address = parseMappingServiceAddress(spec);
   if (asString(spec['service']) === null || asString(spec['prefix']) === null)
@@ -356,9 +356,9 @@ const mappingAdapter: SiblingRouteAdapter = {
   parts: 100,
   nameLimit: 253,
   readsSiblings: true,
-  places: findMappingLocations,
+  findLocations: findMappingLocations,
   backends: (object) => [asString(getSpec(object)['service']) ?? ''],
-  leads: (object) => (getSpec(object)['weight'] === 0 ? false : null),
+  routesToService: (object) => (getSpec(object)['weight'] === 0 ? false : null),
   // The labels are copied because Emissary's Hosts select Mappings by label.
   copy: (object, { canaryService }) => ({
     labels: buildLabelsForCopy(object),
@@ -366,7 +366,7 @@ const mappingAdapter: SiblingRouteAdapter = {
   }),
   // `ambassador_id` selects one of several Emissary installations:
   // https://www.getambassador.io/docs/emissary/latest/topics/running/running#ambassador_id
-  ties: (object) => [
+  sharedFields: (object) => [
     {
       text: 'spec.ambassador_id',
       pointer: '/spec/ambassador_id',
@@ -374,7 +374,7 @@ const mappingAdapter: SiblingRouteAdapter = {
     },
   ],
   weightAt: WEIGHT_POINTER,
-  none: 0,
+  zeroWeight: 0,
   write: (share) => [[WEIGHT_POINTER, share / 100]],
   read: (object) => {
     const weight = asCount(getSpec(object)['weight']);
@@ -395,7 +395,7 @@ const mappingAdapter: SiblingRouteAdapter = {
  */
 const tcpMapping: UnsplittableKindAdapter = {
   kind: { apiVersion: MAPPING.apiVersion, kind: 'TCPMapping', plural: 'tcpmappings', versions: MAPPING.versions },
-  leads: (object, { namespace, name }) => {
+  routesToService: (object, { namespace, name }) => {
     const spec = getSpec(object);
     const serviceHost = parseServiceHost(
       parseMappingServiceAddress(spec)?.host ?? '',
@@ -408,7 +408,7 @@ const tcpMapping: UnsplittableKindAdapter = {
 const emissarySiblingRouter = createSiblingRouter({
   name: 'emissary',
   title: 'Emissary-ingress: Mapping',
-  dialect: mappingAdapter,
+  adapter: mappingAdapter,
   unsplit: [tcpMapping],
   // Emissary takes a configuration snapshot every few seconds. Argo Rollouts waits 5s between setting weight 0 and
   // deleting the Mapping (ambassador.go).

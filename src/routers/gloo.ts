@@ -50,7 +50,7 @@ const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: (
 /** The Service that a Gloo destination references, with a function that points the destination at another Service. */
 interface DestinationService {
   readonly service: string;
-  readonly renamed: (service: string) => Json;
+  readonly withService: (service: string) => Json;
   /** The JSON Pointers to the fields that name the Service, relative to the destination. */
   readonly identity: BackendDescription['identity'];
 }
@@ -74,9 +74,7 @@ const resolveDestinationService = (
       cloneJsonWithChanges(destination, {
         kube: cloneJsonWithChanges(kube, { ref: cloneJsonWithChanges(ref, { name: otherService }) }),
       });
-    return ref['namespace'] === namespace
-      ? { service: name, renamed: withService, identity: ['/kube/ref/name'] }
-      : null;
+    return ref['namespace'] === namespace ? { service: name, withService, identity: ['/kube/ref/name'] } : null;
   }
   const upstream = asRecord(destination['upstream']);
   const upstreamName = asString(upstream['name']) ?? '';
@@ -88,7 +86,7 @@ const resolveDestinationService = (
       cloneJsonWithChanges(destination, {
         upstream: cloneJsonWithChanges(upstream, { name: `${namespace}-${otherService}-${port}` }),
       });
-    return { service: serviceName, renamed: withService, identity: ['/upstream/name'] };
+    return { service: serviceName, withService, identity: ['/upstream/name'] };
   }
   return null;
 };
@@ -322,8 +320,9 @@ interface PreviewServices {
 const pointDestinationAtPreview = (destination: UnknownRecord, { namespace, service, to }: PreviewServices): Json => {
   const { subset: _subset, ...withoutSubset } = destination;
   return (
-    resolveDestinationService(withoutSubset, { namespace, service, canaryService: to, companions: [] })?.renamed(to) ??
-    null
+    resolveDestinationService(withoutSubset, { namespace, service, canaryService: to, companions: [] })?.withService(
+      to,
+    ) ?? null
   );
 };
 
@@ -463,7 +462,7 @@ const createPreviewRulesAdapter = (layouts: readonly GlooKindLayout[]): PreviewR
                 : [
                     buildAddOperation(
                       `${pointer}${PREVIEW_DESTINATION_POINTER}`,
-                      currentService.renamed(targetService),
+                      currentService.withService(targetService),
                     ),
                   ],
             remove: [buildRemoveOperation(pointer)],
@@ -500,7 +499,7 @@ const buildWeightedDestination = (destination: Json, weight: number): Json => ({
 const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, serviceNames) => {
   const destination = asRecord(stable.fields['destination']);
   const canaryDestination =
-    resolveDestinationService(destination, serviceNames)?.renamed(serviceNames.canaryService ?? '') ?? {};
+    resolveDestinationService(destination, serviceNames)?.withService(serviceNames.canaryService ?? '') ?? {};
   if (rule.form === null)
     return [
       buildInsertAfterOperation(
@@ -520,7 +519,7 @@ const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, 
  * Converts `multi` back to `single`. If a destination or options were added during the rollout, the list stays, and
  * stable gets the canary's weight.
  */
-const restoreSingleDestination: NonNullable<RouteAdapter['close']> = ({ backends }) => {
+const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ backends }) => {
   const canaries = backends.filter(({ role }) => role === 'canary');
   const [stable, ...others] = backends.filter(({ role }) => role !== 'canary');
   if (stable?.role === 'stable' && others.length === 0 && stable.fields['options'] === undefined) {
@@ -543,7 +542,7 @@ const pointDestinationAtStable: RouteAdapter['rename'] = ({ at, fields }, servic
   const stableDestination =
     serviceNames.service === null
       ? null
-      : resolveDestinationService(asRecord(fields['destination']), serviceNames)?.renamed(serviceNames.service);
+      : resolveDestinationService(asRecord(fields['destination']), serviceNames)?.withService(serviceNames.service);
   return stableDestination == null ? [] : [buildAddOperation(`${at}${DESTINATION_FIELD_POINTER}`, stableDestination)];
 };
 
@@ -559,9 +558,9 @@ const createGlooRouteAdapter = (layout: GlooKindLayout): RouteAdapter => ({
   zeroWeightEntry: true,
   rules: createGlooRulesParser(layout),
   insert: insertCanaryDestination,
-  opens: ({ form }) => form !== null,
+  insertSetsStableWeight: ({ form }) => form !== null,
   remove: buildRemoveBackendOperations,
-  close: restoreSingleDestination,
+  restoreForm: restoreSingleDestination,
   rename: pointDestinationAtStable,
   check: createGlooRouteChecker(layout),
   status: verifyGlooRouteStatus,
@@ -587,7 +586,7 @@ const KIND_LAYOUTS: readonly GlooKindLayout[] = [
 const glooWeightedRouter = createWeightedRouter({
   name: 'gloo',
   title: 'Gloo Edge: RouteTable and VirtualService of gateway.solo.io',
-  dialects: KIND_LAYOUTS.map(createGlooRouteAdapter),
+  adapters: KIND_LAYOUTS.map(createGlooRouteAdapter),
   // Gloo's status has no generation, so `Accepted` may refer to the previous version of the route.
   rung: 'V0',
   settleMs: 10_000,

@@ -170,7 +170,7 @@ const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: nu
   ];
 };
 
-const planKnativeRollback: TrafficRouter['wayBack'] = (cache, target, guard, original) => {
+const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard, original) => {
   const routeResult = readKnativeRoute(cache, target, original);
   if (!routeResult.ok) return [];
   const route = routeResult.value;
@@ -195,7 +195,7 @@ const planKnativeRollback: TrafficRouter['wayBack'] = (cache, target, guard, ori
   ];
 };
 
-const planDeferredKnativeRollback: TrafficRouter['returns'] = (cache, target, guard) => {
+const planDeferredKnativeRollback: TrafficRouter['planDeferredRollback'] = (cache, target, guard) => {
   const route = readKnativeRoute(cache, target);
   if (!route.ok || route.value.stable < 0) return [];
   const { ref, stable, canary } = route.value;
@@ -362,7 +362,7 @@ export const knativeRouter: TrafficRouter = {
   writes: ['`spec.traffic`', '`spec.template`, with the new images'],
   permissions: listRouteKindPermissions([KNATIVE_ROUTE_KIND]),
   candidates: () => [],
-  leadsTo: () => null,
+  routesToService: () => null,
   reads: ({ routes }) => routes,
   check: checkKnativeService,
   original: (cache, { routes }) =>
@@ -378,8 +378,8 @@ export const knativeRouter: TrafficRouter = {
     return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
   },
   plan: planKnativeTraffic,
-  wayBack: planKnativeRollback,
-  returns: planDeferredKnativeRollback,
+  planRollback: planKnativeRollback,
+  planDeferredRollback: planDeferredKnativeRollback,
   restore: planKnativeTrafficRestore,
   verify: verifyKnativeTraffic,
   fields: (_cache, { routes }) =>

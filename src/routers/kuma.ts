@@ -39,7 +39,7 @@ const NAMESPACE_LABEL = 'k8s.kuma.io/namespace';
 /** The Service that a Kuma backendRef references, and how to point that reference at another Service. */
 export interface KumaServiceReference extends ServiceHost {
   /** Returns the fields to set in order to reference another Service in the same namespace. */
-  readonly renamed: (service: string) => readonly (readonly [member: string, value: Json])[];
+  readonly fieldsForService: (service: string) => readonly (readonly [member: string, value: Json])[];
   readonly identity: BackendDescription['identity'];
 }
 
@@ -65,17 +65,22 @@ const resolveMeshServiceRef = (entry: UnknownRecord, policyNamespace: string): K
         name: service,
         namespace,
         identity,
-        renamed: (otherService) => [['name', `${otherService}_${namespace}_svc_${port}`]],
+        fieldsForService: (otherService) => [['name', `${otherService}_${namespace}_svc_${port}`]],
       };
     const serviceNamespace = asString(entry['namespace']) ?? policyNamespace;
-    return { name, namespace: serviceNamespace, identity, renamed: (otherService) => [['name', otherService]] };
+    return {
+      name,
+      namespace: serviceNamespace,
+      identity,
+      fieldsForService: (otherService) => [['name', otherService]],
+    };
   }
   if (!isRecord(labels)) return null;
   const [service, namespace] = [asString(labels[DISPLAY_NAME_LABEL]), asString(labels[NAMESPACE_LABEL])];
   if (service === null || namespace === null) return null;
   const fieldsForService = (otherService: string) =>
     [['labels', cloneJsonWithChanges(labels, { [DISPLAY_NAME_LABEL]: otherService })]] as const;
-  return { name: service, namespace, identity: ['/labels'], renamed: fieldsForService };
+  return { name: service, namespace, identity: ['/labels'], fieldsForService };
 };
 
 /** Kuma requires header names in lower case (api/common/v1alpha1/header.go, HeaderName). */
@@ -120,7 +125,7 @@ const isKumaGeneratedLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\//.tes
  * prepareRoutes; api/v1alpha1/compare.go, CompareMatch)
  */
 const previewRoute: PreviewRouteAdapter = {
-  isOf: ({ kind }) => kind === 'MeshHTTPRoute',
+  handlesKind: ({ kind }) => kind === 'MeshHTTPRoute',
   copy: (object, service, cohort) => {
     const namespace = object.metadata.namespace ?? '';
     const condition = buildCohortHeaderMatch(cohort);
@@ -163,10 +168,10 @@ const previewRoute: PreviewRouteAdapter = {
       listRulesOfDestination(destination).flatMap((rule, ruleIndex) =>
         listBackendRefs(rule).flatMap((entry, index): readonly ServiceNameField[] => {
           const serviceRef = resolveMeshServiceRef(entry, copy.metadata.namespace ?? '');
-          const [field] = serviceRef?.renamed('').map(([name]) => name) ?? [];
+          const [field] = serviceRef?.fieldsForService('').map(([name]) => name) ?? [];
           if (serviceRef === null || field === undefined) return [];
           const pointer = `/spec/to/${destinationIndex}/rules/${ruleIndex}/default/backendRefs/${index}/${field}`;
-          return [[pointer, serviceRef.name, (service) => serviceRef.renamed(service)[0]?.[1] ?? null]];
+          return [[pointer, serviceRef.name, (service) => serviceRef.fieldsForService(service)[0]?.[1] ?? null]];
         }),
       ),
     ),
@@ -344,10 +349,12 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   rules: parseKumaRouteRules,
-  leads: (object, serviceNames) => listImplicitStableRules(object, serviceNames).length > 0 || null,
+  routesOutsideRules: (object, serviceNames) => listImplicitStableRules(object, serviceNames).length > 0 || null,
   insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
     const canaryFields =
-      canaryService === null ? [] : (resolveMeshServiceRef(stable.fields, namespace)?.renamed(canaryService) ?? []);
+      canaryService === null
+        ? []
+        : (resolveMeshServiceRef(stable.fields, namespace)?.fieldsForService(canaryService) ?? []);
     return [
       buildInsertAfterOperation(
         stable,
@@ -359,7 +366,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   rename: ({ at, fields }, { namespace, service }) =>
     service === null
       ? []
-      : (resolveMeshServiceRef(fields, namespace)?.renamed(service) ?? []).map(([field, value]) =>
+      : (resolveMeshServiceRef(fields, namespace)?.fieldsForService(service) ?? []).map(([field, value]) =>
           buildAddOperation(`${at}/${field}`, value),
         ),
   check: checkKumaRoute,
@@ -372,7 +379,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
 const kumaWeightedRouter = createWeightedRouter({
   name: 'kuma',
   title: 'Kuma and Kong Mesh: MeshHTTPRoute and MeshTCPRoute',
-  dialects: [
+  adapters: [
     createKumaRouteKind('MeshHTTPRoute', 'meshhttproutes'),
     createKumaRouteKind('MeshTCPRoute', 'meshtcproutes'),
   ].map(createKumaRouteAdapter),

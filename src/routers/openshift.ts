@@ -320,7 +320,7 @@ const openshiftRouteAdapter: RouteAdapter = {
 export const openshiftRouter: TrafficRouter = createWeightedRouter({
   name: 'openshift',
   title: 'OpenShift Route',
-  dialects: [openshiftRouteAdapter],
+  adapters: [openshiftRouteAdapter],
   // The `Admitted` condition has no generation. It shows that the Route is served, but not with which weight.
   rung: 'V0',
   // An OpenShift router reloads at most every 5s (RELOAD_INTERVAL), and a cluster may have several routers.

@@ -306,7 +306,7 @@ export const replicasRouter: TrafficRouter = {
     },
   ],
   candidates: () => [],
-  leadsTo: () => null,
+  routesToService: () => null,
   reads: (target) =>
     [
       buildStableDeploymentRef(target),
@@ -320,7 +320,7 @@ export const replicasRouter: TrafficRouter = {
   }),
   current: readCurrentReplicaShare,
   plan: planCanaryReplicas,
-  wayBack: (cache, target, guard) => {
+  planRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
     return countDesiredCanaryPods(target, canary) === 0 || canary === null
       ? []
@@ -331,7 +331,7 @@ export const replicasRouter: TrafficRouter = {
           ),
         ];
   },
-  returns: (cache, target, guard) => {
+  planDeferredRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
     return canary === null
       ? []

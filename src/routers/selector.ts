@@ -240,7 +240,7 @@ export const selectorRouter: TrafficRouter = {
     },
   ],
   candidates: () => [],
-  leadsTo: () => null,
+  routesToService: () => null,
   reads: (target) => [buildServiceRef(target), buildEndpointSlicesRef(target)],
   check: checkServiceSelector,
   original: () => null,
@@ -251,9 +251,9 @@ export const selectorRouter: TrafficRouter = {
       : selectedVersion;
   },
   plan: planSelectorSwitch,
-  wayBack: (cache, target, guard) =>
+  planRollback: (cache, target, guard) =>
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.wayBack)] : [],
-  returns: (cache, target, guard) =>
+  planDeferredRollback: (cache, target, guard) =>
     readServiceSelector(cache, target) === null ? [] : [buildSwitchToStablePatch(target, guard.wayBack)],
   restore: (cache, target, _original, guard) =>
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],

@@ -112,7 +112,7 @@ const trafficSplitAdapter: RouteAdapter = {
 export const smiRouter: TrafficRouter = createWeightedRouter({
   name: 'smi',
   title: 'SMI TrafficSplit (archived)',
-  dialects: [trafficSplitAdapter],
+  adapters: [trafficSplitAdapter],
   // A TrafficSplit has no status that could confirm a weight.
   rung: 'V0',
   settleMs: 10_000,

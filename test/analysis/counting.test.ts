@@ -92,7 +92,7 @@ describe('what an arm counted', () => {
     const [all, fell, known] = countAll([
       [counters(pods)],
       [counters(low), { now: 10 }],
-      [counters(low), { seen: seen({}), seenAt: 20, now: 30 }],
+      [counters(low), { podStatus: seen({}), podStatusAt: 20, now: 30 }],
     ]);
 
     expect(analysed(all)).toEqual([{ requests: 10, failures: 10 }]);

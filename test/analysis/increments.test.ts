@@ -136,7 +136,7 @@ describe('increments of counters', () => {
     ])('are told by a fall %s: %#', (_, answer, isTold) => {
       const { cursors } = extractCounterIncrements({}, high, scope);
 
-      expect(findCounterDrops(cursors, answer, scope).map((fall) => fall.isTold)).toEqual([isTold]);
+      expect(findCounterDrops(cursors, answer, scope).map((fall) => fall.hasSustainedDrop)).toEqual([isTold]);
     });
   });
 

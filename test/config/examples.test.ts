@@ -102,7 +102,7 @@ describe('the input table', () => {
     const inputs = Object.fromEntries(written.map(([key, text]) => [key, text.replace(/\$\{\{.*?\}\}/g, evaluated)]));
 
     const read = parseConfigToSpec(
-      { inputs, unknownInputs: [], file: null, workspaceFile: () => ({ kind: 'read', text: MANIFEST }) },
+      { inputs, unknownInputs: [], file: null, readWorkspaceFile: () => ({ kind: 'read', text: MANIFEST }) },
       ADAPTER_CATALOG,
     );
 

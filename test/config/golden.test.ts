@@ -47,7 +47,7 @@ describe('a configuration', () => {
         file: file === null ? null : { path: '.github/canary.yml', text: file },
         fileIssue:
           fileIssue === null ? null : createConfigFinding('invalid-config-file', getInputPosition('config'), fileIssue),
-        workspaceFile: (path) => {
+        readWorkspaceFile: (path) => {
           const text = Object.hasOwn(workspace, path) ? workspace[path] : undefined;
           return text === undefined ? { kind: 'missing' } : { kind: 'read', text };
         },

@@ -21,7 +21,7 @@ const read = (inputs: Texts, files: Texts = {}) =>
       inputs: { ...GOOD_INPUTS, metrics: '- preset: auto', ...inputs },
       unknownInputs: [],
       file: null,
-      workspaceFile: (path) => {
+      readWorkspaceFile: (path) => {
         const text = files[path];
         return text === undefined ? { kind: 'missing' } : { kind: 'read', text };
       },

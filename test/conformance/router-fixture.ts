@@ -93,7 +93,7 @@ export const driverOf = ({ router, target, written, kept, ...fixture }: Driven, 
   const set = (world: World, weight: BasisPoints, original: Json): World =>
     sendAll(world, planned(world, weight, original), onWrite);
   const back = (world: World, original: Json): World =>
-    sendAll(world, router.wayBack(read(world), target, guard, original), onWrite);
+    sendAll(world, router.planRollback(read(world), target, guard, original), onWrite);
   const restore = (world: World, original: Json): World =>
     sendAll(world, router.restore(read(world), target, original, guard), onWrite);
   const share = (world: World, original: Json): BasisPoints | string => {

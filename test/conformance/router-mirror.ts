@@ -49,9 +49,9 @@ export const mirrorConformance = (fixture: RouterFixture): void => {
     test('are ended by the way back, also by one that was made before they began', () => {
       const { world: started, original } = driver.start(world);
       const entered = set(started, want(0, 0), original);
-      const early = router.returns(driver.read(entered), target, guard);
+      const early = router.planDeferredRollback(driver.read(entered), target, guard);
       const now = set(entered, want(0, 2000), original);
-      const late = router.wayBack(driver.read(now), target, guard, original);
+      const late = router.planRollback(driver.read(now), target, guard, original);
 
       for (const requests of [early, late]) {
         expect(requests.length).toBeGreaterThan(0);

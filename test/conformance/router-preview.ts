@@ -83,16 +83,16 @@ const conformanceFor = (fixture: RouterFixture, cohort: Cohort, use: 'preview' |
         ).claim(open);
         const committed = unmark(open, marked, [guard.wayBack.key]);
         for (const requests of [
-          router.wayBack(driver.read(open), target, guard, original),
+          router.planRollback(driver.read(open), target, guard, original),
           // Before the first weight they are for an entry that is still to come, where it comes with a weight.
-          ...(weight === 0 ? [] : [router.returns(driver.read(open), target, guard)]),
+          ...(weight === 0 ? [] : [router.planDeferredRollback(driver.read(open), target, guard)]),
         ]) {
           expect(requests.length).toBeGreaterThan(0);
           // One write for each object: no proxy sees the weights returned and the preview open in one route.
           expect(new Set(requests.map(({ ref }) => toCacheKey(ref))).size).toBe(requests.length);
           const home = sendAll(taken, requests, onWrite);
           expect(seenIn(home, original)).toEqual(want(0, false));
-          expect(router.wayBack(driver.read(home), target, guard, original)).toEqual([]);
+          expect(router.planRollback(driver.read(home), target, guard, original)).toEqual([]);
           for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
         }
       }

@@ -73,13 +73,13 @@ export const stickyConformance = (fixture: RouterFixture): void => {
     test("are ended by a rollback, and by the watchdog's patch from before the first weight", () =>
       inEach((started, original) => {
         const entered = set(started, toWeightOnlyTraffic(0), original);
-        const early = router.returns(driver.read(entered), target, guard);
+        const early = router.planDeferredRollback(driver.read(entered), target, guard);
         const split = set(entered, pinned(first), original);
         for (const now of [split, set(split, toWeightOnlyTraffic(10_000), original)]) {
-          for (const requests of [early, router.wayBack(driver.read(now), target, guard, original)]) {
+          for (const requests of [early, router.planRollback(driver.read(now), target, guard, original)]) {
             const back = sendAll(now, requests, onWrite);
             expect(seenIn(back, original)).toEqual(toWeightOnlyTraffic(0));
-            expect(router.wayBack(driver.read(back), target, guard, original)).toEqual([]);
+            expect(router.planRollback(driver.read(back), target, guard, original)).toEqual([]);
             const committed = unmark(now, written, [guard.wayBack.key]);
             for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
           }

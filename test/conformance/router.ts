@@ -78,7 +78,7 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
 
       expect(driver.share(again, original)).toBe(first);
       for (const ref of written) expect(readFencingToken(objectAt(again, ref), guard.wayBack)).toBeNull();
-      for (const request of router.returns(driver.read(again), target, guard))
+      for (const request of router.planDeferredRollback(driver.read(again), target, guard))
         expect(send(again, request, onWrite)).toBeNull();
     });
 
@@ -87,8 +87,8 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
       const now = strange(driver.set(started, first, original));
       const seen = driver.read(now);
 
-      expect(router.wayBack(seen, target, guard, original)).toEqual([]);
-      expect(router.returns(seen, target, guard)).toEqual([]);
+      expect(router.planRollback(seen, target, guard, original)).toEqual([]);
+      expect(router.planDeferredRollback(seen, target, guard)).toEqual([]);
       expect(router.restore(seen, target, original, guard)).toEqual([]);
       for (const request of driver.planned(now, 0, original)) expect(send(now, request, onWrite)).toBeNull();
     });
@@ -152,8 +152,8 @@ const refusingConformance = (fixture: RouterFixture): void => {
       expect(() => {
         router.current(seen, target, original);
         router.plan(seen, target, toWeightOnlyTraffic(first), guard, original);
-        router.wayBack(seen, target, guard, original);
-        router.returns(seen, target, guard);
+        router.planRollback(seen, target, guard, original);
+        router.planDeferredRollback(seen, target, guard);
         router.restore(seen, target, original, guard);
         router.verify(seen, target, toWeightOnlyTraffic(first), original);
         router.fields(seen, target);
@@ -316,7 +316,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
         const now = driver.set(started, first, original);
         const taken = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(now);
 
-        const home = sendAll(taken, router.wayBack(driver.read(now), target, guard, original), onWrite);
+        const home = sendAll(taken, router.planRollback(driver.read(now), target, guard, original), onWrite);
 
         expect(driver.share(home, original)).toBe(0);
       });
@@ -324,7 +324,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
       test('the way back is refused when its mark is gone', () => {
         const { world: started, original } = driver.start(world);
         const now = driver.set(started, first, original);
-        const requests = router.wayBack(driver.read(now), target, guard, original);
+        const requests = router.planRollback(driver.read(now), target, guard, original);
         const committed = unmark(now, written, [guard.wayBack.key]);
 
         expect(requests.length).toBeGreaterThan(0);
@@ -342,7 +342,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
           expect(tests(request).some((path) => path.endsWith(guard.holder.key))).toBe(true);
           expect(tests(request).includes('/metadata/generation')).toBe(fixture.testsGeneration);
         }
-        for (const request of router.wayBack(driver.read(now), target, guard, original)) {
+        for (const request of router.planRollback(driver.read(now), target, guard, original)) {
           expect(tests(request)).not.toContain('/metadata/generation');
           expect(tests(request).some((path) => path.endsWith(guard.wayBack.key))).toBe(true);
           expect(tests(request).some((path) => path.endsWith(guard.holder.key))).toBe(false);
@@ -368,20 +368,20 @@ export const routerConformance = (fixture: RouterFixture): void => {
           const home = driver.back(driver.set(now, weight, original), original);
           expect(driver.share(home, original)).toBe(0);
           expectNeverEmpty(home);
-          expect(router.wayBack(driver.read(home), target, guard, original)).toEqual([]);
+          expect(router.planRollback(driver.read(home), target, guard, original)).toEqual([]);
         }
       });
 
       test('has nothing to do before the first weight', () => {
         const { world: now, original } = driver.start(world);
 
-        expect(router.wayBack(driver.read(now), target, guard, original)).toEqual([]);
+        expect(router.planRollback(driver.read(now), target, guard, original)).toEqual([]);
       });
 
       test(`${fixture.wholeText === true ? 'made again, ' : ''}undoes a forward write that lands after it was made`, () => {
         const { world: now, original } = driver.start(world);
         const low = driver.set(now, first, original);
-        const requests = router.wayBack(driver.read(low), target, guard, original);
+        const requests = router.planRollback(driver.read(low), target, guard, original);
         const high = driver.set(low, second, original);
 
         if (fixture.wholeText === true) for (const request of requests) expect(send(high, request, onWrite)).toBeNull();
@@ -395,7 +395,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
         test(`made before foreign insertion ${index} works or is refused, and made after it works`, () => {
           const { world: started, original } = driver.start(world);
           const now = driver.set(started, first, original);
-          const early = router.wayBack(driver.read(now), target, guard, original);
+          const early = router.planRollback(driver.read(now), target, guard, original);
           const moved = written.reduce((all, ref) => write(all, ref, insert(objectAt(all, ref)), onWrite), now);
           const before = foreign(moved);
 
@@ -417,7 +417,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
       test('made at the first entry, returns all traffic from every weight, and works again or is refused', () => {
         const { world: started, original } = driver.start(world);
         const now = driver.set(started, entered, original);
-        const requests = router.returns(driver.read(now), target, guard);
+        const requests = router.planDeferredRollback(driver.read(now), target, guard);
 
         expect(requests.map(({ ref }) => ref.name)).toEqual(written.map(({ name }) => name));
         for (const weight of [entered, ...weights]) {
@@ -435,7 +435,7 @@ export const routerConformance = (fixture: RouterFixture): void => {
         const now = driver.set(started, first, original);
         const taken = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(now);
 
-        for (const request of router.returns(driver.read(now), target, guard)) {
+        for (const request of router.planDeferredRollback(driver.read(now), target, guard)) {
           expect(send(unmark(now, written, [guard.wayBack.key]), request, onWrite)).toBeNull();
           sendAll(taken, [request], onWrite);
         }

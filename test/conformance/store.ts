@@ -131,7 +131,7 @@ const commands = (context: Context): void => {
       }
     })();
     await new Promise((resolve) => setTimeout(resolve, 500));
-    const handed = await other.hand({ name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' }, signal);
+    const handed = await other.submitCommand({ name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' }, signal);
     await listening;
 
     const command = { name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' };
@@ -146,8 +146,8 @@ const commands = (context: Context): void => {
     const store = storeFor(context.admin, namespace, 'words');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
     await store.save(rolloutOf(namespace, 'words'), signal);
-    const first = await store.hand({ name: 'pause', rolloutId: null, by: 'mona', id: '1' }, signal);
-    await store.hand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
+    const first = await store.submitCommand({ name: 'pause', rolloutId: null, by: 'mona', id: '1' }, signal);
+    await store.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
     if (first.kind === 'ok') await store.acknowledge(first.value, signal);
     const left = await store.pending(signal);
@@ -155,7 +155,7 @@ const commands = (context: Context): void => {
     expect(left).toMatchObject({ kind: 'ok', value: { name: 'abort', rolloutId: null, by: null } });
     expect(
       (
-        await storeFor(context.admin, namespace, 'nobody').hand(
+        await storeFor(context.admin, namespace, 'nobody').submitCommand(
           { name: 'abort', rolloutId: null, by: null, id: null },
           signal,
         )

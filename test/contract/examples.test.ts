@@ -62,7 +62,7 @@ const mistakes = (inputs: Readonly<Record<string, string>>, file: string | null)
       inputs,
       unknownInputs: [],
       file: file === null ? null : { path: '.github/canary.yml', text: file },
-      workspaceFile: (path) => ({ kind: 'read', text: path.includes('smoke-test') ? JOB : MANIFEST }),
+      readWorkspaceFile: (path) => ({ kind: 'read', text: path.includes('smoke-test') ? JOB : MANIFEST }),
     },
     catalogue,
   );

@@ -10,13 +10,13 @@ import type { Schedule } from '../../explore/schedule.ts';
 import { shrink } from '../../explore/shrink.ts';
 import { linesOf } from '../../explore/words.ts';
 import { startVirtual } from '../../sandbox/virtual/index.ts';
-import { program } from '../../src/action/program.ts';
+import { runAction } from '../../src/action/program.ts';
 import { startActionProcess } from '../../src/action/start.ts';
 
 /** A few of many; `npm run explore` plays as many as there is time for. */
 const SEEDS = [30, 61];
 
-const virtual = await startVirtual(() => program(startActionProcess()));
+const virtual = await startVirtual(() => runAction(startActionProcess()));
 
 describe('a release with random trouble', () => {
   test.each(SEEDS)('keeps every promise: seed %i', async (seed) => {

@@ -74,7 +74,7 @@ describe('a workflow that is started', () => {
     });
 
     expect(await workflows.start(question())).toEqual({ kind: 'running', run: null, waitsFor: null });
-    expect(await workflows.look(question(), null)).toMatchObject({ kind: 'running', run: { id: 9000 } });
+    expect(await workflows.poll(question(), null)).toMatchObject({ kind: 'running', run: { id: 9000 } });
     expect(github.runs).toHaveLength(1);
   });
 
@@ -85,7 +85,7 @@ describe('a workflow that is started', () => {
     });
     await workflows.start(question());
 
-    expect(await workflows.look(question(), null)).toMatchObject({ run: null, waitsFor: /run-name/ });
+    expect(await workflows.poll(question(), null)).toMatchObject({ run: null, waitsFor: /run-name/ });
   });
 });
 
@@ -103,14 +103,14 @@ describe('a run', () => {
     const { workflows } = await workflowsOf(played({ waits, queuedMs: 60_000 }));
     await workflows.start(question());
 
-    expect(await workflows.look(question(), run)).toMatchObject({ kind: 'running', waitsFor: words });
+    expect(await workflows.poll(question(), run)).toMatchObject({ kind: 'running', waitsFor: words });
   });
 
   test.each(['success', 'failure', 'skipped'])('that is over tells its conclusion: %s', async (conclusion) => {
     const { workflows } = await workflowsOf(played({ queuedMs: 0, takesMs: 0, conclusion }));
     await workflows.start(question());
 
-    expect(await workflows.look(question(), run)).toMatchObject({ kind: 'over', run: { id: 9000 }, conclusion });
+    expect(await workflows.poll(question(), run)).toMatchObject({ kind: 'over', run: { id: 9000 }, conclusion });
   });
 
   test('is cancelled, by its number or by its name, and one that has ended is left alone', async () => {

@@ -169,7 +169,7 @@ describe.each(
 
     expect(
       parseConfigToSpec(
-        { inputs, unknownInputs: [], file: read.migrations[0]?.files[0] ?? null, workspaceFile },
+        { inputs, unknownInputs: [], file: read.migrations[0]?.files[0] ?? null, readWorkspaceFile: workspaceFile },
         ADAPTER_CATALOG,
       ),
     ).toHaveProperty('spec');

@@ -74,7 +74,7 @@ describe('the dry run beside an autoscaler', () => {
     const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
     const plan = aPlan({ target });
-    const input = { cluster, router, workload: deploymentWorkload, watchdog: null, guard, seen: read.seen, plan };
+    const input = { cluster, router, workload: deploymentWorkload, watchdog: null, guard, seen: read.cache, plan };
     return {
       input,
       writes: buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${formatObjectRef(ref)}`),

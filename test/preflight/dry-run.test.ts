@@ -42,7 +42,7 @@ const findings = async (cluster: Cluster, template: KubeObject | null = null) =>
   const refs = [...deploymentWorkload.reads(plan.target, true), ...deploymentWorkload.discoveryReads(request())];
   const read = await readObjectsIntoCache(cluster, [...refs, ROUTE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.seen, plan }, signal());
+  return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan }, signal());
 };
 
 describe('an API server that changes what it is told', () => {
@@ -97,10 +97,10 @@ describe('a route that keeps its weights in an annotation', () => {
     const target = { ...targetIn(OBJECTS), routes: [ref] };
     const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ref], signal());
     if (read.kind === 'failed') throw new Error(read.what);
-    const plan = { ...aPlan(), target, original: skipperRouter.original(read.seen, target) };
+    const plan = { ...aPlan(), target, original: skipperRouter.original(read.cache, target) };
 
     expect(
-      await dryRunPlannedWrites({ ...ADAPTERS, cluster, router: skipperRouter, seen: read.seen, plan }, signal()),
+      await dryRunPlannedWrites({ ...ADAPTERS, cluster, router: skipperRouter, seen: read.cache, plan }, signal()),
     ).toEqual([]);
   });
 });
@@ -144,7 +144,7 @@ describe('the fields of a request', () => {
     const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
 
-    const { requests } = buildPlannedWrites({ ...ADAPTERS, cluster, seen: read.seen, plan: aPlan({ target }) });
+    const { requests } = buildPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan: aPlan({ target }) });
 
     expect(requests.flatMap(listWrittenFields)).toContain('spec.template.spec.containers[0].image');
   });

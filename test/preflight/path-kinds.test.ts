@@ -47,14 +47,14 @@ describe('kinds of routes', () => {
   test('ask their router', async () => {
     const asking: TrafficRouter = {
       ...both,
-      leadsTo: (_object, { name }) => name === 'checkout',
+      routesToService: (_object, { name }) => name === 'checkout',
       candidates: () => [],
     };
     const [path] = await discoverPathKinds(serving({ splits: ['example.com/v1'] }).cluster, [asking], signal());
     const object = { ...ROUTE, metadata: { name: 'admin' } };
 
-    expect(path?.leadsTo(object, { namespace: 'shop', name: 'checkout' })).toBe(true);
-    expect(path?.leadsTo(object, { namespace: 'shop', name: 'catalog' })).toBe(false);
+    expect(path?.routesToService(object, { namespace: 'shop', name: 'checkout' })).toBe(true);
+    expect(path?.routesToService(object, { namespace: 'shop', name: 'catalog' })).toBe(false);
     expect(path?.splits(object, { namespace: 'shop', name: 'checkout' })).toBe(false);
   });
 

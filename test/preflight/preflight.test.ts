@@ -83,8 +83,8 @@ describe('the checks before the first write', () => {
     const weights = (result: Awaited<ReturnType<typeof checked>>) =>
       result.kind === 'ready' ? result.plan.steps.map(({ asked, weight }) => [asked, weight]) : result.kind;
 
-    const careful = await checked({ steps }, null, [], { ...router, coarser });
-    const allowed = await checked({ steps, surroundings }, null, [], { ...router, coarser });
+    const careful = await checked({ steps }, null, [], { ...router, findGranularityLimit: coarser });
+    const allowed = await checked({ steps, surroundings }, null, [], { ...router, findGranularityLimit: coarser });
 
     expect(weights(careful)).toEqual([
       [50, 100],

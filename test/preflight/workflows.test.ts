@@ -26,7 +26,7 @@ const github = (found: WorkflowLookupResult, changes: Partial<Workflows> = {}): 
   lack: async () => null,
   needsRunName: false,
   start: async () => ({ kind: 'cancelled' }),
-  look: async () => ({ kind: 'cancelled' }),
+  poll: async () => ({ kind: 'cancelled' }),
   cancel: async () => ({ kind: 'cancelled' }),
   ...changes,
 });

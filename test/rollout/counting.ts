@@ -20,8 +20,8 @@ export const SCOPE: CountingOptions = {
   since: 0,
   scrapeMs: 1_000,
   ignoreFirstMs: 0,
-  seen: null,
-  seenAt: 0,
+  podStatus: null,
+  podStatusAt: 0,
   now: 0,
 };
 

@@ -212,7 +212,7 @@ describe('a text that somebody broke during the rollout', () => {
   const moved = driver.set(world, 3000, original);
   const unread = (text: string) => {
     const broken = write(moved, ingressRef(), annotated(objectAt(moved, ingressRef()), { [ACTION]: text }));
-    return albRouter.unread?.(driver.read(broken), target);
+    return albRouter.listUnreadableRoutes?.(driver.read(broken), target);
   };
 
   test('is told where it names the canary: the load balancer may hold to the weights of before', () => {

@@ -44,10 +44,10 @@ const said = (router: TrafficRouter, object: KubeObject, saved?: Json): string =
     router.candidates([object], { namespace: 'shop', name: 'checkout' }),
     router.current(seen, target, original),
     [0, 500, 10_000].map((weight) => router.plan(seen, target, toWeightOnlyTraffic(weight), guard, original)),
-    router.wayBack(seen, target, guard, original),
-    router.returns(seen, target, guard),
+    router.planRollback(seen, target, guard, original),
+    router.planDeferredRollback(seen, target, guard),
     router.restore(seen, target, original, guard),
-    router.unread?.(seen, target),
+    router.listUnreadableRoutes?.(seen, target),
     router.verify(seen, target, toWeightOnlyTraffic(500), original),
     router.fields(seen, target),
   ]);
@@ -65,7 +65,7 @@ describe('hostile text', () => {
 
       expect(router.check(seen, target)).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
       expect(router.plan(seen, target, toWeightOnlyTraffic(500), guard, router.original(seen, target)).ok).toBe(false);
-      expect(router.wayBack(seen, target, guard, {})).toEqual([]);
+      expect(router.planRollback(seen, target, guard, {})).toEqual([]);
     }
   });
 

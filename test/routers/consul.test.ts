@@ -69,7 +69,7 @@ describe('what Consul says of a weight', () => {
 
 test('a ServiceRouter leads past the splitter only by a subset', () => {
   const leads = (destination: object, name = 'edge') =>
-    consulRouter.leadsTo(
+    consulRouter.routesToService(
       {
         apiVersion: SPLITTER.apiVersion,
         kind: 'ServiceRouter',

@@ -137,7 +137,7 @@ describe('a server that somebody edits during the rollout', () => {
   test('is not gone back with by a request from before another got a weight: the sum would be wrong', () => {
     const { world, original } = driver.start(worldWith(simple));
     const now = driver.set(world, 1000, original);
-    const back = f5Router.returns(driver.read(now), target, guard);
+    const back = f5Router.planDeferredRollback(driver.read(now), target, guard);
     const shared = edit(now, (object) =>
       withRoutes(object, [{ path: '/', splits: [split(85, 'main'), split(5, 'main-canary'), split(10, 'search')] }]),
     );

@@ -184,7 +184,9 @@ describe.each(FORMS)('whatever somebody does to a $ref.kind during the rollout',
         const shifted = driver.set(world, weight, original);
         const now = edits.reduce(edited, shifted);
         const wasEmpty = listsIn(now).map((list) => total(list) === 0);
-        const [later] = router.returns(driver.read(shifted), target, guard).map((request) => send(now, request));
+        const [later] = router
+          .planDeferredRollback(driver.read(shifted), target, guard)
+          .map((request) => send(now, request));
         const home = driver.back(now, original);
         const end = driver.restore(home, original);
 
@@ -194,7 +196,7 @@ describe.each(FORMS)('whatever somebody does to a $ref.kind during the rollout',
             expect(total(list) > 0 || wasEmpty[index] === true).toBe(true);
         expect(listsIn(end).some(hasCanary)).toBe(false);
         expect(listsIn(driver.restore(now, original)).some(hasCanary)).toBe(false);
-        expect(router.wayBack(driver.read(home), target, guard, original)).toEqual([]);
+        expect(router.planRollback(driver.read(home), target, guard, original)).toEqual([]);
         expect(router.restore(driver.read(end), target, original, guard)).toEqual([]);
       }),
       { seed: 20_261_122, numRuns: cases(50, 300) },

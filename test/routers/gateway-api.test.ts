@@ -155,7 +155,7 @@ describe('a route that somebody edits during the rollout', () => {
       problem: expect.stringContaining('spec.rules[0] was removed'),
     });
     expect(planned(edited, 2000, original).ok).toBe(false);
-    expect(gatewayApiRouter.wayBack(read(edited), target, guard, original)).toEqual([]);
+    expect(gatewayApiRouter.planRollback(read(edited), target, guard, original)).toEqual([]);
   });
 
   test('a weight set by hand is read as what it means', () => {
@@ -195,7 +195,7 @@ describe('a route that somebody edits during the rollout', () => {
       rules[0] = { ...simple[0], backendRefs: [{ name: 'checkout-canary', port: 80, weight: 10 }] };
     });
 
-    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
+    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
     const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
     expect(current(edited)).toMatchObject({
@@ -212,7 +212,7 @@ describe('a route that somebody edits during the rollout', () => {
       (rule as { backendRefs: unknown[] }).backendRefs.shift();
     });
 
-    const home = sendAll(now, gatewayApiRouter.wayBack(read(now), target, guard, original));
+    const home = sendAll(now, gatewayApiRouter.planRollback(read(now), target, guard, original));
     const end = sendAll(home, gatewayApiRouter.restore(read(home), target, original, guard));
 
     expect(entries(home)).toEqual([{ name: 'checkout', port: 80, weight: 1 }]);
@@ -229,7 +229,7 @@ describe('a route that somebody edits during the rollout', () => {
     };
     const edited = change(set(start, 1000, original), (rules) => rules.unshift(copy));
 
-    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
+    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
     const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
     expect(planned(edited, 2000, original)).toMatchObject({
@@ -252,7 +252,7 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
+    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
 
     expect(current(edited)).toMatchObject({
       ok: false,
@@ -272,7 +272,7 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const home = sendAll(edited, gatewayApiRouter.wayBack(read(edited), target, guard, original));
+    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
 
     expect(current(edited)).toMatchObject({ ok: false, problem: expect.stringContaining('all 0') });
     expect(entries(home).map(weightOf)).toEqual([1, 0]);

@@ -67,7 +67,7 @@ test('a weight of 0 means nothing while the Service is alone: it is split like a
     ],
   ]);
   expect(servicesIn(driver.restore(now, original))).toEqual([[{ ...checkout, weight: 0 }]]);
-  expect(traefikRouter.leadsTo(objectAt(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(true);
+  expect(traefikRouter.routesToService(objectAt(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(true);
 });
 
 test('a weight of 0 is not put back beside what somebody has added since: nobody would get anything', () => {

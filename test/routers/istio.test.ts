@@ -95,7 +95,7 @@ describe('the entry of the canary', () => {
       mapEntries(objectAt(world, ref), (all) => all.slice(1)),
     );
 
-    const home = sendAll(lost, istioRouter.wayBack(read(lost), of, guard, originalOf(start)));
+    const home = sendAll(lost, istioRouter.planRollback(read(lost), of, guard, originalOf(start)));
 
     expect(entries(home)).toEqual([to('checkout', 10, { subset: 'v1' })]);
   });
@@ -191,7 +191,7 @@ describe('subsets of stable’s host', () => {
       });
       expect(others(world)).toEqual(v2(0));
     }
-    world = sendAll(world, istioRouter.wayBack(read(world), target, guard, original));
+    world = sendAll(world, istioRouter.planRollback(read(world), target, guard, original));
 
     expect(entries(world).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
     expect(entries(sendAll(world, istioRouter.restore(read(world), target, original, guard)))).toEqual(route);
@@ -206,7 +206,7 @@ describe('subsets of stable’s host', () => {
       mapEntries(objectAt(world, ref), (all) => [...all.slice(0, 2), v2(30)]),
     );
 
-    const home = sendAll(given, istioRouter.wayBack(read(given), target, guard, originalOf(start)));
+    const home = sendAll(given, istioRouter.planRollback(read(given), target, guard, originalOf(start)));
 
     expect(entries(home)).toEqual([v1(100), to('checkout-canary', 0), v2(30)]);
   });

@@ -81,13 +81,19 @@ describe('traffic of a Service of Knative', () => {
       ok: true,
       value: toWeightOnlyTraffic(10_000),
     });
-    const world = sendAll(worldOf([{ ref, object }]), knativeRouter.wayBack(seen(object), target, guard, original));
+    const world = sendAll(
+      worldOf([{ ref, object }]),
+      knativeRouter.planRollback(seen(object), target, guard, original),
+    );
     expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
   });
 
   test('without a share for the canary does not name it: a revision that is not ready would keep the list from its effect', () => {
     const object = serviceOf([pin(STABLE, 95), pin(CANARY, 5)], { metadata: { annotations: MARKS } });
-    const world = sendAll(worldOf([{ ref, object }]), knativeRouter.wayBack(seen(object), target, guard, original));
+    const world = sendAll(
+      worldOf([{ ref, object }]),
+      knativeRouter.planRollback(seen(object), target, guard, original),
+    );
 
     expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
   });

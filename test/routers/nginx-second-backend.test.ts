@@ -151,5 +151,7 @@ test("an Ingress of F5's controller is told to be another's, with what works the
   const annotations = { 'nginx.org/proxy-connect-timeout': '30s' };
   const object = ingressOf(ingress(), [rule('shop.example', path('checkout'))], { annotations });
 
-  expect(nginxRouter.others?.(object)).toMatchObject({ wayOut: expect.stringContaining('virtualserver/NAME') });
+  expect(nginxRouter.describeOtherController?.(object)).toMatchObject({
+    wayOut: expect.stringContaining('virtualserver/NAME'),
+  });
 });

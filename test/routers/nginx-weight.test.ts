@@ -83,7 +83,7 @@ describe('a rollout that the action before this one left open, with a total at e
   test('goes back at once, by us and by the watchdog, and leaves nothing behind', () => {
     expect(held(driver.back(open, original))).toEqual(['0', '1000']);
     expect(driver.share(driver.back(open, original), original)).toBe(0);
-    const [late] = nginxRouter.returns(driver.read(open), target, guard);
+    const [late] = nginxRouter.planDeferredRollback(driver.read(open), target, guard);
     expect(late && held(send(open, late) ?? open)).toEqual(['0', '1000']);
     const restored = driver.restore(driver.back(open, original), original);
     expect(driver.read(restored).objects.get('networking.k8s.io/v1/Ingress/shop/checkout-canary')).toBeNull();
@@ -108,9 +108,9 @@ describe('weights in tenths of a percent', () => {
   };
   const coarser = (object: KubeObject, found: KubeObject | null = null) => {
     const seen = driver.read(ingressWorld(object));
-    const [ref] = nginxRouter.hints?.(seen, target) ?? [];
+    const [ref] = nginxRouter.granularityReads?.(seen, target) ?? [];
     const objects = new Map([...seen.objects, ...(ref === undefined ? [] : [[toCacheKey(ref), found] as const])]);
-    return nginxRouter.coarser?.({ ...seen, objects }, target)?.granularity ?? null;
+    return nginxRouter.findGranularityLimit?.({ ...seen, objects }, target)?.granularity ?? null;
   };
 
   test.each([

@@ -252,7 +252,7 @@ describe('what others do meanwhile', () => {
 
 describe('an Ingress that does not show whose it is', () => {
   const told = (ingressClassName: string) =>
-    nginxRouter.others?.(ingressOf(ingress(), [], { spec: { ingressClassName } }));
+    nginxRouter.describeOtherController?.(ingressOf(ingress(), [], { spec: { ingressClassName } }));
 
   test('is told by the class, with the way on where its controller is known', () => {
     expect(told('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
@@ -280,7 +280,9 @@ describe('an Ingress whose class says nothing', () => {
 
   test('is refused where that is Traefik, which would take the canary’s for a second rule', () => {
     expect(found(servedBy('traefik'))).toEqual([]);
-    expect(nginxRouter.others?.(servedBy('traefik'))?.whose).toMatch(/^is served by Traefik, which does not support/);
+    expect(nginxRouter.describeOtherController?.(servedBy('traefik'))?.whose).toMatch(
+      /^is served by Traefik, which does not support/,
+    );
     expect(messages(ingressWorld(servedBy('traefik')), 'error')).toEqual([
       expect.stringMatching(/nginx-other-controller .*Traefik/),
     ]);

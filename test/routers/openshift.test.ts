@@ -188,7 +188,7 @@ describe('what is written', () => {
   test('a way back from before somebody added an alternate is refused: it would take that one out too', () => {
     const { world: start, original } = driver.start(world(route()));
     const now = driver.set(start, 3000, original);
-    const back = openshiftRouter.returns(driver.read(now), target, guard);
+    const back = openshiftRouter.planDeferredRollback(driver.read(now), target, guard);
     const alternateBackends = [to('checkout-canary', 30), to('other', 50)];
     const added = write(now, ref, withSpec(objectAt(now, ref), { alternateBackends }));
 

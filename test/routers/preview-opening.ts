@@ -62,7 +62,7 @@ export const isOpen = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, wo
 /** The object after the way back. */
 export const returned = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, world: World, at = ref): KubeObject => {
   const { target, guard, seen } = readIn(router, ref, cohort, world);
-  return objectAt(sendAll(world, router.wayBack(seen, target, guard, null)), at);
+  return objectAt(sendAll(world, router.planRollback(seen, target, guard, null)), at);
 };
 
 export const withoutAnnotation = (world: World, ref: ObjectRef, key: string): World => {

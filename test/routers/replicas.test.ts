@@ -207,7 +207,7 @@ describe('the router', () => {
       kind: 'reached',
       rung: 'V2',
     });
-    expect(replicasRouter.wayBack(none, target, guard, original)).toEqual([]);
+    expect(replicasRouter.planRollback(none, target, guard, original)).toEqual([]);
   });
 
   test.each([

@@ -151,7 +151,7 @@ describe('a selector switch', () => {
     );
 
     expect(selectorRouter.current(driver.read(elsewhere), target).ok).toBe(false);
-    expect(selectorRouter.wayBack(driver.read(elsewhere), target, guard, original)).toEqual([]);
+    expect(selectorRouter.planRollback(driver.read(elsewhere), target, guard, original)).toEqual([]);
   });
 
   test('is rejected where the Service selects both versions', () => {

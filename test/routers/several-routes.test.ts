@@ -79,18 +79,18 @@ describe('several routes of one rollout, of both kinds', () => {
     const ahead = first === undefined ? null : send(at(2_000), first);
     if (ahead === null) throw new Error('the first route cannot be written');
 
-    const home = sendAll(ahead, gatewayApiRouter.wayBack(read(ahead), target, guard, original));
+    const home = sendAll(ahead, gatewayApiRouter.planRollback(read(ahead), target, guard, original));
 
     expect(others).toHaveLength(2);
     expect(canary(home)).toEqual([0, 0, 0]);
-    expect(gatewayApiRouter.wayBack(read(home), target, guard, original)).toEqual([]);
+    expect(gatewayApiRouter.planRollback(read(home), target, guard, original)).toEqual([]);
   });
 
   test('one that was deleted is a problem that names it; the others go back and are put back', () => {
     const two = without(half, toCacheKey(admin));
 
     const planned = gatewayApiRouter.plan(read(two), target, toWeightOnlyTraffic(8_000), guard, original);
-    const home = sendAll(two, gatewayApiRouter.wayBack(read(two), target, guard, original));
+    const home = sendAll(two, gatewayApiRouter.planRollback(read(two), target, guard, original));
     const restored = sendAll(home, gatewayApiRouter.restore(read(home), target, original, guard));
 
     expect(planned.ok ? '' : planned.problem).toContain('HTTPRoute shop/admin');

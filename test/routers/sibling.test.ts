@@ -83,8 +83,8 @@ describe.each([
         router.original(seen, target);
         router.current(seen, target, saved);
         for (const weight of [0, 5000]) router.plan(seen, target, toWeightOnlyTraffic(weight), guard, saved);
-        router.wayBack(seen, target, guard, saved);
-        router.returns(seen, target, guard);
+        router.planRollback(seen, target, guard, saved);
+        router.planDeferredRollback(seen, target, guard);
         router.restore(seen, target, saved, guard);
         router.verify(seen, target, toWeightOnlyTraffic(0), saved);
       }),
@@ -178,7 +178,7 @@ describe('a copy that another controller may read', () => {
     });
     expect(router.plan(seen, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({ ok: false });
     for (const request of driver.planned(moved, 2000, original)) expect(send(other, request)).toBeNull();
-    expect(router.wayBack(seen, target, guard, original)).toHaveLength(1);
+    expect(router.planRollback(seen, target, guard, original)).toHaveLength(1);
     expect(router.restore(seen, target, original, guard)).toHaveLength(1);
   });
 });

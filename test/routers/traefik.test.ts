@@ -48,7 +48,7 @@ describe('the entry of the canary', () => {
     const { world, original } = driver.start(worldWith(shared));
     const now = driver.set(world, 5000, original);
 
-    const requests = traefikRouter.wayBack(driver.read(now), target, guard, original);
+    const requests = traefikRouter.planRollback(driver.read(now), target, guard, original);
 
     expect(requests).toHaveLength(1);
     expect(operationsOf(requests[0] ?? never()).slice(-2)).toEqual([
@@ -99,7 +99,7 @@ describe('the way back that the watchdog is given before the first weight', () =
     ['beside others', shared],
   ])('returns the traffic from every weight: %s', (_name, entries) => {
     const { world, original } = driver.start(worldWith(entries));
-    const requests = traefikRouter.returns(driver.read(world), target, guard);
+    const requests = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
 
     expect(requests).toHaveLength(1);
     for (const weight of [50, 1000, 5000, 10_000]) {
@@ -113,7 +113,7 @@ describe('the way back that the watchdog is given before the first weight', () =
 
   test('is refused while there is nothing to return, and when the rollout may not go back', () => {
     const { world, original } = driver.start(worldWith(shared));
-    const [request] = traefikRouter.returns(driver.read(world), target, guard);
+    const [request] = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
     const unmarked = worldOf([
       { ref, object: objectFor(ref, asRecord(objectAt(driver.set(world, 1000, original), ref)['spec'])) },
     ]);
@@ -124,7 +124,7 @@ describe('the way back that the watchdog is given before the first weight', () =
 
   test('is refused where somebody put an entry before ours', () => {
     const { world, original } = driver.start(worldWith([{ name: 'checkout', port: 80 }]));
-    const [request] = traefikRouter.returns(driver.read(world), target, guard);
+    const [request] = traefikRouter.planDeferredRollback(driver.read(world), target, guard);
     const now = driver.set(world, 1000, original);
     const object = objectAt(now, ref);
     const moved = withSpec(object, { weighted: { services: [{ name: 'new', port: 80 }, ...servicesIn(object)] } });

@@ -93,7 +93,7 @@ export const planOf = async (scenario: Scenario, source: MetricsProvider, now: n
   const target = isSticky ? { ...TARGET, sticky: buildStickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
   const checked = await validateMetrics(input, target, SEEN);
   const planned = buildRolloutPlan(SPEC, {
-    ...{ ...checked, target, settleMs: 0, revertMs: 0, readsPerLook: 1, smoke: [], uids: {}, original: null },
+    ...{ ...checked, target, settleMs: 0, revertMs: 0, readsPerPoll: 1, smoke: [], uids: {}, original: null },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },
     run: { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null },
     abilities: {

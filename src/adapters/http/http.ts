@@ -98,8 +98,8 @@ const sendWithRetries = async (
   try {
     if (isBlockedHost(url.hostname)) throw new RefusedAddressError(url.hostname);
     const transport = getTransport(url, options.ca);
-    const largestBytes = options.largestBytes ?? MAX_BODY_BYTES;
-    return await pRetry(() => sendRequestOnce({ ...call, url, headers, largestBytes, signal }, transport), {
+    const maxResponseBytes = options.maxResponseBytes ?? MAX_BODY_BYTES;
+    return await pRetry(() => sendRequestOnce({ ...call, url, headers, maxResponseBytes, signal }, transport), {
       retries: options.retries ?? DEFAULT_RETRIES,
       minTimeout: 100,
       factor: 3,
@@ -155,7 +155,7 @@ const sendRequestOnce = async (request: RawHttpRequest, transport: Transport): P
 /** The body of a redirect is read too, so that the connection can be reused. */
 const fetchWithAgent = async (
   agent: HttpAgent,
-  { url, largestBytes: size, ...request }: RawHttpRequest,
+  { url, maxResponseBytes: size, ...request }: RawHttpRequest,
 ): Promise<RawHttpResponse> => {
   const headers = request.headers.map(([name, value]): [string, string] => [name, value]);
   const response = await fetch(url.href, { ...request, headers, agent, redirect: 'manual', size });
@@ -192,7 +192,10 @@ const describeRequestFailure = (
   if (!(error instanceof Error)) return ['the request failed'];
   const { code, type } = getErrorCodeAndType(error);
   if (type === 'max-size')
-    return [`the response is larger than ${(options.largestBytes ?? MAX_BODY_BYTES) / 1024 / 1024} MiB`, 'too-large'];
+    return [
+      `the response is larger than ${(options.maxResponseBytes ?? MAX_BODY_BYTES) / 1024 / 1024} MiB`,
+      'too-large',
+    ];
   if (isCertificateErrorCode(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
   // node-fetch puts the whole URL, including the query string, before the reason. That prefix is removed.
   const message = error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';

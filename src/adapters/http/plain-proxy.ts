@@ -7,7 +7,7 @@ export interface RawHttpRequest {
   readonly body: string | Buffer | null;
   readonly url: URL;
   readonly headers: readonly (readonly [name: string, value: string])[];
-  readonly largestBytes: number;
+  readonly maxResponseBytes: number;
   readonly signal: AbortSignal;
 }
 
@@ -32,7 +32,7 @@ export const fetchThroughProxy = async (proxy: string, request: RawHttpRequest):
   for await (const chunk of response) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size > request.largestBytes)
+    if (size > request.maxResponseBytes)
       throw Object.assign(new Error('the response is too large'), { type: TOO_LARGE_ERROR_TYPE });
   }
   return {

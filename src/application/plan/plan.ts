@@ -53,7 +53,7 @@ export interface ApplicationPlan {
    */
   readonly main: KubeObject | null;
   /** False if the cluster already matches the release, so there is nothing to do. */
-  readonly isDue: boolean;
+  readonly hasChanges: boolean;
   readonly warnings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
@@ -318,7 +318,7 @@ const assembleApplicationPlan = (
     },
     items: comparison.items,
     main: undoes === undefined ? (main?.next ?? null) : null,
-    isDue:
+    hasChanges:
       desiredRelease.isDue === true ||
       isRetry ||
       hasNewJobs ||

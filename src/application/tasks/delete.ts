@@ -96,7 +96,7 @@ export interface DeleteOptions {
    * Decides from the live object whether to delete it. If the object then changes, the delete conflicts and this is
    * called again.
    */
-  readonly isWanted: (live: KubeObject) => boolean | Promise<boolean>;
+  readonly shouldDelete: (live: KubeObject) => boolean | Promise<boolean>;
   /** The first word of the log line, such as `Deleted` or `Pruned`. */
   readonly verb: string;
   /**
@@ -109,13 +109,13 @@ export interface DeleteOptions {
 /** If the object must be kept, the task succeeds with a note instead of failing. */
 export const deleteObjectIfSafe = (
   context: TaskContext,
-  { ref, isWanted, verb, isOwnCopy }: DeleteOptions,
+  { ref, shouldDelete, verb, isOwnCopy }: DeleteOptions,
 ): Promise<TaskResult> =>
   writeWithConflictRetry(
     context,
     ref,
     async (live) => {
-      if (live === null || live.metadata.deletionTimestamp !== undefined || !(await isWanted(live))) return null;
+      if (live === null || live.metadata.deletionTimestamp !== undefined || !(await shouldDelete(live))) return null;
       const reason = isOwnCopy ? null : await findReasonToKeepObject(context.application, live);
       if (reason !== null) return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
       return buildJobSafeDeleteRequest(ref, live);

@@ -178,7 +178,7 @@ const startMigration = (context: TaskContext, migration: PlannedMigration, elaps
       const isEarlierObject = (live: KubeObject): boolean => live.metadata.uid === earlierObject.metadata.uid;
       const deleteResult = await deleteObjectIfSafe(context, {
         ref,
-        isWanted: isEarlierObject,
+        shouldDelete: isEarlierObject,
         verb: 'Deleted the earlier',
       });
       return deleteResult.kind === 'done' ? createMigrationObject(manifest) : deleteResult;
@@ -294,7 +294,11 @@ export const buildMigrationCleanupTask = (
     key: buildTaskKey(`tidy-${step}-${migration.when}`, ref),
     ...(step !== 'clean-up' && { isSavedFirst: true }),
     run: async () => {
-      const deleteResult = await deleteObjectIfSafe(context, { ref, isWanted: shouldDeleteMigration, verb: 'Deleted' });
+      const deleteResult = await deleteObjectIfSafe(context, {
+        ref,
+        shouldDelete: shouldDeleteMigration,
+        verb: 'Deleted',
+      });
       // The clean-up step repeats this task, and reports an object that could not be deleted.
       if (deleteResult.kind === 'done' && step !== 'clean-up' && ttl === undefined) return TASK_DONE;
       return deleteResult === TASK_DONE && ttl !== undefined

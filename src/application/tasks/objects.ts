@@ -99,7 +99,8 @@ export const buildDeleteCopyTask = (context: TaskContext, ref: ObjectRef): Task 
   return {
     key: buildTaskKey('remove', ref),
     title: `delete ${formatObjectName(ref)}`,
-    run: () => deleteObjectIfSafe(context, { ref, isWanted: isCopyOfThisRollout, verb: 'Deleted', isOwnCopy: true }),
+    run: () =>
+      deleteObjectIfSafe(context, { ref, shouldDelete: isCopyOfThisRollout, verb: 'Deleted', isOwnCopy: true }),
   };
 };
 
@@ -267,7 +268,7 @@ const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
     live.metadata.uid === match?.metadata.uid &&
     toCanonicalJson(live.metadata.labels) === toCanonicalJson(match?.metadata.labels) &&
     isObjectPrunable(live);
-  return deleteObjectIfSafe(context, { ref, isWanted: isStillPrunable, verb: 'Pruned' });
+  return deleteObjectIfSafe(context, { ref, shouldDelete: isStillPrunable, verb: 'Pruned' });
 };
 
 const LOG_VERB_BY_ACTION = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;

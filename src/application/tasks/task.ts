@@ -110,7 +110,7 @@ export interface TaskRunResult {
    * The result of the last task that ran. If it is `done` and tasks remain, the progress must be saved before they run.
    */
   readonly result: TaskResult;
-  readonly left: readonly Task[];
+  readonly remainingTasks: readonly Task[];
 }
 
 /** Runs tasks in order until one has to wait or fails, or until the progress has to be saved. */
@@ -129,17 +129,17 @@ export const runTasksUntilBlocked = async (
   for (let task = remainingTasks[0]; task !== undefined && shouldContinue(); task = remainingTasks[0]) {
     const startedAt = progress.started[task.key];
     if (task.isSavedFirst && startedAt === undefined)
-      return { progress: withTaskStarted(task.key), result: TASK_DONE, left: remainingTasks };
+      return { progress: withTaskStarted(task.key), result: TASK_DONE, remainingTasks };
     const result = await task.run(clock.now() - (startedAt ?? clock.now()));
     if (result.kind !== 'done')
       return {
         progress: result.kind === 'waiting' ? withTaskStarted(task.key) : progress,
         result,
-        left: remainingTasks,
+        remainingTasks,
       };
     progress = { ...progress, done: [...progress.done, task.key], ...(result.failure && { failure: result.failure }) };
     remainingTasks.shift();
-    if (result !== TASK_DONE) return { progress, result, left: remainingTasks };
+    if (result !== TASK_DONE) return { progress, result, remainingTasks };
   }
-  return { progress, result: TASK_DONE, left: remainingTasks };
+  return { progress, result: TASK_DONE, remainingTasks };
 };

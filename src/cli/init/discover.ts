@@ -35,7 +35,7 @@ export const parseConfigFromFlags = (
       inputs: { ...values, command: 'plan' },
       unknownInputs: [],
       file: null,
-      workspaceFile: (path) => readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB),
+      readWorkspaceFile: (path) => readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB),
     },
     ADAPTER_CATALOG,
   );

@@ -79,7 +79,7 @@ export const probeStableMetrics = async (input: InputWithPaths): Promise<Metrics
     signal,
   );
   if (readResult.kind === 'failed') return { hasData: false, why: `Cannot read ${readResult.what}.` };
-  const cache = mergeCaches(seen, readResult.seen);
+  const cache = mergeCaches(seen, readResult.cache);
   const { metrics, findings } = await validateMetrics({ spec, source, presets, workload, now, signal }, target, cache);
   if (hasErrors(findings))
     return { hasData: false, why: findings.find(({ severity }) => severity === 'error')?.message ?? '' };

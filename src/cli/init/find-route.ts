@@ -70,14 +70,14 @@ export const discoverServiceAndRoute = async (
     return problem(
       buildRejectionFromFindings([toApiErrorFinding(readResult.problem, readResult.what, cluster.server)], null),
     );
-  const service = await selectStableService(cli, input, readResult.seen);
+  const service = await selectStableService(cli, input, readResult.cache);
   if (!service.ok) return service;
   const request = { ...buildWorkloadRequest(input), service: service.value };
   const serviceInfo = {
     service: service.value,
-    isServiceNeeded: workload.services(readResult.seen, request).length > 1,
+    isServiceNeeded: workload.services(readResult.cache, request).length > 1,
   };
-  const routeResult = await chooseRouteForWorkload(input, service.value, request, readResult.seen);
+  const routeResult = await chooseRouteForWorkload(input, service.value, request, readResult.cache);
   if (routeResult.ok) {
     const routes = routeResult.value.routes.map(({ namespace, name }, index) =>
       [routeResult.value.words[index], ...(namespace === input.namespace ? [] : [namespace]), name].join('/'),

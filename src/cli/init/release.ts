@@ -45,7 +45,7 @@ export const connectAndProbeCluster = async (
   { run }: CliContext,
   settings: Settings,
 ): Promise<Result<ConnectedCluster, StopReason>> => {
-  const cluster = connectToCluster(run, { settings, early: createEarlyWarningLog(run) }, generateRandomToken());
+  const cluster = connectToCluster(run, { settings, earlyWarnings: createEarlyWarningLog(run) }, generateRandomToken());
   if (!cluster.ok) return problem(buildKubeconfigRejection(cluster.problem));
   const response = await cluster.value.discover([DEPLOYMENT], run.cancelled);
   return response.kind === 'ok'
@@ -64,7 +64,7 @@ export const buildCliPreflightInput = async (
   cluster: ConnectedCluster,
 ): Promise<PermissionsInput> => {
   const adapters = createCommandAdapters(run, createReportingContext(run, settings, spec), spec, cluster);
-  const namespace = spec.namespace ?? (await adapters.files.namespaceOf(spec.deployment)) ?? cluster.defaultNamespace;
+  const namespace = spec.namespace ?? (await adapters.files.findNamespace(spec.deployment)) ?? cluster.defaultNamespace;
   return {
     ...adapters,
     spec,

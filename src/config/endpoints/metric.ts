@@ -122,19 +122,19 @@ export const attachMetricEndpoint = (
   metric: ConfiguredMetric,
   endpoint: MetricEndpoint,
   { tree, placeOf }: MetricFields,
-  { reportBlind, warn }: ConfigReporter,
+  { reportIneffectiveGate, warn }: ConfigReporter,
 ): ConfiguredMetric => {
   const urlOrLabels = endpoint.kind === 'web' ? endpoint.url : endpoint.labels;
   const comparedQueries = metric.kind === 'counted' ? [metric.requests, metric.failures] : [];
   if (metric.kind === 'measured' && hasRelativeThreshold(metric)) comparedQueries.push(metric.query);
   if (comparedQueries.some((text) => !usesPlaceholder(`${urlOrLabels} ${text}`, VERSION_PLACEHOLDERS)))
-    reportBlind(
+    reportIneffectiveGate(
       'metric-compares-with-itself',
       tree.place,
       `Metric ${quoteUserValue(metric.name)} reads the same data for canary and stable, so it cannot compare them. Select by \`{{deployment}}\`, \`{{service}}\` or \`{{arm}}\``,
     );
   if (metric.kind === 'counted' && usesPlaceholder(urlOrLabels, ['window']))
-    reportBlind(
+    reportIneffectiveGate(
       'endpoint-window-as-total',
       placeOf('url'),
       '`requests` and `failures` must be cumulative counters. Use `query` for a value over `{{window}}`',

@@ -78,7 +78,7 @@ export const relativiseMetricUrls = (
     ({ endpoint }) =>
       endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isUnderWebUrl(endpoint.url, web))),
   );
-  if (metricNeedingWeb !== undefined && reader.given('web') === null)
+  if (metricNeedingWeb !== undefined && reader.getInput('web') === null)
     reader.report(
       getInputPosition('web'),
       `\`web\` is missing, and the \`url\` of metric ${quoteUserValue(metricNeedingWeb.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,

@@ -52,9 +52,9 @@ export const readFleetSettings = (reader: ConfigReader, cluster: string | null):
 };
 
 const requireRelatedInput = (reader: ConfigReader, name: string, reason: string): boolean => {
-  if (reader.given(name) === null)
+  if (reader.getInput(name) === null)
     reader.report(getInputPosition(name), `\`${name}\` is missing. ${reason}. Set it in the workflow`, 'missing-input');
-  return reader.given(name) !== null;
+  return reader.getInput(name) !== null;
 };
 
 /**
@@ -124,7 +124,7 @@ const readClustersInput = (reader: ConfigReader, cluster: string | null): NonNul
   if (tree === null) return null;
   const waves = parseClusterWaves(tree).filter((wave) => wave.length > 0);
   const problems = [...listClusterProblems(waves.flat(), cluster)];
-  if (readTextInput(reader, 'commit-status') === 'false' && reader.given('page') === null)
+  if (readTextInput(reader, 'commit-status') === 'false' && reader.getInput('page') === null)
     problems.push('`clusters` coordinates jobs through commit statuses. Remove `commit-status: false`');
   for (const problem of problems) reader.report(tree.place, problem);
   requireRelatedInput(reader, 'cluster-name', "It identifies this job's entry in `clusters`");
@@ -155,7 +155,7 @@ const listServicesInputProblems = (reader: ConfigReader, names: readonly string[
         (name) =>
           `Invalid service ${quoteUserValue(name)}. ${describeUnexpandedVariable(name) ?? 'Use `DEPLOYMENT` or `NAMESPACE/DEPLOYMENT`'}`,
       ),
-    reader.given('clusters') === null
+    reader.getInput('clusters') === null
       ? null
       : '`services` cannot be combined with `clusters`. Keep `services` for one comment per cluster, or `clusters` for one per service',
     readTextInput(reader, 'commit-status') === 'false'
@@ -206,7 +206,9 @@ const readStatusPageSettings = (reader: ConfigReader): PageSettings | null => {
       ? null
       : '`page` requires `command: status`. Move it to a separate step',
     findWorkspacePathProblem(folder, 'the status page folder'),
-    reader.given('cluster-name') === null ? 'The status page needs a name for this cluster. Add `cluster-name`' : null,
+    reader.getInput('cluster-name') === null
+      ? 'The status page needs a name for this cluster. Add `cluster-name`'
+      : null,
   ].filter((problem) => problem !== null);
   for (const problem of problems) reader.report(getInputPosition('page'), problem);
   return problems.length === 0 ? { folder, history } : null;

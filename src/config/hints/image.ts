@@ -26,11 +26,11 @@ const BARE_DIGEST = /^(?:sha256:)?[0-9a-f]{64}$/;
 export const STRINGIFIED_ARRAY_OR_OBJECT = /^(?:Array|Object)$/;
 
 interface ImageMistake {
-  readonly found: RegExp;
-  readonly why: (image: string) => string;
+  readonly pattern: RegExp;
+  readonly explain: (image: string) => string;
 }
 
-const defineImageMistake = (pattern: RegExp, message: string): ImageMistake => ({ found: pattern, why: () => message });
+const defineImageMistake = (pattern: RegExp, message: string): ImageMistake => ({ pattern, explain: () => message });
 
 /** Common mistakes that can be diagnosed from the image reference alone. The first match wins. */
 const IMAGE_MISTAKES: readonly ImageMistake[] = [
@@ -52,8 +52,8 @@ const IMAGE_MISTAKES: readonly ImageMistake[] = [
   ),
   defineImageMistake(/\s/, 'Image references cannot contain spaces. Put multiple images on separate lines'),
   {
-    found: /:[-.][\w.-]*$/,
-    why: (image) =>
+    pattern: /:[-.][\w.-]*$/,
+    explain: (image) =>
       `Tags cannot start with ${quoteUserValue(image.replace(/^.*:(.).*$/, '$1'))}. A variable before it is probably empty`,
   },
   defineImageMistake(
@@ -61,14 +61,14 @@ const IMAGE_MISTAKES: readonly ImageMistake[] = [
     'The repository name after the registry is empty. Check that its variables are set',
   ),
   {
-    found: /[^/:]\/+[:@][^/]+$/,
-    why: (image) =>
+    pattern: /[^/:]\/+[:@][^/]+$/,
+    explain: (image) =>
       `There is an extra \`/\` before the tag. Did you mean ${quoteUserValue(image.replace(/\/+([:@][^/]+)$/, '$1'))}?`,
   },
   defineImageMistake(/[^:/]\/\//, 'A path segment between two `/` is empty. Check that its variable is set'),
   {
-    found: /:[\w.-]+\+[\w.+-]*$/,
-    why: (image) =>
+    pattern: /:[\w.-]+\+[\w.+-]*$/,
+    explain: (image) =>
       `Tags cannot contain \`+\`. Use the tag that was pushed, probably ${quoteUserValue(image.slice(image.lastIndexOf(':') + 1).replaceAll('+', '-'))}`,
   },
 ];
@@ -77,17 +77,17 @@ const NON_IMAGE_VALUES: readonly ImageMistake[] = [
   {
     // Image builders print a local image ID as bare hex digits, but a digest with the `sha256:` prefix:
     // https://github.com/buildpacks/pack/issues/410
-    found: /^[0-9a-f]{64}$/,
-    why: () =>
+    pattern: /^[0-9a-f]{64}$/,
+    explain: () =>
       'is a bare digest or a local image ID, which a cluster cannot pull. Use the repository and the digest printed by the push, such as `ghcr.io/acme/checkout@sha256:…`',
   },
   {
-    found: BARE_DIGEST,
-    why: () => 'is a bare digest. Add the repository, such as `ghcr.io/acme/checkout@sha256:…`',
+    pattern: BARE_DIGEST,
+    explain: () => 'is a bare digest. Add the repository, such as `ghcr.io/acme/checkout@sha256:…`',
   },
   {
-    found: STRINGIFIED_ARRAY_OR_OBJECT,
-    why: () => 'is how GitHub renders an array or object. Wrap the expression in `toJSON(…)`, or select one value',
+    pattern: STRINGIFIED_ARRAY_OR_OBJECT,
+    explain: () => 'is how GitHub renders an array or object. Wrap the expression in `toJSON(…)`, or select one value',
   },
 ];
 
@@ -97,11 +97,11 @@ export const findImageProblem = (image: string): string | null => {
   const variableHint = describeUnexpandedVariable(image);
   const lowerCaseHint = image.includes(',,}') ? '. The action lowercases repository names itself' : '';
   if (variableHint !== null) return `Invalid image ${quoteUserValue(image)}. ${variableHint}${lowerCaseHint}`;
-  const mistake = IMAGE_MISTAKES.find(({ found }) => found.test(image));
-  if (mistake !== undefined) return `Invalid image ${quoteUserValue(image)}. ${mistake.why(image)}`;
+  const mistake = IMAGE_MISTAKES.find(({ pattern }) => pattern.test(image));
+  if (mistake !== undefined) return `Invalid image ${quoteUserValue(image)}. ${mistake.explain(image)}`;
   if (image.length > MAX_IMAGE_LENGTH) return `${quoteUserValue(image)} is longer than ${MAX_IMAGE_LENGTH} characters`;
-  const nonImageValue = NON_IMAGE_VALUES.find(({ found }) => found.test(image));
-  if (nonImageValue !== undefined) return `${quoteUserValue(image)} ${nonImageValue.why(image)}`;
+  const nonImageValue = NON_IMAGE_VALUES.find(({ pattern }) => pattern.test(image));
+  if (nonImageValue !== undefined) return `${quoteUserValue(image)} ${nonImageValue.explain(image)}`;
   if (image.startsWith('/'))
     return `Invalid image ${quoteUserValue(image)}. The registry before the first \`/\` is empty. Check that its variable is set. GitHub does not pass outputs that contain a secret to other jobs`;
   if (isImageReference(image)) return null;

@@ -71,16 +71,22 @@ export interface MetricUnit {
   readonly dimension: UnitDimension;
   readonly factor: number;
   /** The phrase that completes "the query returns …" in messages. */
-  readonly words: string;
+  readonly description: string;
 }
 
 export const METRIC_UNITS: readonly MetricUnit[] = [
-  { name: 'ratio', symbols: [], dimension: 'ratio', factor: 1, words: 'a ratio from 0 to 1' },
-  { name: 'percent', symbols: ['%'], dimension: 'ratio', factor: 100, words: 'a percentage from 0 to 100' },
-  { name: 'seconds', symbols: ['s', 'sec', 'secs'], dimension: 'time', factor: 1, words: 'seconds' },
-  { name: 'milliseconds', symbols: ['ms', 'msec', 'msecs'], dimension: 'time', factor: 1000, words: 'milliseconds' },
-  { name: 'bytes', symbols: ['b'], dimension: 'bytes', factor: 1, words: 'bytes' },
-  { name: 'cores', symbols: [], dimension: 'cores', factor: 1, words: 'cores' },
+  { name: 'ratio', symbols: [], dimension: 'ratio', factor: 1, description: 'a ratio from 0 to 1' },
+  { name: 'percent', symbols: ['%'], dimension: 'ratio', factor: 100, description: 'a percentage from 0 to 100' },
+  { name: 'seconds', symbols: ['s', 'sec', 'secs'], dimension: 'time', factor: 1, description: 'seconds' },
+  {
+    name: 'milliseconds',
+    symbols: ['ms', 'msec', 'msecs'],
+    dimension: 'time',
+    factor: 1000,
+    description: 'milliseconds',
+  },
+  { name: 'bytes', symbols: ['b'], dimension: 'bytes', factor: 1, description: 'bytes' },
+  { name: 'cores', symbols: [], dimension: 'cores', factor: 1, description: 'cores' },
 ];
 
 export const findUnitByName = (text: string | null): MetricUnit | undefined => {

@@ -6,7 +6,7 @@ export interface NotifierInput extends InputDefinition {
   /** If this input is set, at least one of the listed inputs must be set too. */
   readonly needs: readonly string[];
   /** Patterns for values that users often pass by mistake, each with its error message. */
-  readonly mistaken: readonly (readonly [pattern: RegExp, message: string])[];
+  readonly commonMistakes: readonly (readonly [pattern: RegExp, message: string])[];
 }
 
 const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['form'], InputType>> = {
@@ -27,7 +27,7 @@ const defineNotifierInput = (
   ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[options.form] }),
   form: options.form,
   needs: options.needs ?? [],
-  mistaken: options.mistaken ?? [],
+  commonMistakes: options.commonMistakes ?? [],
   inConfigFile: false,
 });
 
@@ -40,7 +40,7 @@ export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
     needs: ['slack-channel'],
     example: formatWorkflowExpression('secrets.SLACK_TOKEN'),
     description: 'A Slack bot token with `chat:write`, for one live message per rollout.',
-    mistaken: [
+    commonMistakes: [
       [/^https?:/, 'This is a URL. Pass an incoming webhook as `slack-webhook`'],
       [/^xapp-/, 'App-level tokens cannot post messages. Use the Bot User OAuth Token, which starts with `xoxb-`'],
     ],
@@ -58,7 +58,7 @@ export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
     secret: true,
     example: formatWorkflowExpression('secrets.SLACK_WEBHOOK'),
     description: 'A Slack incoming webhook, notified at the start, at the end and when action is needed.',
-    mistaken: [
+    commonMistakes: [
       [/^xox/, 'This is a token. Pass it as `slack-token`, with `slack-channel`'],
       [
         /slack\.com\/(?:triggers|workflows)\//,
@@ -109,7 +109,7 @@ export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
     secret: true,
     example: formatWorkflowExpression('secrets.PAGERDUTY_KEY'),
     description: 'A PagerDuty integration key, for change events at the start and the end.',
-    mistaken: [
+    commonMistakes: [
       [
         /^(?!\w{32}$)/,
         'A PagerDuty integration key has 32 characters. Copy it from the service, under Integrations, Events API v2',

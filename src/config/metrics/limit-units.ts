@@ -16,7 +16,7 @@ import type { MetricFields } from './metric-fields.ts';
 interface ThresholdWithUnit extends ThresholdQuantity {
   readonly key: string;
   readonly text: string;
-  readonly found: QueryUnit | null;
+  readonly queryUnit: QueryUnit | null;
 }
 
 /** Lists a metric's thresholds that were written with a unit, such as `99%` or `500ms`. */
@@ -24,19 +24,19 @@ const listThresholdsWithUnits = ({ tree }: MetricFields, keys: readonly string[]
   keys.flatMap((key) => {
     const text = getScalarText(tree, key).trim();
     const quantity = parseThresholdQuantity(text);
-    return quantity === null ? [] : [{ ...quantity, key, text, found: inferQueryUnit(tree, quantity.dimension) }];
+    return quantity === null ? [] : [{ ...quantity, key, text, queryUnit: inferQueryUnit(tree, quantity.dimension) }];
   });
 
 const formatUnitChoices = ({ dimension }: ThresholdQuantity): string =>
   METRIC_UNITS.filter((unit) => unit.dimension === dimension)
-    .map(({ name, words }) => `\`unit: ${name}\` if it returns ${words}`)
+    .map(({ name, description }) => `\`unit: ${name}\` if it returns ${description}`)
     .join(', or ');
 
 const describeThresholdConversion = (threshold: ThresholdWithUnit, unit: MetricUnit): string =>
   `${quoteUserValue(`${threshold.key}: ${threshold.text}`)} is applied as ${roundOffFloatError(threshold.value * unit.factor)}`;
 
 export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[]): void => {
-  const threshold = listThresholdsWithUnits(fields, keys).find(({ found }) => found === null);
+  const threshold = listThresholdsWithUnits(fields, keys).find(({ queryUnit }) => queryUnit === null);
   if (threshold === undefined) return;
   fields.report(
     { ...fields.placeOf(threshold.key), path: appendKeyPath(fields.tree.place.path, 'unit') },
@@ -50,21 +50,21 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
  */
 export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =>
   listThresholdsWithUnits(fields, ['min', 'max', 'bound']).flatMap((threshold): readonly RuleWarning[] => {
-    const { found } = threshold;
-    if (found?.conflict != null) {
-      const { inferred, declared } = found.conflict;
+    const { queryUnit } = threshold;
+    if (queryUnit?.conflict != null) {
+      const { inferred, declared } = queryUnit.conflict;
       return [
         [
           'threshold-unit-conflict',
-          `${describeThresholdConversion(threshold, found.unit)}. \`unit\` is ${declared.name}, but the query ${found.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.words}. Correct \`unit\`, or use a plain number`,
+          `${describeThresholdConversion(threshold, queryUnit.unit)}. \`unit\` is ${declared.name}, but the query ${queryUnit.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.description}. Correct \`unit\`, or use a plain number`,
         ],
       ];
     }
-    return found?.source === 'guessed'
+    return queryUnit?.source === 'guessed'
       ? [
           [
             'threshold-unit-guessed',
-            `${describeThresholdConversion(threshold, found.unit)}, assuming that the query returns ${found.unit.words}. Set ${formatUnitChoices(threshold)}`,
+            `${describeThresholdConversion(threshold, queryUnit.unit)}, assuming that the query returns ${queryUnit.unit.description}. Set ${formatUnitChoices(threshold)}`,
           ],
         ]
       : [];
@@ -92,8 +92,8 @@ const MAX_PLAUSIBLE_RATIO = 2;
 const UNIT_MISMATCH_FACTOR = 30;
 
 const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableCheck[] => {
-  const { found, value, key } = threshold;
-  if (found === null || found.source === 'proved' || found.source === 'declared' || value <= 0) return [];
+  const { queryUnit, value, key } = threshold;
+  if (queryUnit === null || queryUnit.source === 'proved' || queryUnit.source === 'declared' || value <= 0) return [];
   const buildCheck = (
     severity: StableCheck['severity'],
     above: number,
@@ -102,11 +102,11 @@ const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableChe
     {
       when: { above, upTo },
       severity,
-      message: `${describeThresholdConversion(threshold, found.unit)}, assuming that the query returns ${found.unit.words}. Stable's value suggests another unit.`,
+      message: `${describeThresholdConversion(threshold, queryUnit.unit)}, assuming that the query returns ${queryUnit.unit.description}. Stable's value suggests another unit.`,
       advice: `Set ${formatUnitChoices(threshold)}.`,
     },
   ];
-  switch (found.unit.name) {
+  switch (queryUnit.unit.name) {
     case 'ratio':
       return buildCheck('error', MAX_PLAUSIBLE_RATIO * Math.max(1, value), null);
     case 'percent':

@@ -320,7 +320,7 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
     isValid = false;
     reporter.report(place, message);
   };
-  const fields = createMetricFields(tree, report, reporter.broken, () => {
+  const fields = createMetricFields(tree, report, reporter.hasTypeError, () => {
     isValid = false;
   });
   reportUnknownKeys(tree, 'metric', METRIC_KEYS, report);
@@ -351,11 +351,11 @@ type CommonMetricFields = Pick<ConfiguredMetric, 'name' | 'onNoData' | 'dryRun' 
 
 const readCommonMetricFields = (
   { tree, scalar, report }: MetricFields,
-  { broken }: ConfigReporter,
+  { hasTypeError }: ConfigReporter,
 ): Omit<CommonMetricFields, 'name'> => {
   const labels = findMapEntry(tree, 'replica-labels')?.value;
   const noData = scalar('on-no-data')?.text;
-  const hasValidLabels = labels !== undefined && !broken(labels.place.path);
+  const hasValidLabels = labels !== undefined && !hasTypeError(labels.place.path);
   return {
     onNoData: noData === 'fail' || noData === 'ignore' ? noData : 'wait',
     dryRun: scalar('dry-run')?.value === true,

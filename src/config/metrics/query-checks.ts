@@ -41,7 +41,7 @@ interface UnreachableThreshold {
    * True if the query itself proves that the threshold is wrong. Otherwise the mistake is inferred from metric names or
    * status codes, and is only a warning.
    */
-  readonly isSure: boolean;
+  readonly isCertain: boolean;
   /** The condition on stable's query result that would confirm the suspected mistake. */
   readonly confirmedBy?: StableCheck['when'];
 }
@@ -79,7 +79,7 @@ const checkSelfDivision = (
       ? 'Filter only the numerator by status, such as `code!~"5.."`'
       : `Remove ${quoteUserValue(keptLabel)} from both \`by (…)\` clauses${keptLabel === 'le' ? ", and divide by the histogram's `_count`" : ''}`;
   const message = `The query divides a value by itself, so its result is constant. ${advice}`;
-  return { key: min === null ? 'max' : 'min', message, isSure: true };
+  return { key: min === null ? 'max' : 'min', message, isCertain: true };
 };
 
 const checkSwappedMinAndMax = (
@@ -90,11 +90,11 @@ const checkSwappedMinAndMax = (
   const measuredOutcome = getOutcomeThatRaisesRatio(ratio);
   if (measuredOutcome === 'successes' && min === null && max !== null && max < fullScale) {
     const message = `The query appears to return a success rate, so a healthy version would fail \`max: ${max}\`. Use \`min: ${max}\``;
-    return { key: 'max', message, isSure: false, confirmedBy: { above: Math.max(max, fullScale / 2), upTo: null } };
+    return { key: 'max', message, isCertain: false, confirmedBy: { above: Math.max(max, fullScale / 2), upTo: null } };
   }
   if (measuredOutcome !== 'failures' || max !== null || min === null || min <= 0 || min > fullScale) return null;
   const message = `The query appears to return an error rate, so a healthy version would fail \`min: ${min}\`. Use \`max: ${roundOffFloatError(Math.min(min, fullScale - min))}\``;
-  return { key: 'min', message, isSure: false, confirmedBy: { above: -1, upTo: Math.min(min, fullScale) / 2 } };
+  return { key: 'min', message, isCertain: false, confirmedBy: { above: -1, upTo: Math.min(min, fullScale) / 2 } };
 };
 
 const checkRatioThresholdOnPercentQuery = (
@@ -105,7 +105,7 @@ const checkRatioThresholdOnPercentQuery = (
   if (getOutcomeThatRaisesRatio(ratio) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit)
     return null;
   const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${roundOffFloatError(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
-  return { key: 'min', message, isSure: false, confirmedBy: { above: min * 100, upTo: null } };
+  return { key: 'min', message, isCertain: false, confirmedBy: { above: min * 100, upTo: null } };
 };
 
 /**
@@ -121,7 +121,7 @@ const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): Unreachabl
   const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
   const suggestion = limit < 100 ? `use \`${key}: ${roundOffFloatError(limit / 100)}\` or ` : '';
   const message = `The query returns a ratio from 0 to 1, so with \`${key}: ${limit}\` ${effect}. To fix it, ${suggestion}multiply the query by 100`;
-  return { key, message, isSure: true };
+  return { key, message, isCertain: true };
 };
 
 /**
@@ -133,9 +133,9 @@ const checkThresholdAgainstValueRange = (
   ratio: CounterRatio,
 ): UnreachableThreshold | null => {
   const { min, max } = metric;
-  const { ends } = ratio;
-  if (!ends.every(Number.isFinite) || (min ?? max) === null) return null;
-  const [minValue, maxValue] = [Math.min(...ends), Math.max(...ends)];
+  const { valueRange } = ratio;
+  if (!valueRange.every(Number.isFinite) || (min ?? max) === null) return null;
+  const [minValue, maxValue] = [Math.min(...valueRange), Math.max(...valueRange)];
   const [lower, upper] = [min ?? Number.NEGATIVE_INFINITY, max ?? Number.POSITIVE_INFINITY];
   const passesAlways = !hasRelativeThreshold(metric) && lower <= minValue && maxValue <= upper;
   if (!passesAlways && maxValue >= lower && minValue <= upper) return null;
@@ -143,7 +143,7 @@ const checkThresholdAgainstValueRange = (
   const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
   // An unreachable threshold on a plain percentage is only a warning, because `max: 100` is a way to report a value
   // without gating on it.
-  return { key, message, isSure: getRatioFullScale(ratio) === null };
+  return { key, message, isCertain: getRatioFullScale(ratio) === null };
 };
 
 /** Returns the left operand of `A and B` or `A unless B`, because the result only has values from `A`. */
@@ -179,7 +179,7 @@ const checkFilteringComparison = (
   // `errors >= 0` with `max: 0` is valid, because the healthy value 0 still passes the comparison.
   if (letsLimitThrough && comparedValue === 0) return null;
   const message = `The comparison with ${comparedValue} filters out healthy values, so a healthy version has no data. Remove it from the query and rely on \`${key}\``;
-  return { key, message, isSure: !letsLimitThrough };
+  return { key, message, isCertain: !letsLimitThrough };
 };
 
 /**
@@ -197,13 +197,13 @@ const checkMillisecondThresholdOnSecondsQuery = (
   const seconds = roundOffFloatError(limit / 1000);
   if (findUnitByName(unit)?.name === 'milliseconds' && (written?.[key] === undefined || unit === 'milliseconds')) {
     const message = `The query appears to return seconds, but \`unit\` is ${quoteUserValue(unit ?? '')}. Use \`${key}: ${seconds}\` with \`unit: s\`, or multiply the query by 1000`;
-    return { key, message, isSure: false, confirmedBy: { above: 0, upTo: seconds } };
+    return { key, message, isCertain: false, confirmedBy: { above: 0, upTo: seconds } };
   }
   const hasNoUnit = unit === null && written === undefined && key === 'max';
   if (!hasNoUnit || !isFunctionCall(expression, 'histogram_quantile') || limit < IMPLAUSIBLE_LATENCY_SECONDS)
     return null;
   const message = `The query returns seconds. For ${limit} ms, use \`max: ${seconds}\`. Otherwise set \`unit: s\``;
-  return { key, message, isSure: false };
+  return { key, message, isCertain: false };
 };
 
 export interface QuerySemanticProblem {
@@ -213,9 +213,9 @@ export interface QuerySemanticProblem {
    * True if the query's syntax alone proves the mistake. Otherwise the query may be correct, and the finding is only a
    * warning.
    */
-  readonly isSure: boolean;
+  readonly isCertain: boolean;
   /** A PromQL query for pre-flight to run. If it returns no series, the suspected mistake is confirmed. */
-  readonly probe?: string;
+  readonly probeQuery?: string;
 }
 
 /** Finds likely mistakes in a valid query that would make every version look healthy, or return no data. */
@@ -242,8 +242,8 @@ const findQuerySemanticProblems = (query: string): readonly QuerySemanticProblem
 const buildMatcherProbeQuery = (
   { text, matches }: LabelMatcher,
   { metric }: SelectorExpression,
-): Pick<QuerySemanticProblem, 'probe'> =>
-  metric === null || matches('') ? {} : { probe: `count({__name__=${JSON.stringify(metric)}, ${text}})` };
+): Pick<QuerySemanticProblem, 'probeQuery'> =>
+  metric === null || matches('') ? {} : { probeQuery: `count({__name__=${JSON.stringify(metric)}, ${text}})` };
 
 /**
  * Matches a Grafana or shell variable such as `$namespace`. A `$` without braces later in a label value, as in
@@ -268,7 +268,7 @@ const checkUnexpandedVariable = (matcher: LabelMatcher, selector: SelectorExpres
   return {
     rule: 'query-unexpanded-variable',
     message,
-    isSure: variableInRegex !== undefined,
+    isCertain: variableInRegex !== undefined,
     ...buildMatcherProbeQuery(matcher, selector),
   };
 };
@@ -285,7 +285,7 @@ const checkFlaggerNameSuffix = (matcher: LabelMatcher, selector: SelectorExpress
   });
   if (name === undefined || operator.startsWith('!') || value.includes('|')) return null;
   const message = `${quoteUserValue(name)} matches neither version. The query runs once per version, and the placeholder expands to the full name. Remove the suffix, and compare with stable using \`max-increase\`, or \`requests\` and \`failures\``;
-  return { rule: 'query-version-suffix', message, isSure: false, ...buildMatcherProbeQuery(matcher, selector) };
+  return { rule: 'query-version-suffix', message, isCertain: false, ...buildMatcherProbeQuery(matcher, selector) };
 };
 
 /**
@@ -298,7 +298,7 @@ const checkRegexUsedAsLiteral = (matcher: LabelMatcher): QuerySemanticProblem | 
   return {
     rule: 'query-regex-as-literal',
     message: `${quoteUserValue(matcher.text)} matches the literal string. For a regular expression, use ${quoteUserValue(advice)}`,
-    isSure: false,
+    isCertain: false,
   };
 };
 
@@ -321,7 +321,7 @@ const checkQuantileKeepsBucketLabel = (expression: Expression): QuerySemanticPro
     return null;
   const message =
     'The aggregation drops the `le` label, so `histogram_quantile` returns no data. Use `sum by (le) (…)`';
-  return { rule: 'quantile-without-le', message, isSure: true };
+  return { rule: 'quantile-without-le', message, isCertain: true };
 };
 
 /**
@@ -406,10 +406,10 @@ interface MetricProblem extends Omit<UnreachableThreshold, 'key'> {
 
 const findMetricProblems = (metric: ConfiguredMetric): readonly MetricProblem[] => [
   ...Object.entries(getMetricQueries(metric)).flatMap(([key, query]) =>
-    findQuerySemanticProblems(query).map(({ probe, ...problem }) => ({
+    findQuerySemanticProblems(query).map(({ probeQuery, ...problem }) => ({
       ...problem,
       key,
-      ...(probe !== undefined && { confirmedBy: { isEmpty: probe } }),
+      ...(probeQuery !== undefined && { confirmedBy: { isEmpty: probeQuery } }),
     })),
   ),
   ...(metric.kind === 'measured' ? findUnreachableThresholds(metric) : []).map(
@@ -428,8 +428,9 @@ export const applyQuerySanityChecks = (
 ): ConfiguredMetric => {
   const warn: ReportWarning = (rule, message) => reporter.warn(rule, `Metric ${quoteUserValue(metric.name)}${message}`);
   const problems = findMetricProblems(metric);
-  const isError = ({ isSure }: MetricProblem): boolean => isSure && !metric.dryRun;
-  for (const { rule, key, message } of problems.filter(isError)) reporter.reportBlind(rule, placeOf(key), message);
+  const isError = ({ isCertain }: MetricProblem): boolean => isCertain && !metric.dryRun;
+  for (const { rule, key, message } of problems.filter(isError))
+    reporter.reportIneffectiveGate(rule, placeOf(key), message);
   const warnings = new Map(problems.filter((problem) => !isError(problem)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
   // A query that does not select by version is only a warning. Direct scraping separates the versions anyway, and other
@@ -454,8 +455,8 @@ export const applyQuerySanityChecks = (
       'requests-counts-buckets',
       ` sets \`requests\` to ${quoteUserValue(requestsSelector.metric)}, which counts each request once per bucket. Use the histogram's \`_count\``,
     );
-  const checks = problems.flatMap(({ message, isSure, confirmedBy: when }): readonly StableCheck[] =>
-    isSure || when === undefined
+  const checks = problems.flatMap(({ message, isCertain, confirmedBy: when }): readonly StableCheck[] =>
+    isCertain || when === undefined
       ? []
       : [{ when, severity: 'error', message: toCapitalisedSentence(message), advice: null }],
   );

@@ -123,8 +123,8 @@ const inferFactorFromMetricName = (metric: string | null | undefined, dimension:
 
 const computeUnitFactor = (expression: Expression | undefined, dimension: UnitDimension): number | null => {
   if (expression === undefined) return null;
-  const { factor, of } = toLinearForm(expression);
-  const innerFactor = computeUnscaledUnitFactor(of, dimension);
+  const { factor, operand } = toLinearForm(expression);
+  const innerFactor = computeUnscaledUnitFactor(operand, dimension);
   return innerFactor === null ? null : innerFactor * Math.abs(factor);
 };
 
@@ -153,13 +153,13 @@ const computeUnscaledUnitFactor = (expression: Expression, dimension: UnitDimens
 /** Returns the product of the constants by which an expression multiplies its series, regardless of their unit. */
 const computeConstantMultiplier = (expression: Expression | undefined): number => {
   if (expression === undefined) return 1;
-  const { factor, of } = toLinearForm(expression);
-  if (!isBinaryOperation(of, '+', '-', '*', '/', 'or'))
-    return Math.abs(factor) * computeConstantMultiplier(findPassThroughOperand(of));
-  const [left = 1, right = 1] = of.args.map(computeConstantMultiplier);
-  if (isBinaryOperation(of, '*', '/'))
-    return Math.abs(factor) * (isBinaryOperation(of, '*') ? left * right : left / right);
-  return Math.abs(factor) * Math.max(left, evaluateConstantExpression(of.args[1]) === null ? right : 0);
+  const { factor, operand } = toLinearForm(expression);
+  if (!isBinaryOperation(operand, '+', '-', '*', '/', 'or'))
+    return Math.abs(factor) * computeConstantMultiplier(findPassThroughOperand(operand));
+  const [left = 1, right = 1] = operand.args.map(computeConstantMultiplier);
+  if (isBinaryOperation(operand, '*', '/'))
+    return Math.abs(factor) * (isBinaryOperation(operand, '*') ? left * right : left / right);
+  return Math.abs(factor) * Math.max(left, evaluateConstantExpression(operand.args[1]) === null ? right : 0);
 };
 
 const STRING_LITERALS = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'/g;

@@ -12,9 +12,9 @@ import { classifyStatusMatcher, type ResponseOutcome } from '../../promql/status
 /** A query that provably divides a subset of a counter's series by all of them, such as an error rate. */
 export interface CounterRatio {
   /** The query's value when the numerator selects no requests, and when it selects all of them. */
-  readonly ends: readonly [none: number, all: number];
+  readonly valueRange: readonly [none: number, all: number];
   /** Whether the numerator counts successes or failures, as guessed from its status code matchers. */
-  readonly selects: ResponseOutcome | null;
+  readonly numeratorOutcome: ResponseOutcome | null;
   /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
   /** Set if `by (…)` groups by the same label that filters the numerator, so that each group is divided by itself. */
@@ -27,29 +27,29 @@ export interface CounterRatio {
  */
 export const parseCounterRatio = (expression: Expression | null): CounterRatio | null => {
   if (expression === null) return null;
-  const { offset, factor, of } = toLinearForm(expression);
-  const ratio = isBinaryOperation(of, '/') ? parseCounterDivision(of) : parseGuardedRatio(of);
+  const { offset, factor, operand } = toLinearForm(expression);
+  const ratio = isBinaryOperation(operand, '/') ? parseCounterDivision(operand) : parseGuardedRatio(operand);
   if (ratio === null) return null;
-  const [valueForNone, valueForAll] = ratio.ends;
+  const [valueForNone, valueForAll] = ratio.valueRange;
   return {
     ...ratio,
-    ends: [roundOffFloatError(offset + factor * valueForNone), roundOffFloatError(offset + factor * valueForAll)],
+    valueRange: [roundOffFloatError(offset + factor * valueForNone), roundOffFloatError(offset + factor * valueForAll)],
   };
 };
 
 /** Returns 1 if the query is a ratio from 0 to 1, or 100 if it is a percentage. Returns null for any other range. */
-export const getRatioFullScale = ({ ends }: CounterRatio): 1 | 100 | null => {
-  const maxValue = Math.max(...ends);
-  return Math.min(...ends) === 0 && (maxValue === 1 || maxValue === 100) ? maxValue : null;
+export const getRatioFullScale = ({ valueRange }: CounterRatio): 1 | 100 | null => {
+  const maxValue = Math.max(...valueRange);
+  return Math.min(...valueRange) === 0 && (maxValue === 1 || maxValue === 100) ? maxValue : null;
 };
 
 /** Returns whether the query's value rises with successes or with failures, or null if that is unknown. */
 export const getOutcomeThatRaisesRatio = ({
-  ends: [valueForNone, valueForAll],
-  selects,
+  valueRange: [valueForNone, valueForAll],
+  numeratorOutcome,
 }: CounterRatio): ResponseOutcome | null => {
-  if (selects === null || valueForAll > valueForNone) return selects;
-  return selects === 'failures' ? 'successes' : 'failures';
+  if (numeratorOutcome === null || valueForAll > valueForNone) return numeratorOutcome;
+  return numeratorOutcome === 'failures' ? 'successes' : 'failures';
 };
 
 /**
@@ -70,14 +70,14 @@ const parseGuardedRatio = (expression: Expression): CounterRatio | null => {
   const guard = parseNoDataGuard(expression);
   const ratio = parseCounterRatio(guard?.of ?? null);
   if (ratio === null || guard?.value == null) return ratio;
-  return Math.min(...ratio.ends) <= guard.value && guard.value <= Math.max(...ratio.ends) ? ratio : null;
+  return Math.min(...ratio.valueRange) <= guard.value && guard.value <= Math.max(...ratio.valueRange) ? ratio : null;
 };
 
 interface CounterTerm {
   readonly factor: number;
   readonly selector: SelectorExpression;
   /** The functions and the range that wrap the selector, outermost first. */
-  readonly around: readonly Expression[];
+  readonly wrappers: readonly Expression[];
 }
 
 /**
@@ -86,24 +86,31 @@ interface CounterTerm {
  */
 const parseCounterTerm = (expression: Expression | undefined, defaults: readonly number[]): CounterTerm | null => {
   if (expression === undefined) return null;
-  const { offset, factor, of } = toLinearForm(expression);
+  const { offset, factor, operand } = toLinearForm(expression);
   if (offset !== 0) return null;
-  if (of.kind === 'selector') return { factor, selector: of, around: [] };
-  const guard = parseNoDataGuard(of);
+  if (operand.kind === 'selector') return { factor, selector: operand, wrappers: [] };
+  const guard = parseNoDataGuard(operand);
   const isGuard = guard !== null && (guard.value === null || defaults.includes(guard.value));
-  const isCounting = isFunctionCall(of, 'sum', ...COUNTER_FUNCTIONS) || (of.kind === 'range' && of.duration !== null);
-  const inner = isGuard || isCounting ? parseCounterTerm(of.args[0], defaults) : null;
-  return inner && { ...inner, factor: factor * inner.factor, around: isGuard ? inner.around : [of, ...inner.around] };
+  const isCounting =
+    isFunctionCall(operand, 'sum', ...COUNTER_FUNCTIONS) || (operand.kind === 'range' && operand.duration !== null);
+  const inner = isGuard || isCounting ? parseCounterTerm(operand.args[0], defaults) : null;
+  return (
+    inner && {
+      ...inner,
+      factor: factor * inner.factor,
+      wrappers: isGuard ? inner.wrappers : [operand, ...inner.wrappers],
+    }
+  );
 };
 
 /**
  * Builds a key from a counter's metric, functions and range. Numerator and denominator must have the same key, because
  * with different ranges their ratio could exceed 1.
  */
-const buildCounterSignature = ({ around, selector }: CounterTerm): string =>
+const buildCounterSignature = ({ wrappers, selector }: CounterTerm): string =>
   JSON.stringify([
     selector.metric,
-    around.map((part) =>
+    wrappers.map((part) =>
       part.kind === 'call'
         ? [part.name, part.grouping?.isExcluding, part.grouping?.labels.toSorted()]
         : part.kind === 'range' && part.duration,
@@ -141,18 +148,18 @@ const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
   // still a signal.
   const keptLabel = selects === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
   return {
-    ends: [0, numerator.factor / denominator.factor],
-    selects,
+    valueRange: [0, numerator.factor / denominator.factor],
+    numeratorOutcome: selects,
     isConstant: numeratorMatchers.length === 0,
     keptLabel,
   };
 };
 
 const findFilterLabelInGrouping = (
-  { around }: CounterTerm,
+  { wrappers }: CounterTerm,
   numeratorMatchers: readonly LabelMatcher[],
 ): string | null => {
-  const [sum, ...otherSums] = around.filter((part) => isFunctionCall(part, 'sum'));
+  const [sum, ...otherSums] = wrappers.filter((part) => isFunctionCall(part, 'sum'));
   const grouping =
     sum?.kind === 'call' && otherSums.length === 0 && sum.grouping?.isExcluding === false ? sum.grouping : null;
   return grouping !== null && numeratorMatchers.every(({ label }) => grouping.labels.includes(label))

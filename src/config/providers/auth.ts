@@ -71,12 +71,12 @@ interface CloudAuthSettings {
 }
 
 interface SettingFormat {
-  readonly fits: (text: string) => boolean;
+  readonly isValid: (text: string) => boolean;
   readonly expected: string;
 }
 
 const defineSettingFormat = (pattern: RegExp, expected: string): SettingFormat => ({
-  fits: (text) => pattern.test(text),
+  isValid: (text) => pattern.test(text),
   expected,
 });
 
@@ -87,7 +87,7 @@ const isHttpsOrLoopback = ({ protocol, hostname }: URL): boolean =>
 const COMMON_SETTING_FORMATS: Readonly<Record<string, SettingFormat>> = {
   audience: defineSettingFormat(/^[!-~]+$/, 'the audience that the cloud provider trusts'),
   endpoint: {
-    fits: (text) => /^\w+:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text) && isHttpsOrLoopback(new URL(text)),
+    isValid: (text) => /^\w+:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text) && isHttpsOrLoopback(new URL(text)),
     expected: '`https://HOST`',
   },
 };
@@ -98,7 +98,7 @@ const SETTING_FORMATS_BY_CLOUD: Readonly<Record<Cloud, Readonly<Record<string, S
     region: defineSettingFormat(new RegExp(`^${AWS_REGION_PATTERN}$`), 'a region such as `eu-west-1`'),
     service: defineSettingFormat(/^[a-z][a-z0-9-]{1,30}$/, 'a name such as `aps`, `monitoring` or `es`'),
     expires: {
-      fits: (text) => /^\d{4}-.*T.*(?:Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text)),
+      isValid: (text) => /^\d{4}-.*T.*(?:Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text)),
       expected: 'a timestamp such as `2027-01-31T12:00:00Z`',
     },
     ...COMMON_SETTING_FORMATS,
@@ -157,7 +157,7 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
   const format = validNames.includes(name) ? SETTING_FORMATS_BY_CLOUD[cloud][name] : undefined;
   if (format !== undefined && value === '')
     return `\`${name}\` is empty. Check that its secret or variable is available to this job`;
-  if (format !== undefined) return format.fits(value) ? null : `\`${name}\` must be ${format.expected}`;
+  if (format !== undefined) return format.isValid(value) ? null : `\`${name}\` must be ${format.expected}`;
   if (isCredentialName(name))
     return 'This input names an identity and must not contain keys. Pass keys as environment variables of the step';
   return name === ''
@@ -234,7 +234,7 @@ export const readCloudAuth = (reader: ConfigReader, name: string, target: AuthTa
     ...listAuthTargetProblems(reader, authSettings, target, host),
     ...listAuthSettingConflicts(authSettings),
   ];
-  const place = tree?.place ?? reader.given(target.input)?.tree.place ?? getInputPosition(name);
+  const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? getInputPosition(name);
   for (const message of problems) reader.report(place, message);
   return problems.length > 0 ? null : buildAuthSpec(name, authSettings, { ...target, ...host });
 };
@@ -271,7 +271,7 @@ const listAuthTargetProblems = (
       'provider-auth-other-cloud',
       `The provider in ${input} usually requires \`${target.cloud}\` authentication, but \`${cloud}\` is configured`,
     );
-  const isChosenByFile = host === null && reader.given(target.input)?.source !== 'input';
+  const isChosenByFile = host === null && reader.getInput(target.input)?.source !== 'input';
   return [
     hostCloud !== cloud &&
       `${input} is hosted by \`${hostCloud}\`, but \`${cloud}\` authentication is configured. Use \`${hostCloud}\``,

@@ -61,7 +61,7 @@ const withCloudAuth = (reader: ConfigReader, spec: PrometheusSpec): PrometheusSp
  */
 export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null => {
   const { report } = reader;
-  const urlInput = reader.given('prometheus');
+  const urlInput = reader.getInput('prometheus');
   const addressTree = getScalarInput(reader, 'prometheus');
   const headersTree = getValidInput(reader, 'prometheus-headers');
   const caTree = getScalarInput(reader, 'prometheus-ca');
@@ -70,7 +70,7 @@ export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null 
   const ca = caTree === null ? null : readCaCertificates(caTree, report);
   if (parsedAddress === null) {
     const dependentInputs = [headersTree, caTree, getScalarInput(reader, LOGIN_INPUT)].filter((tree) => tree !== null);
-    if (urlInput === null && !reader.unread('prometheus'))
+    if (urlInput === null && !reader.isPossiblyUnread('prometheus'))
       for (const tree of dependentInputs) report(tree.place, 'This input requires `prometheus`');
     return null;
   }

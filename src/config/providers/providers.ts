@@ -29,7 +29,7 @@ export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
  */
 export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
   let isValid = ['prometheus', 'prometheus-ca'].every(
-    (name) => reader.given(name) === null || getValidInput(reader, name) !== null,
+    (name) => reader.getInput(name) === null || getValidInput(reader, name) !== null,
   );
   const prometheus = readPrometheusSpec({
     ...reader,
@@ -48,7 +48,7 @@ export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
 
 const readScrapeSettings = (reader: ConfigReader): Pick<SourcesSpec, 'scrape' | 'scrapeOff'> => {
   const scrape = readSourceInput(reader, 'scrape', parseScrapeInput);
-  return scrape === null && reader.given('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
+  return scrape === null && reader.getInput('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
 };
 
 const readSourceInput = <Source>(
@@ -64,17 +64,22 @@ const readSourceInput = <Source>(
 
 /** Returns true if a source input is set to anything but `off`. A malformed value counts as set. */
 const isSourceEnabled = (reader: ConfigReader, name: string): boolean =>
-  reader.given(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;
+  reader.getInput(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;
 
 /** Reports metrics that none of the configured sources can provide. */
 export const reportMissingMetricSource = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
   warnOfUnusedScraping(reader, metrics);
-  if (reader.given('metrics') === null || isSourceEnabled(reader, 'prometheus') || reader.unread('prometheus')) return;
-  if (SCRAPE_INPUTS.some((name) => isSourceEnabled(reader, name) || reader.unread(name))) {
+  if (
+    reader.getInput('metrics') === null ||
+    isSourceEnabled(reader, 'prometheus') ||
+    reader.isPossiblyUnread('prometheus')
+  )
+    return;
+  if (SCRAPE_INPUTS.some((name) => isSourceEnabled(reader, name) || reader.isPossiblyUnread(name))) {
     reportQueriesWithoutPrometheus(reader);
     return;
   }
-  if (reader.given('store') !== null) {
+  if (reader.getInput('store') !== null) {
     for (const { place } of listPromqlMetricEntries(reader))
       reader.report(
         place,
@@ -93,7 +98,7 @@ export const reportMissingMetricSource = (reader: ConfigReader, metrics: ParsedI
 };
 
 const listMetricEntries = (reader: ConfigReader): readonly MapTree[] => {
-  const list = reader.given('metrics')?.tree;
+  const list = reader.getInput('metrics')?.tree;
   return (list?.kind === 'list' ? list.items : []).filter((item) => item.kind === 'map');
 };
 
@@ -111,7 +116,7 @@ const listPromqlMetricEntries = (reader: ConfigReader): readonly MapTree[] => {
       const value = findMapEntry(item, key)?.value;
       return value?.kind === 'scalar' && value.text !== 'pods';
     });
-  return reader.given('store') === null ? entries : entries.filter(bypassesStore);
+  return reader.getInput('store') === null ? entries : entries.filter(bypassesStore);
 };
 
 const reportQueriesWithoutPrometheus = (reader: ConfigReader): void => {
@@ -131,12 +136,12 @@ const reportQueriesWithoutPrometheus = (reader: ConfigReader): void => {
  */
 const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined)) return;
-  if (reader.given('metrics') === null && reader.unread('metrics')) return;
+  if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
   const unusedInputs = SCRAPE_INPUTS.filter((name) => isSourceEnabled(reader, name));
   if (unusedInputs.length === 0) return;
   reader.warn(
     'scrape-unused',
-    `${formatBacktickList(unusedInputs)} ${unusedInputs.length === 1 ? 'is' : 'are'} unused, because no metric has \`requests\`, \`histogram\` or \`preset\`${reader.given('store') === null ? '' : ' outside `store`'}`,
+    `${formatBacktickList(unusedInputs)} ${unusedInputs.length === 1 ? 'is' : 'are'} unused, because no metric has \`requests\`, \`histogram\` or \`preset\`${reader.getInput('store') === null ? '' : ' outside `store`'}`,
   );
 };
 
@@ -157,7 +162,7 @@ const WARNING_FINDERS_BY_INPUT: Readonly<Record<string, readonly [RuleId, (text:
  */
 export const warnOfSuspectUrlsAndHeaders = (reader: ConfigReader): void => {
   for (const [name, [rule, listWarnings]] of Object.entries(WARNING_FINDERS_BY_INPUT)) {
-    const tree = reader.given(name)?.tree;
+    const tree = reader.getInput(name)?.tree;
     if (tree?.kind === 'scalar' && readTextInput(reader, name) !== null)
       for (const warning of listWarnings(tree.text)) reader.warn(rule, `\`${name}\`: ${warning}`);
   }

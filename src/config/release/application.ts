@@ -21,34 +21,34 @@ export const readApplicationSpec = (
   reader: ConfigReader,
   images: Spec['images'] | null,
 ): { readonly application?: ApplicationSpec } =>
-  APPLICATION_INPUTS.every((name) => reader.given(name) === null)
+  APPLICATION_INPUTS.every((name) => reader.getInput(name) === null)
     ? {}
     : {
         application: {
           // `helm` is never taken from the config file, because a pull request can change that file and Helm can run
           // other programs.
-          helm: reader.given('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
+          helm: reader.getInput('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
           apply: readStringListInput(reader, 'apply'),
           images: (images ?? []).map(({ image }) => image),
           followers: readFollowersInput(reader),
           migrations: readStringListInput(reader, 'migrations'),
           prune: readTextInput(reader, 'prune'),
-          ...(reader.given('namespace') !== null && { isNamespaceGiven: true }),
+          ...(reader.getInput('namespace') !== null && { isNamespaceGiven: true }),
         },
       };
 
 /** Returns true if a Helm chart or applied manifests define the new version, so that `image` is not needed. */
 export const usesHelmOrApply = (reader: ConfigReader): boolean =>
-  reader.given('helm') !== null || reader.given('apply') !== null;
+  reader.getInput('helm') !== null || reader.getInput('apply') !== null;
 
 export const reportApplicationConflicts = (reader: ConfigReader, { until }: Spec['conduct']): void => {
   const rejectInput = (name: string, message: string): void => {
-    const input = reader.given(name);
+    const input = reader.getInput(name);
     if (input !== null) reader.report(input.tree.place, message);
   };
-  if (reader.given('apply') === null)
+  if (reader.getInput('apply') === null)
     rejectInput('prune', 'This input needs `apply`. Helm removes the objects of a chart by itself');
-  const usedInput = APPLICATION_INPUTS.find((name) => reader.given(name) !== null);
+  const usedInput = APPLICATION_INPUTS.find((name) => reader.getInput(name) !== null);
   if (usedInput === undefined) return;
   const reportConflict = (name: string, advice: string): void =>
     rejectInput(name, `This input cannot be combined with \`${usedInput}\`. ${advice}`);
@@ -62,6 +62,6 @@ export const reportApplicationConflicts = (reader: ConfigReader, { until }: Spec
   reportConflict('canary-deployment', 'Remove it, and the action creates the canary');
   if (until?.kind === 'promotion')
     rejectInput('until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
-  if (reader.follows === true || readNonDeploymentKind(reader)?.workload !== undefined)
+  if (reader.hasExternalController === true || readNonDeploymentKind(reader)?.workload !== undefined)
     rejectInput(usedInput, 'This input needs a Deployment that no other controller releases');
 };

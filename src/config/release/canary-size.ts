@@ -12,7 +12,7 @@ export const readCanarySize = (reader: ConfigReader, splitBy: 'router' | 'replic
   if (fixedReplicas === 0 && minReplicas === 0) return {};
   const name = fixedReplicas > 0 ? 'canary-replicas' : 'min-canary-replicas';
   const reportConflict = (message: string): void =>
-    reader.report(reader.given(name)?.tree.place ?? getInputPosition(name), message, 'conflicting-inputs');
+    reader.report(reader.getInput(name)?.tree.place ?? getInputPosition(name), message, 'conflicting-inputs');
   if (fixedReplicas > 0 && minReplicas > 0)
     reportConflict('`canary-replicas` and `min-canary-replicas` cannot be combined. Remove one');
   if (splitBy === 'replicas')

@@ -21,12 +21,16 @@ const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
 
 /** Reads the entries of `checks` that run a GitHub workflow to test the canary. */
 const readWorkflowChecks = (trees: readonly MapTree[], reader: ConfigReader): readonly WorkflowCheck[] =>
-  readWorkflowOrJobChecks(trees, reader, { key: 'workflow', shortestMs: MS_PER_MINUTE, fileOf: readWorkflowFileName });
+  readWorkflowOrJobChecks(trees, reader, {
+    key: 'workflow',
+    minTimeoutMs: MS_PER_MINUTE,
+    resolveFile: readWorkflowFileName,
+  });
 
 interface TestKind {
   readonly key: string;
-  readonly shortestMs: Ms;
-  readonly fileOf: (text: string, place: SourcePosition, reader: ConfigReader) => string;
+  readonly minTimeoutMs: Ms;
+  readonly resolveFile: (text: string, place: SourcePosition, reader: ConfigReader) => string;
 }
 
 /** Reads the fields that workflow checks and Job checks have in common: the file, `within` and `at`. */
@@ -39,17 +43,18 @@ const readWorkflowOrJobChecks = (
   return trees.map((tree) => {
     const getScalar = (key: string): ScalarTree | null => {
       const value = findMapEntry(tree, key)?.value;
-      return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
+      return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
     };
     const fileNode = getScalar(kind.key);
-    const file = fileNode === null ? '' : kind.fileOf(fileNode.text.trim(), fileNode.place, reader);
+    const file = fileNode === null ? '' : kind.resolveFile(fileNode.text.trim(), fileNode.place, reader);
     if (fileNode !== null && seenFiles.has(file))
       reader.report(fileNode.place, `Workflow ${quoteUserValue(file)} is listed twice. Remove one entry`);
     seenFiles.add(file);
     return {
       file,
       withinMs:
-        readCheckTimeout(getScalar('within'), kind.shortestMs, MAX_TEST_TIMEOUT_MS, reader) ?? DEFAULT_TEST_TIMEOUT_MS,
+        readCheckTimeout(getScalar('within'), kind.minTimeoutMs, MAX_TEST_TIMEOUT_MS, reader) ??
+        DEFAULT_TEST_TIMEOUT_MS,
       at: getScalar('at') === null ? 'weights' : 'start',
     };
   });
@@ -124,7 +129,7 @@ const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void =
 const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
   const getScalar = (key: string): ScalarTree | null => {
     const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
+    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
   };
   if (tree.warning !== undefined) reader.warn('check-head-as-get', tree.warning);
   const path = getScalar('path');
@@ -207,8 +212,8 @@ const readJobChecks = (trees: readonly MapTree[], reader: ConfigReader): readonl
   };
   const tests = readWorkflowOrJobChecks(trees, reader, {
     key: 'job',
-    shortestMs: MIN_JOB_TIMEOUT_MS,
-    fileOf: loadJobFile,
+    minTimeoutMs: MIN_JOB_TIMEOUT_MS,
+    resolveFile: loadJobFile,
   });
   return tests.map((test) => ({ ...test, manifest: manifests.get(test.file) ?? null }));
 };
@@ -216,13 +221,13 @@ const readJobChecks = (trees: readonly MapTree[], reader: ConfigReader): readonl
 const readJobManifestText = (
   path: string,
   place: SourcePosition,
-  { workspaceFile, report }: ConfigReader,
+  { readWorkspaceFile, report }: ConfigReader,
 ): string | null => {
   const pathError =
     path.length > MAX_JOB_PATH_LENGTH || /\p{C}/u.test(path)
       ? `\`job\` must be a file path of at most ${MAX_JOB_PATH_LENGTH} characters, such as \`k8s/smoke-test.yaml\``
       : findWorkspacePathProblem(path, 'the Job manifest');
-  const result = pathError === null ? workspaceFile(path) : ({ kind: 'refused', why: pathError } as const);
+  const result = pathError === null ? readWorkspaceFile(path) : ({ kind: 'refused', why: pathError } as const);
   if (result.kind === 'read') return result.text;
   const missingMessage = `The Job manifest ${quoteUserValue(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
   report(place, result.kind === 'missing' ? (findPathVariableProblem(path) ?? missingMessage) : result.why);
@@ -267,13 +272,16 @@ const parseJobManifest = (path: string, text: string, reader: ConfigReader): Jso
   }
   for (const extraObject of objects.filter((object) => object !== job))
     report(
-      extraObject.at([]),
+      extraObject.locate([]),
       `A check creates exactly one Job, so this ${quoteUserValue(extraObject.kind)} would be ignored. Move it to a separate file`,
     );
   const { template, completions } = asRecord(job.content['spec']);
   if (asArray(asRecord(asRecord(template)['spec'])['containers']).length === 0)
-    report(job.at(['spec', 'template', 'spec']), 'The Job has no `spec.template.spec.containers`');
+    report(job.locate(['spec', 'template', 'spec']), 'The Job has no `spec.template.spec.containers`');
   if (completions === 0)
-    report(job.at(['spec', 'completions']), 'With 0, the Job would succeed without running a test. Remove this field');
+    report(
+      job.locate(['spec', 'completions']),
+      'With 0, the Job would succeed without running a test. Remove this field',
+    );
   return JSON.parse(JSON.stringify(job.content).replace(/⟦⟦ *([\w-]+) *⟧⟧/g, '{{$1}}'));
 };

@@ -63,7 +63,7 @@ export const readPreviewAndMatchInputs = (reader: ConfigReader): Pick<Spec, 'pre
   const [preview, match] = [readHeaderOrCookieMatch(reader, 'preview'), readHeaderOrCookieMatch(reader, 'match')];
   if (preview !== null && match !== null)
     reader.report(
-      reader.given('match')?.tree.place ?? getInputPosition('match'),
+      reader.getInput('match')?.tree.place ?? getInputPosition('match'),
       '`match` and `preview` cannot be combined. Remove `preview`, and have testers send the header or cookie in `match`',
     );
   return match !== null ? { match } : preview !== null ? { preview } : {};
@@ -75,9 +75,9 @@ export const readPreviewAndMatchInputs = (reader: ConfigReader): Pick<Spec, 'pre
  */
 export const withZeroWeightMatchStep = (steps: readonly StepSpec[], reader: ConfigReader): readonly StepSpec[] => {
   const [firstStep] = steps;
-  const matchForInput = reader.given('match-for');
+  const matchForInput = reader.getInput('match-for');
   const intervalMs = readDurationInput(reader, 'match-for', firstStep?.intervalMs ?? 0, 1_000);
-  if (reader.given('match') === null) {
+  if (reader.getInput('match') === null) {
     if (matchForInput !== null)
       reader.report(
         matchForInput.tree.place,

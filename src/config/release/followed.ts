@@ -39,10 +39,10 @@ export const readExternalControllerSettings = (
   reader: ConfigReader,
   manifest: Spec['manifest'],
 ): Pick<Spec, 'followed'> => {
-  if (reader.follows !== true) return {};
+  if (reader.hasExternalController !== true) return {};
   const foreign = CONTROLLER_OWNED_INPUTS.flatMap(([advice, names]) =>
     names.flatMap((name) => {
-      const place = reader.given(name)?.tree.place;
+      const place = reader.getInput(name)?.tree.place;
       return place === undefined
         ? []
         : [createConfigFinding('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
@@ -68,5 +68,5 @@ export const buildExternalControlSpec = (
   { engine, timeoutMs }: Pick<Spec, 'engine' | 'timeoutMs'>,
 ): FollowedControlSpec => ({
   ...(engine === undefined ? {} : { engine }),
-  ...(reader.follows === true ? { followed: { isKindNamed: namesArgoRollout(reader), timeoutMs } } : {}),
+  ...(reader.hasExternalController === true ? { followed: { isKindNamed: namesArgoRollout(reader), timeoutMs } } : {}),
 });

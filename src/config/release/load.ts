@@ -50,7 +50,7 @@ const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReade
   const { report } = reader;
   const getScalar = (key: string): ScalarTree | null => {
     const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
+    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
   };
   const getNumber = (key: string): number | null => {
     const value = getScalar(key)?.value;
@@ -87,7 +87,7 @@ const readLoadUrl = (node: ScalarTree, reader: ConfigReader): string => {
     );
     return '';
   }
-  if (reader.given('preview') === null && !reader.unread('preview'))
+  if (reader.getInput('preview') === null && !reader.isPossiblyUnread('preview'))
     reader.report(
       node.place,
       '`load-url` needs `preview` to address the new version. Add `preview: header x-canary=always`, or remove `load-url`',
@@ -115,7 +115,7 @@ const readLoadHeaders = (reader: ConfigReader, url: string | null): LoadSpec['he
 export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   const { report } = reader;
   const [tree, address] = [getValidInput(reader, 'load'), getScalarInput(reader, 'load-url')];
-  if (reader.given('load') === null && !reader.unread('load'))
+  if (reader.getInput('load') === null && !reader.isPossiblyUnread('load'))
     for (const node of [address, getScalarInput(reader, 'load-headers')])
       if (node !== null) report(node.place, 'This input requires `load`. Add the requests to send, such as `load: /`');
   if (tree?.kind !== 'list') return {};

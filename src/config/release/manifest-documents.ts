@@ -31,7 +31,7 @@ export interface LocatedManifestObject {
   readonly name: string;
   readonly namespace: string | null;
   /** Returns the position of a field, or of its nearest existing ancestor if the field is missing. */
-  readonly at: (path: readonly (string | number)[]) => SourcePosition;
+  readonly locate: (path: readonly (string | number)[]) => SourcePosition;
 }
 
 export interface ParsedManifestFile {
@@ -171,7 +171,7 @@ const describeWrongFileType = (fields: UnknownRecord): string => {
 
 const identifyManifestObject = (
   content: unknown,
-  at: LocatedManifestObject['at'],
+  at: LocatedManifestObject['locate'],
   isWholeDocument: boolean,
 ): Result<LocatedManifestObject, ConfigFinding> => {
   const reject = (path: DocumentPath, message: string) =>
@@ -195,5 +195,5 @@ const identifyManifestObject = (
   // A namespace that is a map is rejected, because ignoring it would send the release to the default namespace.
   if (kind === 'Deployment' && isRecord(metadata['namespace']))
     return reject(['metadata', 'namespace'], 'The namespace is not a string');
-  return ok({ content: fields, kind, name, namespace: asString(metadata['namespace']), at });
+  return ok({ content: fields, kind, name, namespace: asString(metadata['namespace']), locate: at });
 };

@@ -38,12 +38,12 @@ interface ImageOverrides {
  * the errors that can be found without a cluster.
  */
 export const applyImagesAndCheckTemplate = (
-  { content, at }: LocatedManifestObject,
+  { content, locate }: LocatedManifestObject,
   { images, imagePlace }: ImageOverrides,
 ): { readonly deployment: { readonly [member: string]: Json }; readonly issues: readonly ConfigFinding[] } => {
   const issues: ConfigFinding[] = [];
   const report: ReportAtPath = (path, message) =>
-    void issues.push(createConfigFinding('invalid-manifest', at(path), message));
+    void issues.push(createConfigFinding('invalid-manifest', locate(path), message));
   if (content['kind'] === 'Deployment' && content['apiVersion'] !== 'apps/v1')
     report(
       ['apiVersion'],

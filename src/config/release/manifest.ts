@@ -35,12 +35,12 @@ const describeFolderAsManifest = (
   path: string,
   yamlFiles: readonly string[],
   fallbackMessage: string,
-  { workspaceFile }: Pick<ConfigReader, 'workspaceFile'>,
+  { readWorkspaceFile }: Pick<ConfigReader, 'readWorkspaceFile'>,
 ): string => {
   if (yamlFiles.some((file) => CHART_FILE.test(file)))
     return `${quoteUserValue(path)} is a Helm chart. Render it in an earlier step with \`helm template\`, using the release's name and values, and pass the output file`;
   const files = yamlFiles.slice(0, MAX_FOLDER_FILES).map((file) => {
-    const result = workspaceFile(file);
+    const result = readWorkspaceFile(file);
     return { file, text: result.kind === 'read' ? result.text : null };
   });
   const deploymentFiles = files.filter(({ text }) => /^kind: *["']?Deployment\b/m.test(text ?? ''));
@@ -156,7 +156,7 @@ export interface ManifestTarget {
   /**
    * True if an external controller runs the release. An Argo Rollout with its own pod template is then accepted too.
    */
-  readonly follows?: boolean;
+  readonly hasExternalController?: boolean;
 }
 
 /**
@@ -169,7 +169,7 @@ export const readManifestInput = (reader: ConfigReader, target: ManifestTarget |
   const manifest = buildManifestSpec(
     file.path,
     file.objects,
-    { ...target, follows: reader.follows === true },
+    { ...target, hasExternalController: reader.hasExternalController === true },
     reader.report,
   );
   const inputImages = target.images.map(({ image }) => image);
@@ -191,7 +191,7 @@ const withoutReporting = (reader: ConfigReader): ConfigReader => ({
  * `readManifestInput` reports the errors.
  */
 export const inferDeploymentFromManifest = (reader: ConfigReader, images: readonly ImageChange[]): string | null => {
-  if (reader.given('deployment') !== null || reader.unread('deployment')) return null;
+  if (reader.getInput('deployment') !== null || reader.isPossiblyUnread('deployment')) return null;
   const objects = readManifestFileObjects(withoutReporting(reader))?.objects ?? [];
   const [onlyMatch, ...otherDeployments] = objects.filter(({ kind }) => kind === 'Deployment');
   if (onlyMatch === undefined || otherDeployments.length > 0 || findOtherWorkloadRunningImage(objects, images) !== null)
@@ -258,17 +258,17 @@ const readManifestFileObjects = (
     : /[*?]/.test(path)
       ? `\`manifest\` takes one file, but ${quoteUserValue(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
       : // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and must not be able to read files that other steps left on the runner.
-        reader.given('manifest')?.source === 'input' && reader.isOfJob(path)
+        reader.getInput('manifest')?.source === 'input' && reader.isJobFile(path)
         ? null
         : findWorkspacePathProblem(path, 'the manifest');
   if (pathError !== null) reader.report(tree.place, pathError);
   if (pathError !== null) return null;
-  const result = reader.workspaceFile(path);
+  const result = reader.readWorkspaceFile(path);
   if (result.kind !== 'read') {
     const missingMessage = describeMissingFile(
       path,
       'Check that an earlier step checks out or generates it',
-      reader.workspaceFile,
+      reader.readWorkspaceFile,
     );
     reader.report(
       tree.place,
@@ -298,7 +298,7 @@ const buildManifestSpec = (
   const { deployment, issues } = applyImagesAndCheckTemplate(selected, target);
   for (const { at, message, rule } of issues) report(at, message, rule);
   const getLineAndColumn = (...path: readonly string[]) => {
-    const { line, column } = selected.at(path);
+    const { line, column } = selected.locate(path);
     return { line: line ?? 1, column: column ?? 1 };
   };
   return {
@@ -333,11 +333,11 @@ const buildDeploymentNotFoundFinding = (at: SourcePosition, message: string): Co
 /** Returns the manifest's target Deployment, or a finding that explains why it was not found. */
 const selectTargetDeployment = (
   objects: readonly LocatedManifestObject[],
-  { deployment, namespace, follows }: ManifestTarget,
+  { deployment, namespace, hasExternalController }: ManifestTarget,
   start: SourcePosition,
 ): LocatedManifestObject | ConfigFinding => {
   const deployments = objects.filter(
-    (object) => object.kind === 'Deployment' || (follows === true && isRolloutWithOwnTemplate(object)),
+    (object) => object.kind === 'Deployment' || (hasExternalController === true && isRolloutWithOwnTemplate(object)),
   );
   const sameNamed = deployments.filter(({ name }) => name === deployment);
   const candidates = sameNamed.filter(
@@ -345,19 +345,19 @@ const selectTargetDeployment = (
   );
   const [first, second] = candidates;
   if (first !== undefined && second !== undefined)
-    return buildDeploymentNotFoundFinding(second.at([]), describeDuplicateDeployment(first, second));
+    return buildDeploymentNotFoundFinding(second.locate([]), describeDuplicateDeployment(first, second));
   if (first !== undefined) return first;
   const [inOtherNamespace] = sameNamed;
   if (inOtherNamespace !== undefined)
     return buildDeploymentNotFoundFinding(
-      inOtherNamespace.at(['metadata', 'namespace']),
+      inOtherNamespace.locate(['metadata', 'namespace']),
       `Deployment ${quoteUserValue(deployment)} is in namespace ${quoteUserValue(inOtherNamespace.namespace ?? '')}, but the release targets ${quoteUserValue(namespace ?? '')}. Change one of them`,
     );
   return explainMissingDeployment(objects, deployments, deployment, start);
 };
 
 const describeDuplicateDeployment = (first: LocatedManifestObject, second: LocatedManifestObject): string => {
-  const { line } = first.at([]);
+  const { line } = first.locate([]);
   const advice = first.namespace === second.namespace ? 'Remove one of them' : 'Set `namespace` to choose between them';
   return `Deployment ${quoteUserValue(second.name)} is already defined on line ${line}. ${advice}`;
 };
@@ -373,13 +373,13 @@ const explainMissingDeployment = (
       name === deployment && isRecord(asRecord(content['spec'])['template']) && kind !== 'Deployment',
   );
   if (sameName !== undefined)
-    return buildDeploymentNotFoundFinding(sameName.at(['kind']), describeUnsupportedWorkload(sameName));
+    return buildDeploymentNotFoundFinding(sameName.locate(['kind']), describeUnsupportedWorkload(sameName));
   const names = deployments.map(({ name }) => name);
   const closestName = findClosestName(deployment, names);
   const closestDeployment = deployments.find(({ name }) => name === closestName);
   if (closestDeployment !== undefined)
     return buildDeploymentNotFoundFinding(
-      closestDeployment.at(['metadata', 'name']),
+      closestDeployment.locate(['metadata', 'name']),
       `The manifest has no Deployment ${quoteUserValue(deployment)}. Did you mean ${quoteUserValue(closestDeployment.name)}?`,
     );
   const contents = describeManifestContents(objects, deployments);
@@ -418,7 +418,7 @@ const COMPARED_FIELDS_BY_KIND: Readonly<Record<string, readonly string[]>> = {
   'gateway.networking.k8s.io/v1 HTTPRoute': ['spec'],
 };
 
-const toSavedManifestObject = ({ content, kind, name, namespace, at }: LocatedManifestObject): ManifestObject => {
+const toSavedManifestObject = ({ content, kind, name, namespace, locate }: LocatedManifestObject): ManifestObject => {
   const apiVersion = asString(content['apiVersion']) ?? '';
   const members = COMPARED_FIELDS_BY_KIND[`${apiVersion} ${kind}`];
   const presentMembers = members?.filter((member) => content[member] != null);
@@ -427,7 +427,7 @@ const toSavedManifestObject = ({ content, kind, name, namespace, at }: LocatedMa
     kind,
     namespace,
     name,
-    line: at([]).line ?? 1,
+    line: locate([]).line ?? 1,
     content:
       presentMembers === undefined
         ? null

@@ -28,7 +28,7 @@ export const readSkipAnalysisInput = (reader: ConfigReader): boolean =>
 /** Returns a config reader that treats the inputs for steps and analysis as unset. */
 export const withoutAnalysisInputs = (reader: ConfigReader): ConfigReader => ({
   ...reader,
-  given: (name) => (isIgnoredBySkipAnalysis(reader, name) ? null : reader.given(name)),
+  getInput: (name) => (isIgnoredBySkipAnalysis(reader, name) ? null : reader.getInput(name)),
   warn: (rule, message) => (rule === 'metrics-not-configured' ? undefined : reader.warn(rule, message)),
 });
 

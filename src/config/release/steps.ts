@@ -106,7 +106,7 @@ type SplitBy = 'router' | 'replicas' | 'selector';
  * the steps cannot be parsed.
  */
 export const readRolloutSteps = (reader: ConfigReader, splitBy: SplitBy): readonly StepSpec[] | null => {
-  const stepsInput = reader.given('steps');
+  const stepsInput = reader.getInput('steps');
   const configuredSteps =
     stepsInput === null ? buildStepsFromWeights(reader, splitBy) : readStepsInput(stepsInput, reader);
   if (stepsInput !== null) reportInputsConflictingWithSteps(reader, stepsInput);
@@ -131,7 +131,7 @@ export const readRolloutSteps = (reader: ConfigReader, splitBy: SplitBy): readon
 const reportPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: ConfigReader): void => {
   const weights = steps.map(({ weight }) => formatWeightInput(weight)).join(', ');
   if (weights === '0, 100') return;
-  const advice = reader.given('steps') === null ? 'Remove `weights`' : 'Use one step for each';
+  const advice = reader.getInput('steps') === null ? 'Remove `weights`' : 'Use one step for each';
   reader.report(
     getStepsPosition(reader),
     `\`route: selector\` switches all traffic at once, so the weights must be \`0, 100\`, not ${quoteUserValue(weights)}. ${advice}`,
@@ -147,7 +147,7 @@ export const resolveSelectorSwitchFallback = (
   route: RouteChoice | null,
   steps: readonly StepSpec[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
-  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.given(name) !== null);
+  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.getInput(name) !== null);
   // With default weights, a last weight of 100 means that the strategy is blue-green.
   return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
@@ -161,7 +161,7 @@ const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], re
   const place = getStepsPosition(reader);
   if (laterSteps.length === 0)
     reader.report(place, 'With only weight `0`, the canary never gets traffic. Add weights above 0');
-  else if (reader.given('preview') === null && reader.given('match') === null)
+  else if (reader.getInput('preview') === null && reader.getInput('match') === null)
     reader.report(
       place,
       'At weight `0`, the canary gets no traffic. Start above 0. To test it before users arrive, use `checks` or `preview: header x-canary=always`',
@@ -170,7 +170,7 @@ const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], re
 
 /** Returns the position at which to report errors about the steps as a whole. */
 const getStepsPosition = (reader: ConfigReader): SourcePosition =>
-  (reader.given('steps') ?? reader.given('weights') ?? reader.given('interval'))?.tree.place ?? {
+  (reader.getInput('steps') ?? reader.getInput('weights') ?? reader.getInput('interval'))?.tree.place ?? {
     file: 'weights',
     line: null,
     column: null,
@@ -179,7 +179,7 @@ const getStepsPosition = (reader: ConfigReader): SourcePosition =>
 
 const reportInputsConflictingWithSteps = (reader: ConfigReader, stepsInput: InputValue): void => {
   for (const name of ['weights', 'interval', 'strategy', 'keep-stable']) {
-    const conflictingInput = reader.given(name);
+    const conflictingInput = reader.getInput(name);
     if (conflictingInput !== null)
       reader.report(
         conflictingInput.tree.place,
@@ -219,9 +219,9 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
     );
   const intervalMs = readDurationInput(reader, 'interval', DEFAULT_INTERVAL_MS, MS_PER_SECOND);
   const keepMs = readDurationInput(reader, 'keep-stable', DEFAULT_KEEP_STABLE_MS, MS_PER_SECOND);
-  const weightsInput = reader.given('weights');
+  const weightsInput = reader.getInput('weights');
   const defaultWeights = splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHTS : DEFAULT_WEIGHTS;
-  if (weightsInput !== null && reader.broken(weightsInput.tree.place.path)) return null;
+  if (weightsInput !== null && reader.hasTypeError(weightsInput.tree.place.path)) return null;
   if (!isBlueGreen) reportKeepStableWithoutBlueGreen(reader);
   else if (splitBy === 'replicas')
     return reportStrategyConflict(
@@ -244,8 +244,8 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
  * `strategy`, because other releases may need it.
  */
 const reportKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
-  const keepStableInput = reader.given('keep-stable');
-  const isStrategyOverridden = keepStableInput?.source === 'file' && reader.given('strategy')?.source === 'input';
+  const keepStableInput = reader.getInput('keep-stable');
+  const isStrategyOverridden = keepStableInput?.source === 'file' && reader.getInput('strategy')?.source === 'input';
   if (keepStableInput !== null && !isStrategyOverridden)
     reader.report(
       keepStableInput.tree.place,
@@ -254,7 +254,7 @@ const reportKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
 };
 
 const reportStrategyConflict = (reader: ConfigReader, message: string): null => {
-  reader.report(reader.given('strategy')?.tree.place ?? getStepsPosition(reader), message);
+  reader.report(reader.getInput('strategy')?.tree.place ?? getStepsPosition(reader), message);
   return null;
 };
 
@@ -290,7 +290,7 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
   reportUnknownKeys(tree, 'step', STEP_KEYS, reader.report);
   const getScalar = (key: string) => {
     const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.broken(value.place.path) ? value : null;
+    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
   };
   const weightTree = getScalar('weight');
   const weight = weightTree === null ? null : parseWeightInput(weightTree.text.trim());
@@ -310,7 +310,7 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
 export const reportStepsExceedingTimeout = (steps: readonly StepSpec[], timeoutMs: Ms, reader: ConfigReader): void => {
   const totalMs = steps.reduce((sum, step) => sum + step.intervalMs, 0);
   if (totalMs < timeoutMs) return;
-  const place = reader.given('timeout')?.tree.place ?? getStepsPosition(reader);
+  const place = reader.getInput('timeout')?.tree.place ?? getStepsPosition(reader);
   const weights = quoteUserValue(steps.map((step) => formatWeightInput(step.weight)).join(', '));
   reader.report(
     place,

@@ -35,7 +35,7 @@ export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
   }
   const imageError = findUnpinnedImageProblem(image);
   if (imageError !== null) reader.report(imageTree.place, imageError);
-  if (reader.given('watchdog-service-account') === null)
+  if (reader.getInput('watchdog-service-account') === null)
     reader.report(
       getInputPosition('watchdog-service-account'),
       '`watchdog-service-account` is missing. The watchdog Job needs a ServiceAccount with the Role that `command: plan` prints',
@@ -45,7 +45,7 @@ export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
 
 const reportMissingWatchdogImage = (reader: ConfigReader): void => {
   for (const name of ['watchdog-service-account', 'watchdog-after']) {
-    const input = reader.given(name);
+    const input = reader.getInput(name);
     if (input !== null) reader.report(input.tree.place, 'This input requires `watchdog-image`');
   }
 };

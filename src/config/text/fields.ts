@@ -21,23 +21,23 @@ export interface InputValue {
 
 export interface ConfigReader extends ConfigReporter {
   /** Returns null if the input is set neither in the workflow nor in the config file. */
-  readonly given: (name: string) => InputValue | null;
+  readonly getInput: (name: string) => InputValue | null;
   /**
    * Returns true if the input may have been set in text that could not be read, such as an invalid config file. The
    * input must then not be reported as missing.
    */
-  readonly unread: (name: string) => boolean;
-  readonly workspaceFile: (path: string) => WorkspaceFileResult;
-  readonly isOfJob: (path: string) => boolean;
+  readonly isPossiblyUnread: (name: string) => boolean;
+  readonly readWorkspaceFile: (path: string) => WorkspaceFileResult;
+  readonly isJobFile: (path: string) => boolean;
   readonly findConversions: FindConversions;
   /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
-  readonly follows?: boolean;
+  readonly hasExternalController?: boolean;
 }
 
 /** Returns an input's scalar node. Returns null if the input is unset, is not a scalar, or already has a type error. */
 export const getScalarInput = (reader: ConfigReader, name: string): ScalarTree | null => {
-  const tree = reader.given(name)?.tree;
-  return tree?.kind === 'scalar' && !reader.broken(tree.place.path) ? tree : null;
+  const tree = reader.getInput(name)?.tree;
+  return tree?.kind === 'scalar' && !reader.hasTypeError(tree.place.path) ? tree : null;
 };
 
 export const readTextInput = (reader: ConfigReader, name: string): string | null => {
@@ -47,8 +47,8 @@ export const readTextInput = (reader: ConfigReader, name: string): string | null
 
 /** Returns an input's parsed value. Returns null if the input is unset or already has a type error. */
 export const getValidInput = (reader: ConfigReader, name: string): Tree | null => {
-  const tree = reader.given(name)?.tree ?? null;
-  return tree === null || reader.broken(tree.place.path) ? null : tree;
+  const tree = reader.getInput(name)?.tree ?? null;
+  return tree === null || reader.hasTypeError(tree.place.path) ? null : tree;
 };
 
 export const readDurationInput = (
@@ -130,7 +130,8 @@ export const readNonDeploymentKind = (reader: ConfigReader): OtherWorkload | nul
 
 /** Returns true if `deployment` has the form `rollout/checkout` and an external controller runs the release. */
 export const namesArgoRollout = (reader: ConfigReader): boolean =>
-  reader.follows === true && /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(readTextInput(reader, 'deployment') ?? '');
+  reader.hasExternalController === true &&
+  /^(?:ro|rollouts?(?:\.argoproj\.io)?)\//i.test(readTextInput(reader, 'deployment') ?? '');
 
 /**
  * Explains why a name with the prefix of another workload kind cannot be released. Returns null if the name has no
@@ -223,7 +224,7 @@ const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
 
 /** Reports a missing input, unless it may be in a file that could not be read. */
 export const requireInput = (reader: ConfigReader, name: string, hint = ''): void => {
-  if (reader.given(name) === null && !reader.unread(name))
+  if (reader.getInput(name) === null && !reader.isPossiblyUnread(name))
     reader.report(
       getInputPosition(name),
       `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,

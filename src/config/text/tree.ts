@@ -82,9 +82,9 @@ export interface ConfigReporter {
    * Reports a metric that is valid but would let a bad version pass. This is an error for a release, and only a warning
    * for `command: rollback`.
    */
-  readonly reportBlind: (rule: RuleId, place: SourcePosition, message: string) => void;
+  readonly reportIneffectiveGate: (rule: RuleId, place: SourcePosition, message: string) => void;
   /** Returns true if a type error was already reported at this key path. */
-  readonly broken: (path: string) => boolean;
+  readonly hasTypeError: (path: string) => boolean;
 }
 
 /** Returns a copy of the reporter that uses `rule` for errors reported without a rule id. */

@@ -26,7 +26,7 @@ const PROMQL_PROVIDER_NAME = /^(?:prometheus|thanos|mimir|cortex|victoriametrics
 const normaliseProviderName = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
 
 const reportInputError = (reader: ConfigReader, name: string, message: string): void =>
-  reader.report(reader.given(name)?.tree.place ?? getInputPosition(name), message);
+  reader.report(reader.getInput(name)?.tree.place ?? getInputPosition(name), message);
 
 const readProviderKind = (reader: ConfigReader, kinds: readonly ProviderKind[]): ProviderKind | null => {
   const providerName = normaliseProviderName(getScalarInput(reader, 'store')?.text ?? '');
@@ -71,7 +71,7 @@ const reportServiceProxyConflicts = (reader: ConfigReader, kind: ProviderKind, h
   if (!kind.inCluster)
     reportInputError(reader, 'store-url', `${kind.title} cannot be queried through the API server. ${advice}`);
   for (const name of ['store-ca', 'store-login'])
-    if (reader.given(name) !== null)
+    if (reader.getInput(name) !== null)
       reportInputError(
         reader,
         name,
@@ -115,7 +115,7 @@ const readVendorConnection = (
   if (sendsCredentialsUnencrypted(address.url, headers))
     reader.warn('credentials-over-http', 'Credentials are sent to `store-url` unencrypted, over `http://`');
   const { region } = settings;
-  const input = reader.given('store-url') === null ? 'store' : 'store-url';
+  const input = reader.getInput('store-url') === null ? 'store' : 'store-url';
   const login = readCloudAuth(reader, 'store-login', {
     input,
     url: address.url,
@@ -131,9 +131,9 @@ const readVendorConnection = (
  * provider.
  */
 export const readVendorConfig = (reader: ConfigReader, kinds: readonly ProviderKind[]): ParsedVendorConfig | null => {
-  if (reader.given('store') === null) {
+  if (reader.getInput('store') === null) {
     for (const { name } of VENDOR_INPUTS)
-      if (reader.given(name) !== null)
+      if (reader.getInput(name) !== null)
         reportInputError(reader, name, 'This input requires `store`, such as `store: datadog`');
     return null;
   }

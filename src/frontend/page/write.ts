@@ -97,7 +97,7 @@ interface StatusPageOptions extends SnapshotSource, PageSettings {
   readonly client: GitHubClient | null;
   readonly context: RunContext;
   /** The clusters that the status page shows as missing until a workflow step adds their snapshot. */
-  readonly expected: readonly string[];
+  readonly expectedClusters: readonly string[];
   readonly info: (text: string) => void;
   readonly warn: (text: string) => void;
 }
@@ -150,7 +150,7 @@ export const writeStatusPage = async (options: StatusPageOptions, outcome: RunOu
   const history = await getCachedOrFreshHistory(options, snapshots);
   const snapshot = await collectClusterSnapshot(options, outcome, {
     history,
-    elsewhere: snapshots.flatMap(({ open }) => open ?? []),
+    openElsewhere: snapshots.flatMap(({ open }) => open ?? []),
   });
   for (const text of [...problems, ...history.problems, ...(snapshot.open === null ? [] : snapshot.problems)])
     options.warn(text);
@@ -159,7 +159,7 @@ export const writeStatusPage = async (options: StatusPageOptions, outcome: RunOu
     writeFileAtomically(
       path,
       'index.html',
-      renderStatusPage({ ...readClusterSnapshots(path), history, expected: options.expected }),
+      renderStatusPage({ ...readClusterSnapshots(path), history, expected: options.expectedClusters }),
     );
   });
   if (!writeResult.ok) return writeResult.problem;
@@ -233,7 +233,7 @@ const readStableVersions = async (
 const collectClusterSnapshot = async (
   { cluster, name, spec, now }: SnapshotSource,
   outcome: RunOutcome,
-  { history, elsewhere }: { readonly history: StatusPageHistory; readonly elsewhere: readonly DeploymentRef[] },
+  { history, openElsewhere }: { readonly history: StatusPageHistory; readonly openElsewhere: readonly DeploymentRef[] },
 ): Promise<StatusPageSnapshot> => {
   const namespace = spec.namespace ?? cluster?.defaultNamespace ?? 'default';
   const scope = namespace === '*' ? 'all namespaces' : [namespace, spec.deployment ?? []].flat().join('/');
@@ -250,7 +250,7 @@ const collectClusterSnapshot = async (
   const open = outcome.rollouts.map((entry) => toOpenRolloutRow(entry, now));
   const isInScope = (ref: DeploymentRef): boolean =>
     ['*', ref.namespace].includes(namespace) && [null, ref.deployment].includes(spec.deployment);
-  const stable = await readStableVersions(cluster, [...open, ...elsewhere, ...history.rollouts].filter(isInScope));
+  const stable = await readStableVersions(cluster, [...open, ...openElsewhere, ...history.rollouts].filter(isInScope));
   const unreadableMessage = `Some versions in ${name} could not be read. Check that the ServiceAccount can \`get\` \`deployments\`.`;
   return { ...base, open, stable, problems: stable.some(({ version }) => version === null) ? [unreadableMessage] : [] };
 };

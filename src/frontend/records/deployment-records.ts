@@ -47,7 +47,7 @@ export interface RecordOptions {
   readonly place: DeploymentSite;
   readonly isKnative: boolean;
   /** True if the workflow runs on GitHub Enterprise Server. */
-  readonly isServer: boolean;
+  readonly isEnterpriseServer: boolean;
   readonly info: (text: string) => void;
   readonly warn: (text: string) => void;
 }
@@ -70,7 +70,7 @@ const getReleaseFromRollout = (
         namespace: target.namespace,
         deployment: target.deployment,
         isKnative: target.succeeds !== undefined,
-        isOwn: engine === undefined,
+        hasNoExternalController: engine === undefined,
         place: { ...place, ...run },
         isReleased: ({ container }) => target.images.some((change) => change.container === container),
       }
@@ -85,7 +85,9 @@ const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: Rec
   const { namespace, deployment, images } = outcome.subject;
   const isReleased = ({ image }: RunningImage): boolean =>
     images.some((releasedImage) => isSameImage(releasedImage, image));
-  return namespace === null ? null : { namespace, deployment, isKnative, isOwn: false, place, isReleased };
+  return namespace === null
+    ? null
+    : { namespace, deployment, isKnative, hasNoExternalController: false, place, isReleased };
 };
 
 /**
@@ -130,7 +132,7 @@ const CLUSTER_READ_TIMEOUT_MS = 4_000;
 
 const sendDeploymentRecords = async (
   release: FinishedRelease | null,
-  { client, cluster, isServer, info, warn }: RecordOptions,
+  { client, cluster, isEnterpriseServer, info, warn }: RecordOptions,
 ): Promise<void> => {
   const connectedCluster = cluster();
   if (release?.place.isRecorded !== true || connectedCluster === null) return;
@@ -148,7 +150,7 @@ const sendDeploymentRecords = async (
       'POST /orgs/{org}/artifacts/metadata/deployment-record',
       buildDeploymentRecord(release, runningImage),
     );
-    if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isServer));
+    if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isEnterpriseServer));
     info(
       `Deployment record: ${release.place.environment} runs ${getImageRepository(runningImage.image)}@${runningImage.digest}`,
     );
@@ -194,7 +196,7 @@ interface WorkloadRef {
   readonly deployment: string;
   readonly isKnative: boolean;
   /** True if it is known that neither Flagger nor Argo Rollouts manages the workload. */
-  readonly isOwn: boolean;
+  readonly hasNoExternalController: boolean;
 }
 
 type RunningImagesReader = (
@@ -240,8 +242,12 @@ const resolveRunningDigests = (
     };
   });
 
-const readDeploymentImages: RunningImagesReader = async (cluster, { namespace, deployment, isOwn }, signal) => {
-  const result = await (isOwn
+const readDeploymentImages: RunningImagesReader = async (
+  cluster,
+  { namespace, deployment, hasNoExternalController },
+  signal,
+) => {
+  const result = await (hasNoExternalController
     ? cluster.read(createObjectRef(DEPLOYMENT, namespace, deployment), signal)
     : createStableWorkloadFinder(cluster, signal)(namespace, deployment));
   if (result.kind !== 'ok') return result;

@@ -41,7 +41,7 @@ export interface ReleaseGroup {
    * Renders the combined report from the commit statuses. A cluster or service with a status gets a row even if it is
    * not listed, so that an incomplete list cannot hide a rollback.
    */
-  draw(sha: string, statuses: readonly CommitStatus[]): CombinedReport;
+  render(sha: string, statuses: readonly CommitStatus[]): CombinedReport;
 }
 
 /** The cluster name in the combined commit status. No real cluster can have this name. */
@@ -75,7 +75,7 @@ const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunI
   parallel: waves.find((wave) => wave.includes(member.cluster))?.length ?? 1,
   marker: (sha) =>
     `<!-- canary-rollout-clusters:${escapeCommentMarkerText(`${member.namespace}/${member.deployment}/${sha}`)} -->`,
-  draw: (commit, statuses) => {
+  render: (commit, statuses) => {
     const buildClusterRow = (cluster: string, wave: number | null): ReleaseStatusRow =>
       buildRowFromStatuses(statuses, { ...member, cluster }, cluster, wave);
     const listedNames = new Set(waves.flat().map((cluster) => cluster.toLowerCase()));
@@ -118,7 +118,7 @@ const createServicesGroup = ({ cluster, ...member }: ReleaseGroupMember, service
     parallel: listedMembers.length,
     marker: (sha) =>
       `<!-- canary-rollout-services:${escapeCommentMarkerText(`${namespaces.join('/')}/${cluster}/${sha}`)} -->`,
-    draw: (commit, statuses) => {
+    render: (commit, statuses) => {
       const reportingMembers = statuses
         .flatMap((status) => parseCommitStatusName(status.context) ?? [])
         .filter(isMember);

@@ -120,7 +120,7 @@ const findGroupMembership = (subject: ReportSubject, options: CombinedReporterOp
 const UPDATE_INTERVAL_PER_JOB_MS: Ms = 30_000;
 
 interface RowWriter {
-  readonly turns: ThrottledWriter<RowUpdate>;
+  readonly writer: ThrottledWriter<RowUpdate>;
   readonly standing: ClusterReleaseStatus;
 }
 
@@ -134,7 +134,7 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
   const onCommentWritten = (commentUrl: string | null): void => {
     url = commentUrl;
   };
-  const updateRow = (subject: ReportSubject, writeOwnComment: RowUpdate['alone']): void => {
+  const updateRow = (subject: ReportSubject, writeOwnComment: RowUpdate['writeOwnComment']): void => {
     const [membership, place] = [
       findGroupMembership(subject, options),
       findRunContextForReport(subject, options.context),
@@ -144,19 +144,19 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
     const key = JSON.stringify([place.sha, group.context, context]);
     const previousRow = rows.get(key);
     const turns =
-      previousRow?.turns ??
+      previousRow?.writer ??
       createThrottledWriter(
         createRowWriter({ ...options, commented: onCommentWritten }, place, group),
         UPDATE_INTERVAL_PER_JOB_MS * group.parallel,
       );
-    rows.set(key, { turns, standing });
+    rows.set(key, { writer: turns, standing });
     const line = formatCommitStatusDescription(subject, options.now(), cluster);
     const statusUpdate = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
     const isLast = subject.kind !== 'running';
     turns[isLast || standing !== previousRow?.standing ? 'now' : 'soon']({
-      word: statusUpdate,
+      statusUpdate,
       isLast,
-      alone: writeOwnComment,
+      writeOwnComment,
     });
   };
   return {
@@ -167,7 +167,7 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
       if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
       // Waits for all rows, including those of other rollouts that this run ended in a sweep or replaced with this
       // release.
-      await Promise.all([...rows.values()].map(({ turns }) => turns.idle()));
+      await Promise.all([...rows.values()].map(({ writer }) => writer.idle()));
     },
     url: () => url,
     unlessShared: (reporter) =>
@@ -227,11 +227,11 @@ interface WriterOptions {
 }
 
 interface RowUpdate {
-  readonly word: StatusUpdate;
+  readonly statusUpdate: StatusUpdate;
   /** True if the rollout has ended, or this run has stopped driving it. */
   readonly isLast: boolean;
   /** Writes the cluster's own comment, so that the outcome is still reported if its row cannot be written. */
-  readonly alone: () => Promise<void>;
+  readonly writeOwnComment: () => Promise<void>;
 }
 
 type WriteGroupComment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
@@ -244,16 +244,16 @@ const createGroupCommentWriter = (
   let write: WriteSharedComment | null = null;
   let isCommentSkipped = comment === 'false';
   return async (context, text, isLast) => {
-    if (isCommentSkipped || errors.isHopeless()) return;
+    if (isCommentSkipped || errors.isAccessDenied()) return;
     if (write === null) {
       const place = await findPullRequestToComment(client, context);
-      if (!place.ok) return errors.meet(place.problem);
+      if (!place.ok) return errors.recordProblem(place.problem);
       isCommentSkipped = place.value === null;
-      if (place.value === null) return comment === 'true' ? errors.say(NO_PULL_REQUEST_WARNING) : undefined;
+      if (place.value === null) return comment === 'true' ? errors.warnOnce(NO_PULL_REQUEST_WARNING) : undefined;
       write = createSharedCommentWriter(client, place.value, group.marker(context.sha ?? ''));
     }
     const writeResult = await write(text, isLast);
-    return writeResult.ok ? commented(writeResult.value?.url ?? null) : errors.meet(writeResult.problem);
+    return writeResult.ok ? commented(writeResult.value?.url ?? null) : errors.recordProblem(writeResult.problem);
   };
 };
 
@@ -271,20 +271,20 @@ const createRowWriter = (
   const write = createGroupCommentWriter(options, group);
   let context = place;
   let lastWrittenLine = '';
-  return async ({ word, isLast, alone }) => {
-    if (errors.isHopeless()) return alone();
-    if (word.line === lastWrittenLine) return;
+  return async ({ statusUpdate, isLast, writeOwnComment }) => {
+    if (errors.isAccessDenied()) return writeOwnComment();
+    if (statusUpdate.line === lastWrittenLine) return;
     context = await resolvePullRequestHead(client, context);
     const { repository, sha } = context;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
     const comment: GroupReportTarget['comment'] = (text) =>
       write(context, withDocsLinks(text, context.actionUrl), isLast);
-    const publishResult = await publishRowAndCombinedReport({ client, commit, group, comment }, word);
-    lastWrittenLine = publishResult.ok && publishResult.value ? word.line : '';
-    if (publishResult.ok) return isLast && !publishResult.value ? errors.say(STALE_REPORT_WARNING) : undefined;
-    errors.meet(publishResult.problem);
-    if (isLast || errors.isHopeless()) await alone();
+    const publishResult = await publishRowAndCombinedReport({ client, commit, group, comment }, statusUpdate);
+    lastWrittenLine = publishResult.ok && publishResult.value ? statusUpdate.line : '';
+    if (publishResult.ok) return isLast && !publishResult.value ? errors.warnOnce(STALE_REPORT_WARNING) : undefined;
+    errors.recordProblem(publishResult.problem);
+    if (isLast || errors.isAccessDenied()) await writeOwnComment();
   };
 };
 
@@ -365,7 +365,7 @@ const publishRowAndCombinedReport = async (
     const fetchedStatuses = await fetchCommitStatuses(client, commit, 'latest');
     if (!fetchedStatuses.ok) return fetchedStatuses;
     const statuses = [...writtenStatuses, ...fetchedStatuses.value];
-    const report = group.draw(commit.sha, statuses);
+    const report = group.render(commit.sha, statuses);
     const text = report.comment;
     if (text === lastRenderedText) return ok(true);
     const combinedStatus = buildCombinedStatus(group, report, statusUpdate.runUrl);

@@ -96,8 +96,8 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
         return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
       const call: ApiCall = {
         ...buildGetCall(proxyPath, PROMETHEUS_TEXT_ACCEPT),
-        isOnce: true,
-        largestBytes: MAX_POD_RESPONSE_BYTES,
+        isSingleAttempt: true,
+        maxResponseBytes: MAX_POD_RESPONSE_BYTES,
       };
       return fetchThroughApiProxy(sender, call, signal);
     },
@@ -398,7 +398,7 @@ const runAccessReview = async (
       contentType: 'application/json',
       body: JSON.stringify(body),
       accept: 'application/json',
-      isQuestion: true,
+      isReadOnly: true,
     },
     signal,
   );

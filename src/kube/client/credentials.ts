@@ -101,8 +101,8 @@ export const registerCredentialProvider = (
 };
 
 /** The error does not quote the `tokenFile` path, because users sometimes put the token itself there. */
-const readTokenFile = ({ path, spare }: RenewableCredential & { readonly kind: 'token-file' }): Credential => {
-  const token = readFileTextOrEmpty(path) || spare;
+const readTokenFile = ({ path, fallbackToken }: RenewableCredential & { readonly kind: 'token-file' }): Credential => {
+  const token = readFileTextOrEmpty(path) || fallbackToken;
   if (token === null) throw new CredentialError("the kubeconfig's tokenFile cannot be read, or is empty", false);
   return { token, cert: null, key: null, expiresAt: null };
 };
@@ -194,7 +194,9 @@ const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<
     );
     const onPluginExit = (code: number | null, signal: NodeJS.Signals | null): void => {
       const exitReason = signal ?? `exit code ${code}`;
-      const interactiveHint = exec.needsPerson ? '; it requires an interactive terminal (interactiveMode: Always)' : '';
+      const interactiveHint = exec.requiresTerminal
+        ? '; it requires an interactive terminal (interactiveMode: Always)'
+        : '';
       if (code === 0) resolve(output);
       else
         reject(

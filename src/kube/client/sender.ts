@@ -100,7 +100,7 @@ export const createApiSender = (options: ClusterOptions): Result<ApiSender, Kube
   return ok({
     session: () => session,
     send: (call, signal) =>
-      (call.method === 'GET' || call.isQuestion === true) && call.isOnce !== true
+      (call.method === 'GET' || call.isReadOnly === true) && call.isSingleAttempt !== true
         ? sendWithRetries(sendWithCredentialReload, call, signal, options.deadlineMs ?? REQUEST_TIMEOUT_MS)
         : sendWithCredentialReload(call, signal),
   });
@@ -115,10 +115,17 @@ const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Ap
   if (!result.ok) return result;
   const kubeconfig = result.value;
   const secrets = new Set(kubeconfig.secrets);
-  if (kubeconfig.own !== null) {
+  if (kubeconfig.renewableCredential !== null) {
     const initialCredential =
-      mayPrompt && kubeconfig.own.kind === 'exec' ? runPluginInteractively(kubeconfig.own, options.environment) : null;
-    const readCredential = createCredentialReader(kubeconfig.own, options.environment, Date.now, initialCredential);
+      mayPrompt && kubeconfig.renewableCredential.kind === 'exec'
+        ? runPluginInteractively(kubeconfig.renewableCredential, options.environment)
+        : null;
+    const readCredential = createCredentialReader(
+      kubeconfig.renewableCredential,
+      options.environment,
+      Date.now,
+      initialCredential,
+    );
     registerCredentialProvider(kubeconfig, async () => {
       const credential = await readCredential();
       for (const secret of listKubeconfigCredentials({ token: credential.token, key: credential.key }))
@@ -133,8 +140,8 @@ const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Ap
   });
 };
 
-const getStaticCredentialExpiry = ({ config, own }: LoadedKubeconfig): number | null => {
-  if (own !== null) return null;
+const getStaticCredentialExpiry = ({ config, renewableCredential }: LoadedKubeconfig): number | null => {
+  if (renewableCredential !== null) return null;
   const user = config.getCurrentUser();
   if (user?.token) return readJwtExpiry(user.token);
   return user?.certData ? readCertificateExpiry(Buffer.from(user.certData, 'base64')) : null;
@@ -234,10 +241,10 @@ export interface ApiCall {
   readonly body: string | null;
   readonly accept: string;
   /** True for a POST that changes nothing, such as an access review. It is retried like a GET. */
-  readonly isQuestion?: true;
+  readonly isReadOnly?: true;
   /** True if the request is never retried, because the next poll follows soon anyway. */
-  readonly isOnce?: true;
-  readonly largestBytes?: number;
+  readonly isSingleAttempt?: true;
+  readonly maxResponseBytes?: number;
   /** Extra headers for the proxied backend. The client's own headers take precedence. */
   readonly headers?: readonly (readonly [name: string, value: string])[];
 }
@@ -290,7 +297,7 @@ export const fetchApiResponse = async (
 ): Promise<ApiResponse> => {
   const response = await openApiResponseStream(kubeconfig, call, userAgent, signal);
   try {
-    const body = await readResponseText(response, call.largestBytes ?? MAX_BODY_BYTES);
+    const body = await readResponseText(response, call.maxResponseBytes ?? MAX_BODY_BYTES);
     const retryAfter = response.headers['retry-after'] ?? null;
     return { status: response.statusCode ?? 0, body, retryAfterMs: parseRetryAfter(retryAfter, Date.now()) };
   } catch (error) {

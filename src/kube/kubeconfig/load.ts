@@ -33,7 +33,7 @@ export interface LoadedKubeconfig {
   readonly context: string;
   /** Describes where the kubeconfig was found, for messages. */
   readonly origin: string;
-  readonly own: RenewableCredential | null;
+  readonly renewableCredential: RenewableCredential | null;
   /** Extra headers for every request, in addition to those that @kubernetes/client-node sends. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   /** A likely reason why the API server would reject this type of credential, or null if none is known. */
@@ -122,7 +122,7 @@ const buildLoadedKubeconfig = (
     server,
     namespace: context.namespace,
     context: context.name,
-    own: renewable,
+    renewableCredential: renewable,
     headers: buildImpersonationHeaders(user),
     authHint: renewable === null && hasOnlyPassword(user) ? BASIC_AUTH_HINT : null,
     warnings: context.warnings,

@@ -11,7 +11,7 @@ export type RenewableCredential =
       readonly kind: 'token-file';
       readonly path: string;
       /** The kubeconfig's static token, which is used while the token file cannot be read. Null if there is none. */
-      readonly spare: string | null;
+      readonly fallbackToken: string | null;
     }
   | ({ readonly kind: 'exec' } & ExecPluginConfig);
 
@@ -25,7 +25,7 @@ export interface ExecPluginConfig {
   /** The kubeconfig's instructions for installing the exec plugin. */
   readonly installHint: string;
   /** True for `interactiveMode: Always`, which means that the plugin needs a user at a terminal. */
-  readonly needsPerson: boolean;
+  readonly requiresTerminal: boolean;
   /** True for `interactiveMode: Never`, which means that the plugin gets no stdin, even at a terminal. */
   readonly refusesInput?: true;
 }
@@ -48,7 +48,7 @@ export const findRenewableCredential = (
 ): RenewableCredential | null => {
   const token = readUserToken(user);
   const path = asKubeconfigString(user['tokenFile']);
-  if (path !== '') return { kind: 'token-file', path, spare: token || null };
+  if (path !== '') return { kind: 'token-file', path, fallbackToken: token || null };
   const exec = asKubeconfigFields(user['exec']);
   if (token !== '' || asKubeconfigString(exec['command']) === '') return null;
   const env = asKubeconfigEntries(exec['env']).map((entry): [string, string] => [
@@ -63,7 +63,7 @@ export const findRenewableCredential = (
     apiVersion: asKubeconfigString(exec['apiVersion']) || 'client.authentication.k8s.io/v1',
     cluster: exec['provideClusterInfo'] === true ? buildExecClusterInfo(cluster, server) : null,
     installHint: asKubeconfigString(exec['installHint']),
-    needsPerson: exec['interactiveMode'] === 'Always',
+    requiresTerminal: exec['interactiveMode'] === 'Always',
     ...(exec['interactiveMode'] === 'Never' && { refusesInput: true }),
   };
 };

@@ -19,7 +19,7 @@ interface ScanState {
   readonly tokens: CST.Token[];
   readonly blockScalars: Map<number, string>;
   /** Whitespace that the parser has not seen yet, because a block scalar may follow. */
-  readonly heldBack: string[];
+  readonly pendingWhitespace: string[];
   offset: number;
   flowDepth: number;
   dashValues: number;
@@ -46,12 +46,12 @@ const isQuotedScalar = (type: CST.TokenType | null): boolean =>
 const getCurrentColumn = ({ text, offset }: ScanState): number => offset - text.lastIndexOf('\n', offset) - 1;
 
 const sendToParser = (scan: ScanState, ...sources: readonly string[]): void => {
-  for (const source of [...scan.heldBack.splice(0), ...sources])
+  for (const source of [...scan.pendingWhitespace.splice(0), ...sources])
     for (const token of scan.parser.next(source)) scan.tokens.push(token);
 };
 
 const queuePendingSpaces = (scan: ScanState, count: number): void => {
-  if (count > 0) scan.heldBack.push(' '.repeat(count));
+  if (count > 0) scan.pendingWhitespace.push(' '.repeat(count));
 };
 
 const rejectUnicodeLineSeparator = (scan: ScanState, source: string, pattern: RegExp = LINE_SEPARATOR): void => {
@@ -71,10 +71,10 @@ const sendBlockScalarToParser = (scan: ScanState): void => {
   const { value, end } = readBlockScalar(text, offset, parentIndent);
   rejectUnicodeLineSeparator(scan, text.slice(offset, end));
   scan.blockScalars.set(offset, value);
-  queuePendingSpaces(scan, scan.heldBack.splice(0).join('').length);
+  queuePendingSpaces(scan, scan.pendingWhitespace.splice(0).join('').length);
   sendToParser(scan, CST.SCALAR, '~');
   queuePendingSpaces(scan, end - offset - 2);
-  scan.heldBack.push('\n');
+  scan.pendingWhitespace.push('\n');
   scan.offset = end;
 };
 
@@ -91,7 +91,7 @@ const sendDoubleQuotedToParser = (scan: ScanState, source: string): void => {
 
 /** The `yaml` package drops the value of a `? key` whose `:` is in another column. */
 const isMisalignedColon = (scan: ScanState): boolean => {
-  if (!scan.heldBack.includes('\n')) return false;
+  if (!scan.pendingWhitespace.includes('\n')) return false;
   const column = getCurrentColumn(scan);
   return !scan.parser.stack.some((token) => token.type === 'block-map' && token.indent === column);
 };
@@ -118,7 +118,7 @@ const sendTokenToParser = (scan: ScanState, source: string, type: CST.TokenType 
   if (scan.flowDepth > MAX_DEPTH) throw new RefusalError('unsupported', 0, TOO_DEEP_MESSAGE);
 
   const isWhitespace = type === 'space' || type === 'newline';
-  if (isWhitespace) scan.heldBack.push(source);
+  if (isWhitespace) scan.pendingWhitespace.push(source);
   // A comment is replaced with spaces, because kubectl accepts one without a space before it, and YAML 1.2 does not.
   else if (type === 'comment') queuePendingSpaces(scan, source.length);
   else if (type === 'double-quoted-scalar') sendDoubleQuotedToParser(scan, source);
@@ -195,7 +195,7 @@ export const parseYamlTokens = (text: string): SyntaxTree => {
     parser: new Parser(),
     tokens: [],
     blockScalars: new Map(),
-    heldBack: [],
+    pendingWhitespace: [],
     offset: 0,
     flowDepth: 0,
     dashValues: 0,

@@ -4,7 +4,7 @@ interface ImageId {
   /**
    * Whether this is the digest of the registry manifest or of the image config. Every image has both, and they differ.
    */
-  readonly of: 'manifest' | 'config';
+  readonly digestType: 'manifest' | 'config';
 }
 
 /**
@@ -18,8 +18,8 @@ interface ImageId {
 const parseImageId = (text: string): ImageId => {
   const id = text.replace(/^[a-z-]+:\/\//, '');
   const atSignIndex = id.lastIndexOf('@');
-  if (atSignIndex >= 0) return { digest: id.slice(atSignIndex + 1), of: 'manifest' };
-  return { digest: /^[0-9a-f]{64}$/.test(id) ? `sha256:${id}` : id, of: 'config' };
+  if (atSignIndex >= 0) return { digest: id.slice(atSignIndex + 1), digestType: 'manifest' };
+  return { digest: /^[0-9a-f]{64}$/.test(id) ? `sha256:${id}` : id, digestType: 'config' };
 };
 
 /**
@@ -27,8 +27,8 @@ const parseImageId = (text: string): ImageId => {
  * side-loaded image.
  */
 export const findRegistryDigest = (id: string): string | null => {
-  const { digest, of } = parseImageId(id);
-  return of === 'manifest' && /^sha(?:256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(digest) ? digest : null;
+  const { digest, digestType } = parseImageId(id);
+  return digestType === 'manifest' && /^sha(?:256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(digest) ? digest : null;
 };
 
 export const isSameImageId = (a: string, b: string): boolean => parseImageId(a).digest === parseImageId(b).digest;
@@ -37,7 +37,8 @@ export const isSameImageId = (a: string, b: string): boolean => parseImageId(a).
  * True if both image IDs are manifest digests or both are config digests. Only then do different IDs prove different
  * images.
  */
-export const isSameDigestType = (a: string, b: string): boolean => parseImageId(a).of === parseImageId(b).of;
+export const isSameDigestType = (a: string, b: string): boolean =>
+  parseImageId(a).digestType === parseImageId(b).digestType;
 
 /**
  * Returns the image ID of a reference that is pinned by digest. The node cannot run any other image for it, whatever

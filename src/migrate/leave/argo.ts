@@ -116,12 +116,17 @@ const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[
   ];
 };
 
-const buildDetachRolloutCommands = ({ rollout, services, rule, rerouted }: ArgoCutoverState): readonly string[] => {
+const buildDetachRolloutCommands = ({
+  rollout,
+  services,
+  destinationRule,
+  rerouted,
+}: ArgoCutoverState): readonly string[] => {
   const labels = getStableMetadataLabels(rollout);
   const subsets =
-    rule === null
+    destinationRule === null
       ? []
-      : listFieldItems(getSubfield(getSpecField(rule), 'subsets')).filter((subset) =>
+      : listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets')).filter((subset) =>
           isFieldSet(getSubfield(subset, 'labels', ROLLOUTS_HASH_LABEL)),
         );
   const subsetOperations = subsets.flatMap((subset) => [
@@ -150,19 +155,19 @@ const buildDetachRolloutCommands = ({ rollout, services, rule, rerouted }: ArgoC
       .map(({ route }) => formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')])),
     ...buildRoutePatchCommands(rerouted),
     // The script waits for the proxies, because a proxy with the old subset would not find any of the new pods.
-    ...(rule === null || subsetOperations.length === 0
+    ...(destinationRule === null || subsetOperations.length === 0
       ? []
-      : [formatKubectlPatch(rule, subsetOperations), DRAIN_COMMAND]),
+      : [formatKubectlPatch(destinationRule, subsetOperations), DRAIN_COMMAND]),
   ];
 };
 
-const buildDrainRolloutPodsCommands = ({ deployment, own }: ArgoCutoverState): readonly string[] => {
+const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }: ArgoCutoverState): readonly string[] => {
   const replicaSetsJsonPath = String.raw`'{range .items[?(@.spec.replicas>0)]}{.metadata.ownerReferences[0].name} {.metadata.labels.pod-template-hash}{"\n"}{end}'`;
-  if (own.length === 0) return [];
+  if (exclusiveServices.length === 0) return [];
   return [
     `hash=$(${formatKubectlPrefix(deployment)} get replicasets -l pod-template-hash -o jsonpath=${replicaSetsJsonPath} | awk -v name=${quoteForPosixShell(deployment.name)} '$1 == name { print $2 }')`,
     'test -n "$hash"',
-    ...own.map((service) =>
+    ...exclusiveServices.map((service) =>
       formatPatchWithShellVariables(service, '{"spec":{"selector":{"pod-template-hash":"$hash"}}}'),
     ),
     DRAIN_COMMAND,
@@ -170,7 +175,7 @@ const buildDrainRolloutPodsCommands = ({ deployment, own }: ArgoCutoverState): r
 };
 
 const buildArgoCutoverSteps = (state: ArgoCutoverState): readonly CutoverStep[] => {
-  const { rollout, deployment, sources, own, rerouted, spare } = state;
+  const { rollout, deployment, sources, exclusiveServices, rerouted, unusedServices } = state;
   const scaleTargetRef = { apiVersion: DEPLOYMENT.apiVersion, kind: DEPLOYMENT.kind, name: deployment.name };
   const routeGuards = selectNonEmptyRoutePatches(rerouted).map(({ route }) =>
     buildUnchangedGuardCommand(route, 'metadata.generation'),
@@ -196,13 +201,13 @@ const buildArgoCutoverSteps = (state: ArgoCutoverState): readonly CutoverStep[] 
       why: 'Delete the Rollout, its pods and the objects that only it used.',
       commands: [
         formatKubectlCommand('delete', rollout, '--cascade=foreground'),
-        ...spare.map((service) => formatKubectlCommand('delete', service)),
+        ...unusedServices.map((service) => formatKubectlCommand('delete', service)),
       ],
     },
     {
       why: "Restore the Services' original selectors. Do not skip this, or they will not select the next version.",
-      commands: own
-        .filter((service) => !spare.includes(service))
+      commands: exclusiveServices
+        .filter((service) => !unusedServices.includes(service))
         .map((service) => formatKubectlPatch(service, { spec: { selector: { 'pod-template-hash': null } } })),
     },
     {
@@ -224,7 +229,7 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   const state = collectArgoCutoverState(rollout, context);
   const blocker = findArgoCutoverBlocker(state);
   if (blocker !== null) return problem(blocker);
-  const { services, own, rerouted, deployment, spare } = state;
+  const { services, exclusiveServices, rerouted, deployment, unusedServices } = state;
   const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
   const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
   const routes = selectNonEmptyRoutePatches(rerouted).map(({ route }) => route);
@@ -232,7 +237,7 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
     before: [
       ...buildSuspendSyncNotes([rollout, ...services, ...routes]),
       ...services
-        .filter((service) => !own.includes(service))
+        .filter((service) => !exclusiveServices.includes(service))
         .map(
           (service) =>
             `\`${formatSourceTitle(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
@@ -240,11 +245,11 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
     ],
     moves: buildArgoCutoverSteps(state),
     after: [
-      ...(canary === '' || spare.length > 0
+      ...(canary === '' || unusedServices.length > 0
         ? []
         : [explainRemainingServiceReference(rerouted, canary) ?? keptServiceNote]),
       `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
-      ...spare.map((service) => `Remove \`${formatSourceTitle(service)}\` from your manifests.`),
+      ...unusedServices.map((service) => `Remove \`${formatSourceTitle(service)}\` from your manifests.`),
       ...[...routes, ...findWorkloadAutoscalers(rollout, state.sources)].map(
         (source) => `Update \`${formatSourceTitle(source)}\` in your manifests to match the cluster.`,
       ),
@@ -267,11 +272,11 @@ export interface ArgoCutoverState {
   /** The Services that select the Rollout's pods. */
   readonly services: readonly SourceObject[];
   /** The Services that select the Rollout's pods and no other pods. */
-  readonly own: readonly SourceObject[];
-  readonly rule: SourceObject | null;
+  readonly exclusiveServices: readonly SourceObject[];
+  readonly destinationRule: SourceObject | null;
   readonly rerouted: readonly RoutePatch[];
   /** The canary Service, if nothing refers to it after the cutover. */
-  readonly spare: readonly SourceObject[];
+  readonly unusedServices: readonly SourceObject[];
 }
 
 const getRolloutStrategy = (rollout: SourceObject): SourceField => getArgoStrategyField(getSpecField(rollout));
@@ -326,7 +331,13 @@ const listPodsSelectedByService = (
 const hasRolloutsHashSelector = (service: SourceObject): boolean =>
   isFieldSet(getSubfield(getSpecField(service), 'selector', ROLLOUTS_HASH_LABEL));
 
-const findArgoCutoverBlocker = ({ rollout, deployment, sources, services, own }: ArgoCutoverState): string | null => {
+const findArgoCutoverBlocker = ({
+  rollout,
+  deployment,
+  sources,
+  services,
+  exclusiveServices,
+}: ArgoCutoverState): string | null => {
   const [status, strategy] = [getSubfield(getRootField(rollout), 'status'), getRolloutStrategy(rollout)];
   if (readFieldText(status, 'phase') === '')
     return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
@@ -352,7 +363,8 @@ const findArgoCutoverBlocker = ({ rollout, deployment, sources, services, own }:
   const overbroadService = services.find(
     (service) =>
       hasRolloutsHashSelector(service) &&
-      (!own.includes(service) || listChildFields(getSubfield(getSpecField(service), 'selector')).length === 1),
+      (!exclusiveServices.includes(service) ||
+        listChildFields(getSubfield(getSpecField(service), 'selector')).length === 1),
   );
   if (overbroadService !== undefined)
     return `Only Argo's hash limits \`${formatSourceTitle(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
@@ -407,10 +419,12 @@ const collectArgoCutoverState = (rollout: SourceObject, context: MigrationContex
     },
     sources,
     services,
-    own: services.filter((service) => listPodsSelectedByService(service, sources).every(belongsToRollout)),
-    rule,
+    exclusiveServices: services.filter((service) =>
+      listPodsSelectedByService(service, sources).every(belongsToRollout),
+    ),
+    destinationRule: rule,
     rerouted,
-    spare:
+    unusedServices:
       isRouteRead || !isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'))
         ? sources.filter(isUnusedCanaryService)
         : [],

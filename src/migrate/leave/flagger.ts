@@ -59,7 +59,7 @@ interface FlaggerCutoverState {
   readonly sources: readonly SourceObject[];
   readonly rerouted: readonly RoutePatch[];
   /** The objects that Flagger created and that are unused after the cutover. */
-  readonly spare: readonly SourceObject[];
+  readonly unusedObjects: readonly SourceObject[];
 }
 
 const FLAGGER_FINALIZER = 'finalizer.flagger.app';
@@ -170,7 +170,7 @@ const listUnsharedPrimaryConfigs = ({ canary, sources }: FlaggerCutoverState): r
 };
 
 const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverStep[] => {
-  const { canary, target, primary, sources, rerouted, spare } = state;
+  const { canary, target, primary, sources, rerouted, unusedObjects } = state;
   const [autoscalers, primaryAutoscalers] = [
     findWorkloadAutoscalers(target, sources),
     findWorkloadAutoscalers(primary, sources).filter((autoscaler) => isSourceOwnedBy(autoscaler, canary)),
@@ -207,7 +207,7 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
     },
     {
       why: "Delete Flagger's objects, which no longer get traffic.",
-      commands: [...spare, ...primaryAutoscalers, primary, ...listUnsharedPrimaryConfigs(state)].map((source) =>
+      commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedPrimaryConfigs(state)].map((source) =>
         formatKubectlCommand('delete', source),
       ),
     },
@@ -265,7 +265,7 @@ const buildFlaggerCutoverPlan = (
       ...buildSuspendSyncNotes([canary, target]),
       `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
     ],
-    moves: buildFlaggerCutoverSteps({ canary, target, primary, sources, rerouted, spare }),
+    moves: buildFlaggerCutoverSteps({ canary, target, primary, sources, rerouted, unusedObjects: spare }),
     after: [
       ...services.flatMap((name) => explainRemainingServiceReference(rerouted, name) ?? []),
       'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',

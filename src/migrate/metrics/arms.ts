@@ -186,7 +186,7 @@ export const READS_STABLE_REASON =
 
 interface RewrittenMatcher extends SourceLabelMatcher {
   readonly node: QuerySyntaxNode;
-  readonly instead: string | null;
+  readonly replacement: string | null;
 }
 
 /**
@@ -200,9 +200,9 @@ const selectsStableSeries = (
   const positiveMatchers = matchers.filter(({ operator }) => !operator.startsWith('!'));
   const primaryNames = [deployment, ...services].map((name) => `${name}-primary`);
   return positiveMatchers.some(
-    ({ label, value, instead }) =>
+    ({ label, value, replacement }) =>
       primaryNames.some((primaryName) => value.includes(primaryName)) ||
-      (instead !== null && positiveMatchers.some((other) => other.label === label && other.value !== value)),
+      (replacement !== null && positiveMatchers.some((other) => other.label === label && other.value !== value)),
   );
 };
 
@@ -217,7 +217,7 @@ export const rewriteQueryForEitherVersion = (
     return {
       ...matcher,
       node,
-      instead: rewriteMatcherForEitherVersion(
+      replacement: rewriteMatcherForEitherVersion(
         matcher,
         getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text),
         names,
@@ -227,12 +227,14 @@ export const rewriteQueryForEitherVersion = (
   if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
     return problem(READS_STABLE_REASON);
   const query = matchers.reduceRight(
-    (rest, { node, instead }) =>
-      instead === null ? rest : `${rest.slice(0, node.from)}${instead}${rest.slice(node.to)}`,
+    (rest, { node, replacement }) =>
+      replacement === null ? rest : `${rest.slice(0, node.from)}${replacement}${rest.slice(node.to)}`,
     text,
   );
   const replacedLabels = new Set(
-    matchers.filter(({ label, instead }) => instead?.startsWith(`${label}=`) === false).map(({ label }) => label),
+    matchers
+      .filter(({ label, replacement }) => replacement?.startsWith(`${label}=`) === false)
+      .map(({ label }) => label),
   );
   const wasWider = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
   if (hasPerVersionPlaceholder(query) && !query.includes(CANARY_HASH_PLACEHOLDER))

@@ -36,7 +36,7 @@ interface Counter {
   readonly metric: string;
   readonly matchers: readonly SourceLabelMatcher[];
   /** The functions and the range around the selector. Two counters form a ratio only if these are identical. */
-  readonly around: string;
+  readonly wrapperText: string;
 }
 
 /**
@@ -62,7 +62,7 @@ const parseCounterRate = (node: QuerySyntaxNode, query: string): RatioTerm | nul
   const isPlainSelector = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
   if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText)) return null;
   const matchers = listLabelMatcherNodes(selector).map((matcherNode) => parseLabelMatcherNode(matcherNode, query));
-  return { offset: 0, scale: 1, part: { metric, matchers, around: wrapperText } };
+  return { offset: 0, scale: 1, part: { metric, matchers, wrapperText } };
 };
 
 const scaleRatioTerm = (term: RatioTerm, factor: number): RatioTerm => ({
@@ -133,7 +133,7 @@ export const convertRatioToErrorCounters = (query: string, { min, max }: Thresho
   const [distinguishingMatcher, ...otherMatchers] = part.matchers.filter((matcher) => !hasMatcher(all, matcher));
   const isSubset =
     part.metric === all.metric &&
-    part.around === all.around &&
+    part.wrapperText === all.wrapperText &&
     all.matchers.every((matcher) => hasMatcher(part, matcher));
   if (
     !isSubset ||

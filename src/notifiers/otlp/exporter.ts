@@ -157,7 +157,7 @@ export const createOtlpExporter = (context: NotificationTargetContext, signal: O
     ],
     ca: readOption('CERTIFICATE').value === '' ? null : tryReadTextFile(readOption('CERTIFICATE').value),
     timeoutMs: Number(/^[1-9]\d{0,6}$/.exec(readOption('TIMEOUT').value)?.[0] ?? 10_000),
-    passing: [429, 502, 503, 504],
+    retryableStatuses: [429, 502, 503, 504],
   };
   return async (items, outbox) => {
     const request = buildOtlpExportRequest(context, signal, items);

@@ -11,14 +11,14 @@ export type NotifierState = Readonly<Record<string, string>>;
 
 /** Delivers one release's notifications to all notification targets. */
 export interface NotificationDispatcher {
-  doing(activities: readonly Activity[]): void;
+  recordActivities(activities: readonly Activity[]): void;
   notify(notification: Notification): void;
   memos(): NotifierState;
   /**
    * Waits until all notifications are delivered, the deadline after the final notification passes, or the signal
    * aborts.
    */
-  settled(giveUpSignal: AbortSignal): Promise<void>;
+  waitForDelivery(giveUpSignal: AbortSignal): Promise<void>;
   /** Stops all deliveries, and logs a warning for each target with an undelivered notification. */
   close(): void;
 }
@@ -64,7 +64,7 @@ export const createNotificationDispatcher = (
   let timeline = initialTimeline;
   let deadline: Ms | null = null;
   return {
-    doing: (activities) => {
+    recordActivities: (activities) => {
       timeline = advanceReleaseTimeline(timeline, activities, clock.now());
     },
     notify: (notification) => {
@@ -73,7 +73,8 @@ export const createNotificationDispatcher = (
       if (isLast && deadline !== null) return;
       deadline = isLast ? clock.now() + FINAL_DELIVERY_TIMEOUT_MS : null;
       const { over } = timeline;
-      for (const { queue, notify, outbox } of channels) queue.hand(() => notify(notification, outbox, over), deadline);
+      for (const { queue, notify, outbox } of channels)
+        queue.enqueue(() => notify(notification, outbox, over), deadline);
     },
     memos: () => {
       const entries = channels.flatMap(({ prefix, outbox }) =>
@@ -81,7 +82,7 @@ export const createNotificationDispatcher = (
       );
       return { ...savedState, ...Object.fromEntries(entries) };
     },
-    settled: async (giveUpSignal) => {
+    waitForDelivery: async (giveUpSignal) => {
       const idleController = new AbortController();
       void Promise.all(channels.map(({ queue }) => queue.idle())).then(() => idleController.abort());
       const signal = AbortSignal.any([idleController.signal, giveUpSignal]);
@@ -89,7 +90,7 @@ export const createNotificationDispatcher = (
     },
     close: () => {
       for (const { queue, complain } of stopController.signal.aborted ? [] : channels) {
-        const reason = queue.behind();
+        const reason = queue.getUndeliveredReason();
         if (reason !== null) complain(reason);
       }
       stopController.abort();
@@ -103,11 +104,11 @@ export const createNotificationDispatcher = (
  */
 interface DeliveryQueue {
   /** Queues a delivery. If `deadline` is set, the job ends at that time and no later attempt is made. */
-  hand(deliver: () => Promise<void>, deadline: Ms | null): void;
+  enqueue(deliver: () => Promise<void>, deadline: Ms | null): void;
   /** Resolves when the queue has stopped delivering. Never rejects. */
   idle(): Promise<void>;
   /** Returns the reason why a notification is still undelivered, or null if none is. */
-  behind(): string | null;
+  getUndeliveredReason(): string | null;
 }
 
 /** Slack accepts one message per second in a channel. */
@@ -125,7 +126,7 @@ interface QueueState {
   /** The end of the queue's own pause between deliveries. The job's final notification cancels this pause. */
   pausedUntil: Ms;
   /** The end of the wait that the target requested with Retry-After. This wait is never shortened. */
-  barredUntil: Ms;
+  rateLimitedUntil: Ms;
   failures: number;
   why: string | null;
   wake: AbortController;
@@ -150,7 +151,7 @@ const attemptDelivery = async (
     if (error.trouble === 'refused') return warnUndelivered(error.message);
     state.next ??= deliver;
     state.why = error.message;
-    state.barredUntil = clock.now() + error.retryAfterMs;
+    state.rateLimitedUntil = clock.now() + error.retryAfterMs;
     state.pausedUntil = clock.now() + (RETRY_DELAYS_MS[Math.min(state.failures, RETRY_DELAYS_MS.length - 1)] ?? 0);
     state.failures += 1;
     if (state.failures > MAX_FAILURES_BEFORE_WARNING) warnUndelivered(error.message);
@@ -167,7 +168,7 @@ const createDeliveryQueue = (
     next: null,
     until: null,
     pausedUntil: 0,
-    barredUntil: 0,
+    rateLimitedUntil: 0,
     failures: 0,
     why: null,
     wake,
@@ -175,7 +176,7 @@ const createDeliveryQueue = (
   };
   const processQueue = async (): Promise<void> => {
     while (state.next !== null && !stopSignal.aborted) {
-      const nextAttemptAt = Math.max(state.pausedUntil, state.barredUntil);
+      const nextAttemptAt = Math.max(state.pausedUntil, state.rateLimitedUntil);
       if (state.until !== null && nextAttemptAt >= state.until) break;
       state.wake = new AbortController();
       if (nextAttemptAt <= clock.now()) await attemptDelivery(state, state.next, clock, warnUndelivered);
@@ -185,7 +186,7 @@ const createDeliveryQueue = (
     state.running = null;
   };
   return {
-    hand: (deliver, deadline) => {
+    enqueue: (deliver, deadline) => {
       if (deadline !== null && state.until === null) Object.assign(state, { pausedUntil: 0, failures: 0 });
       state.next = deliver;
       state.until = deadline;
@@ -193,7 +194,7 @@ const createDeliveryQueue = (
       state.running ??= Promise.resolve().then(processQueue);
     },
     idle: async () => state.running ?? undefined,
-    behind: () =>
+    getUndeliveredReason: () =>
       state.next === null && state.running === null ? null : (state.why ?? 'no response before the job ended'),
   };
 };

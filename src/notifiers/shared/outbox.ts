@@ -46,7 +46,7 @@ const buildUnreachableError = (
 const getResponseBodyOrThrow = (
   response: HttpResult & { kind: 'answer' },
   advice: string,
-  retryableStatuses: PostOptions['passing'],
+  retryableStatuses: PostOptions['retryableStatuses'],
 ): string => {
   const { status, retryAfterMs } = response;
   if (status >= 200 && status < 300) return response.body;
@@ -79,15 +79,15 @@ export const createNotificationOutbox = (
     post: async (
       url,
       body,
-      { headers = [], ca = null, timeoutMs = RESPONSE_TIMEOUT_MS, type = JSON_CONTENT_TYPE, passing } = {},
+      { headers = [], ca = null, timeoutMs = RESPONSE_TIMEOUT_MS, type = JSON_CONTENT_TYPE, retryableStatuses } = {},
     ) => {
       const hasContentType = headers.some(([name]) => name.toLowerCase() === 'content-type');
       const allHeaders = hasContentType ? headers : [...headers, ['content-type', type] as const];
       const content = body instanceof Uint8Array ? Buffer.from(body) : JSON.stringify(body);
-      const options = { headers: allHeaders, ca, timeoutMs, signal, largestBytes: MAX_RESPONSE_BYTES };
+      const options = { headers: allHeaders, ca, timeoutMs, signal, maxResponseBytes: MAX_RESPONSE_BYTES };
       const response = await http.send('POST', url, content, options);
       if (response.kind === 'unreachable') throw buildUnreachableError(response, timeoutMs);
-      return getResponseBodyOrThrow(response, advice, passing);
+      return getResponseBodyOrThrow(response, advice, retryableStatuses);
     },
     once: async (key, send) => {
       if (memos.has(key) || abandonedKeys.has(key)) return;

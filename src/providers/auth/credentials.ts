@@ -85,7 +85,14 @@ export const fetchLoginResponseBody = async (
 ): Promise<Result<string, string>> => {
   // Several requests may be waiting for one login, so none of their abort signals may cancel it.
   const signal = new AbortController().signal;
-  const options = { headers, ca: null, timeoutMs: TIMEOUT_MS, signal, largestBytes: MAX_RESPONSE_BYTES, retries: 2 };
+  const options = {
+    headers,
+    ca: null,
+    timeoutMs: TIMEOUT_MS,
+    signal,
+    maxResponseBytes: MAX_RESPONSE_BYTES,
+    retries: 2,
+  };
   const response = await (method === 'GET' ? http.get(url, options) : http.send('POST', url, body, options));
   if (response.kind === 'unreachable') return problem(response.message);
   const { status } = response;

@@ -157,7 +157,7 @@ const createAuthenticatedHttp = (
     if (!login.ok) return { kind: 'unreachable', message: `\`${spec.input}: ${spec.cloud}\` failed: ${login.problem}` };
     const response = await send(call, login.value);
     if (!isAuthRejection(response)) return response;
-    const retryLogin = await waitForLogin(() => credentials.instead(login.value), call.options);
+    const retryLogin = await waitForLogin(() => credentials.replaceRejected(login.value), call.options);
     return retryLogin.ok && retryLogin.value !== login.value ? send(call, retryLogin.value) : response;
   };
   // An error or warning in a response may quote the request's credentials. It ends up in GitHub comments, which the

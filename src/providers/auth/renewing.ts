@@ -15,7 +15,7 @@ export interface CredentialCache {
   /** Returns the cached credentials. Waits for a login only if there are no valid ones. */
   readonly current: () => Promise<LoginResult>;
   /** Replaces credentials that a provider rejected. Returns the cached ones if a new login would not help. */
-  readonly instead: (rejected: CloudCredentials) => Promise<LoginResult>;
+  readonly replaceRejected: (rejected: CloudCredentials) => Promise<LoginResult>;
 }
 
 /** Caches credentials and refreshes them before they expire. Concurrent callers share one login. */
@@ -45,7 +45,7 @@ export const createCredentialCache = (
       if (usedFraction >= REFRESH_AT_LIFETIME_FRACTION) void renew();
       return ok(cached.credentials);
     },
-    instead: async (rejected) =>
+    replaceRejected: async (rejected) =>
       cached !== null && (cached.credentials !== rejected || clock.now() - cached.since < MIN_AGE_FOR_REFRESH_MS)
         ? ok(cached.credentials)
         : renew(),

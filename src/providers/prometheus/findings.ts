@@ -94,8 +94,8 @@ export const explainEmptySelector = async (
   if (culprit !== null)
     return {
       text: `${text} matches no series, but the metric exists. ${culprit.text}`,
-      advice: culprit.instead === null ? buildLabelValueAdvice(query, text) : `Use ${culprit.instead}.`,
-      isLasting: culprit.instead !== null,
+      advice: culprit.correction === null ? buildLabelValueAdvice(query, text) : `Use ${culprit.correction}.`,
+      isLasting: culprit.correction !== null,
     };
   const unknownLabelsText = unknownLabels.length === 0 ? '' : ` Unknown labels: ${unknownLabels.join(', ')}.`;
   return {
@@ -188,7 +188,7 @@ const MAX_LABEL_VALUES = 100;
 interface WrongMatcher {
   readonly text: string;
   /** The matcher that was obviously intended. Null if there is none, since the value may still appear. */
-  readonly instead: string | null;
+  readonly correction: string | null;
 }
 
 /**
@@ -222,7 +222,7 @@ const findWrongLabelMatcher = async (
   const { matcher, values } = suspect;
   return {
     text: `${matcher.text} excludes every series. Existing values of ${matcher.label}: ${formatLabelValues(moveClosestValueFirst(matcher, values))}.`,
-    instead: listMatcherCorrections(matcher, values).find((text) => matchesAnyLabelValue(text, values)) ?? null,
+    correction: listMatcherCorrections(matcher, values).find((text) => matchesAnyLabelValue(text, values)) ?? null,
   };
 };
 

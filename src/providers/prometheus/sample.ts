@@ -220,7 +220,7 @@ const sampleExpressionWithZeroFill = async (
   const hasNoFailureSeries = failures.every((response) => response.ok && response.value.series.length === 0);
   if (filledSample.kind === 'no-data' && filledSample.why === 'several') return filledSample;
   if (filledSample.kind !== 'value' || !hasNoFailureSeries) return sample;
-  const assumed = `there are requests but no series for ${zeroFilled.shown.join(' and ')}, which counts as zero failures`;
+  const assumed = `there are requests but no series for ${zeroFilled.displaySelectors.join(' and ')}, which counts as zero failures`;
   return { ...filledSample, assumed };
 };
 

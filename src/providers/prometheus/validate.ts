@@ -552,7 +552,7 @@ const checkHiddenEmptySelectors = async (
     const subject = `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query`;
     return checkEmptySelector(seriesIndex, {
       metric: query.metric,
-      what: subject,
+      description: subject,
       effect: 'the query is evaluated without it',
       selector,
       others,

@@ -117,7 +117,7 @@ const scrapeByPodIp = async (
     ca: null,
     timeoutMs,
     signal,
-    largestBytes: MAX_SCRAPE_BODY_BYTES,
+    maxResponseBytes: MAX_SCRAPE_BODY_BYTES,
     retries: 0,
   });
   if (response.kind === 'unreachable')

@@ -257,7 +257,7 @@ const sendWebRequest = async (
       ...DEFAULT_HEADERS.filter(([defaultName]) => !userHeaders.some(([name]) => name.toLowerCase() === defaultName)),
       ...userHeaders,
     ];
-    return http.get(url, { headers, ca, timeoutMs, signal, largestBytes: MAX_RESPONSE_BYTES });
+    return http.get(url, { headers, ca, timeoutMs, signal, maxResponseBytes: MAX_RESPONSE_BYTES });
   }
   const response = await cluster.proxy(
     service,

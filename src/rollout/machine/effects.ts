@@ -144,7 +144,7 @@ const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
     {
       kind: 'observe',
       want: rollout.traffic.wanted,
-      stage: findStageDefinition(rollout)?.watches(rollout) ?? null,
+      stage: findStageDefinition(rollout)?.watchedStage(rollout) ?? null,
       depth,
     },
     now,

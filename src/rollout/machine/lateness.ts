@@ -121,8 +121,8 @@ const dropDataBeforeCanaryStart = (
 };
 
 interface DelayedPoll {
-  readonly of: SampleLookup;
-  readonly askedAt: Ms;
+  readonly getSample: SampleLookup;
+  readonly queriedAt: Ms;
   readonly now: Ms;
   /** Records the samples in the same way as for any other metrics provider. */
   readonly fold: (of: SampleLookup) => MetricUpdate;
@@ -133,12 +133,12 @@ export const recordDelayedSamples = (
   rollout: Rollout,
   before: MetricState,
   provider: TimeBuckets,
-  { of, askedAt, now, fold }: DelayedPoll,
+  { getSample, queriedAt, now, fold }: DelayedPoll,
 ): MetricUpdate => {
   const [subjectSample, firstBucketEnd, completeUntil] = [
-    of(getVersionUnderTest(rollout)),
+    getSample(getVersionUnderTest(rollout)),
     getFirstBucketEndAtWeight(rollout, provider),
-    getLastCompleteBucketEnd(provider, askedAt),
+    getLastCompleteBucketEnd(provider, queriedAt),
   ];
   const clearedNoData = { noDataSince: null, noDataWhy: null };
   // Each time bucket counts as one measurement, even if several polls return it.
@@ -147,11 +147,12 @@ export const recordDelayedSamples = (
     (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedBucketEnd(rollout, before));
   const { metric, dropped } = isOld
     ? { metric: before, dropped: [] }
-    : fold((version) => dropDataBeforeCanaryStart(rollout, provider, of, version));
+    : fold((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
   const getDataEnd = (version: VersionRole): Ms =>
-    Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(of(version)));
+    Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(getSample(version)));
   const toldUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };
-  const isEarly = completeUntil < firstBucketEnd && of('stable')?.kind !== 'error' && of('canary')?.kind !== 'error';
+  const isEarly =
+    completeUntil < firstBucketEnd && getSample('stable')?.kind !== 'error' && getSample('canary')?.kind !== 'error';
   const newestDataAt =
     subjectSample?.kind === 'value' ? subjectSample.at : Math.max(toldUntil.stable, toldUntil.canary);
   const isStale = metric.noDataSince === null && completeUntil - newestDataAt >= getStaleDataThresholdMs(provider);
@@ -167,7 +168,7 @@ export const recordDelayedSamples = (
     : isStale
       ? markMetricStale()
       : metric;
-  return { metric: { ...analysedMetric, toldUntil, nextAt: getNextBucketCompleteTime(provider, askedAt) }, dropped };
+  return { metric: { ...analysedMetric, toldUntil, nextAt: getNextBucketCompleteTime(provider, queriedAt) }, dropped };
 };
 
 /**

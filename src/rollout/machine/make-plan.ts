@@ -50,7 +50,7 @@ export interface PlanInputs {
   /** The calibration from stable's history, for each metric that uses the sequential test. */
   readonly calibrations: Readonly<Record<string, Omit<Calibration, 'part'>>>;
   /** The number of objects that one light poll of the cluster reads. */
-  readonly readsPerLook: number;
+  readonly readsPerPoll: number;
   /** The user's smoke tests, with their ports resolved. */
   readonly smoke: readonly PlannedCheck[];
   readonly load?: Plan['load'] | undefined;
@@ -303,7 +303,7 @@ const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
     verifyMs: Math.max(60_000, 4 * inputs.settleMs),
     settleMs: inputs.settleMs,
     standMs: Math.max(inputs.settleMs, inputs.revertMs),
-    observeMs: Math.max(MIN_POLL_INTERVAL_MS, Math.ceil((inputs.readsPerLook * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE)),
+    observeMs: Math.max(MIN_POLL_INTERVAL_MS, Math.ceil((inputs.readsPerPoll * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE)),
     counterMs,
     sampleMs: Math.max(inputs.paceMs, Math.min(counterMs, DEFAULT_SCRAPE_INTERVAL_MS)),
     minWindowMs: 4 * scrapeMs,

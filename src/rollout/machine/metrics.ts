@@ -57,8 +57,8 @@ export const recordMetricSamples = (
         : updateCounterMetric(rollout, rescheduledMetric, spec, getSample, now);
     if (spec.store !== undefined)
       return recordDelayedSamples(rollout, rescheduledMetric, spec.store, {
-        of: getSample,
-        askedAt: queriedAt,
+        getSample,
+        queriedAt,
         now,
         fold,
       });

@@ -245,7 +245,7 @@ const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
 /** Marks the desired traffic split as verified, the first time that it is confirmed. */
 const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   const definition = findStageDefinition(rollout);
-  const shiftsTraffic = definition !== null && definition.wants(rollout) !== null;
+  const shiftsTraffic = definition !== null && definition.desiredTraffic(rollout) !== null;
   if (!shiftsTraffic || rollout.stage.verifiedAt !== null || describeWeightVerificationWait(rollout, now) !== null)
     return rollout;
   const verification = rollout.observation?.verification;

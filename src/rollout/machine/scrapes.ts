@@ -92,7 +92,7 @@ const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): boolean =
 interface StepScrapeRequirement {
   readonly needed: ScrapeRequirement;
   readonly since: Ms;
-  readonly arms: readonly VersionRole[];
+  readonly versions: readonly VersionRole[];
 }
 
 /**
@@ -118,15 +118,15 @@ const findStepScrapeRequirement = (
   if (needed === null) return null;
   const subject = getVersionUnderTest(rollout);
   const comparedVersions =
-    needed.isAlone && hasNonZeroWeight(rollout, getOtherVersion(subject)) ? [getOtherVersion(subject)] : [];
-  return { needed, since: verifiedAt + getScrapeMarginMs(needed), arms: [subject, ...comparedVersions] };
+    needed.isWindowWithinStep && hasNonZeroWeight(rollout, getOtherVersion(subject)) ? [getOtherVersion(subject)] : [];
+  return { needed, since: verifiedAt + getScrapeMarginMs(needed), versions: [subject, ...comparedVersions] };
 };
 
 const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: StepScrapeRequirement): boolean =>
   (needed.points === 1 ? last : before) >= since;
 
 const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: StepScrapeRequirement): boolean =>
-  requirement.arms.every(
+  requirement.versions.every(
     (version) =>
       listPodScrapeTimes(metric, version).filter((scrapeTimes) => wasPodScrapedEnough(scrapeTimes, requirement))
         .length >= countPodsToAwait(rollout, version),
@@ -139,10 +139,10 @@ const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: 
 const estimateLastScrapeTime = (
   rollout: Rollout,
   metric: MetricState,
-  { needed, since, arms }: StepScrapeRequirement,
+  { needed, since, versions }: StepScrapeRequirement,
 ): Ms | null => {
   const scrapeIntervalMs = getScrapeIntervalMs(rollout);
-  const times = arms.map((version) => {
+  const times = versions.map((version) => {
     const dueTimes = listPodScrapeTimes(metric, version).map(([last, before]) => {
       const first =
         [before, last].find((at) => at >= since) ??
@@ -171,7 +171,7 @@ export const getMeasurementDueTime = (
   const latest = verifiedAt + computeFirstQueryDelay(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query);
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || !wereAllPodsScraped(rollout, metric, requirement)) return latest;
-  return Math.min(latest, verifiedAt + requirement.needed.leastMs);
+  return Math.min(latest, verifiedAt + requirement.needed.minHoldMs);
 };
 
 /** Returns when to query the provider for the pods' scrape times, or Infinity if the metric is not waiting for them. */
@@ -193,4 +193,4 @@ export const getScrapeTimeQueryDueTime = (
 /** True if the metric's query window must contain no data from before the current weight. */
 export const needsCurrentWeightOnlyWindow = (rollout: Rollout, spec: MetricSpec): boolean =>
   spec.kind === 'measured' &&
-  findScrapeRequirement(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query)?.isAlone === true;
+  findScrapeRequirement(rollout.plan, getStepIndexOrReturnStage(rollout), spec.query)?.isWindowWithinStep === true;

@@ -71,7 +71,7 @@ export const markWriteSuperseded = (effect: Effect): Effect =>
  * the stage writes.
  */
 export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
-  const desiredTraffic = definition.wants(rollout) ?? rollout.traffic.wanted;
+  const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
   const keepsVerified = ['drain', 'smoke', 'bake'].includes(definition.name);
   const runningRecord =
     definition.name === 'shift' || definition.name === 'bake' ? findRunningStepRecord(rollout) : null;

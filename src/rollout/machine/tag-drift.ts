@@ -35,7 +35,7 @@ const findWhyDigestIsIncomparable = (
 
 interface UnanalysedImage {
   readonly id: string;
-  readonly doubt: IncomparableReason | null;
+  readonly incomparableReason: IncomparableReason | null;
 }
 
 /** Extends the pinned digests with the aliases and platforms that the nodes currently report for them. */
@@ -61,11 +61,11 @@ const listUnanalysedImages = (
   if (version === null || analysed === null || analysed.imageIds.length === 0) return [];
   return version.imageIds
     .filter((id) => !analysed.imageIds.some((imageId) => isSameImageId(imageId, id)))
-    .map((id) => ({ id, doubt: findWhyDigestIsIncomparable(version, analysed, id) }));
+    .map((id) => ({ id, incomparableReason: findWhyDigestIsIncomparable(version, analysed, id) }));
 };
 
 const findFirstDriftedImage = (images: readonly UnanalysedImage[]): string | null =>
-  images.find(({ doubt }) => doubt === null)?.id ?? null;
+  images.find(({ incomparableReason }) => incomparableReason === null)?.id ?? null;
 
 /**
  * Returns the id of an image that stable runs and that was not analysed. Returns null if the digests match or cannot be
@@ -140,7 +140,7 @@ export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
   if (stage.name !== 'stable-ready' || observation === null) return rollout;
   const images = listUnanalysedImages(observation.stable, observation, rollout.analysed);
   const texts = (['platform', 'kind'] as const).flatMap((why) => {
-    const matchingImages = images.filter(({ doubt }) => doubt === why);
+    const matchingImages = images.filter(({ incomparableReason }) => incomparableReason === why);
     return matchingImages.length === 0
       ? []
       : [

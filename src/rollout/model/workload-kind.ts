@@ -16,7 +16,7 @@ export interface WorkloadKind {
   /** The noun that messages use for the canary's workload, such as `Deployment`. */
   readonly canaryNoun: string;
   /** Builds the log line for starting the canary, such as `Creating canary Deployment checkout-canary with app:2.0`. */
-  readonly starting: (canary: string, images: string) => string;
+  readonly describeStart: (canary: string, images: string) => string;
 }
 
 const WORKLOAD_KINDS = {
@@ -24,19 +24,19 @@ const WORKLOAD_KINDS = {
     canary: 'created',
     updatesStable: true,
     canaryNoun: 'Deployment',
-    starting: (canary, images) => `Creating canary ${canary} with ${images}`,
+    describeStart: (canary, images) => `Creating canary ${canary} with ${images}`,
   },
   pair: {
     canary: 'borrowed',
     updatesStable: true,
     canaryNoun: 'Deployment',
-    starting: (canary, images) => `Updating canary ${canary} to ${images}`,
+    describeStart: (canary, images) => `Updating canary ${canary} to ${images}`,
   },
   knative: {
     canary: 'revision',
     updatesStable: false,
     canaryNoun: 'version',
-    starting: (canary, images) => `Deploying ${images} as ${canary}`,
+    describeStart: (canary, images) => `Deploying ${images} as ${canary}`,
   },
 } satisfies Record<string, WorkloadKind>;
 
@@ -56,4 +56,7 @@ export const describeCanaryWorkload = (target: WorkloadNames): string =>
   `${getWorkloadKind(target).canaryNoun} ${target.canaryDeployment}`;
 
 export const describeCanaryStart = (target: WorkloadNames & Pick<Target, 'images'>): string =>
-  getWorkloadKind(target).starting(describeCanaryWorkload(target), target.images.map(({ image }) => image).join(', '));
+  getWorkloadKind(target).describeStart(
+    describeCanaryWorkload(target),
+    target.images.map(({ image }) => image).join(', '),
+  );

@@ -15,19 +15,19 @@ const READ_TIMEOUT_MS: Ms = 5_000;
 /** Provides an id that distinguishes a cluster in reports, if the workflow has not named it. */
 export interface ClusterIdLookup {
   /** Supplies the cluster connection. The id is unknown until this is called. */
-  readonly connected: (cluster: Pick<Cluster, 'read'>) => void;
+  readonly setCluster: (cluster: Pick<Cluster, 'read'>) => void;
   /** Returns the cluster's id for a namespace, which is the same in every run, or null if it is unknown. */
-  readonly of: (namespace: string) => Promise<string | null>;
+  readonly getId: (namespace: string) => Promise<string | null>;
 }
 
 export const createClusterIdLookup = (): ClusterIdLookup => {
   const idByNamespace = new Map<string, string | null>();
   let cluster: Pick<Cluster, 'read'> | null = null;
   return {
-    connected: (connectedCluster) => {
+    setCluster: (connectedCluster) => {
       cluster = connectedCluster;
     },
-    of: async (namespace) => {
+    getId: async (namespace) => {
       const cachedId = idByNamespace.get(namespace);
       if (cachedId !== undefined || cluster === null) return cachedId ?? null;
       const read = await cluster.read(

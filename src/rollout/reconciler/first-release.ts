@@ -167,7 +167,7 @@ const removeUnreadyFirstRelease = async (
     createRequestTimeoutSignal(),
   );
   // The Deployment is kept if it is ready, or if its status cannot be read.
-  if (read.kind !== 'read' || input.workload.isUnchanged(read.seen, request))
+  if (read.kind !== 'read' || input.workload.isUnchanged(read.cache, request))
     return removeFirstReleaseLabel(input, created.ref);
   const keepReason = await removeUnlessChanged(input, created);
   const detail = keepReason === null ? ' and never became ready. Replacing it' : `. It is kept because ${keepReason}`;
@@ -328,7 +328,7 @@ const awaitDeploymentReady = async (
       AbortSignal.any([cancelled, createRequestTimeoutSignal()]),
     );
     if (read.kind === 'read') {
-      cache = read.seen;
+      cache = read.cache;
       if (getCachedObject(cache, created.ref)?.metadata.uid !== created.uid)
         return { status: 'rolled-back', code: 'stable-changed', text: `${name} was deleted before it became ready` };
       if (workload.isUnchanged(cache, request))

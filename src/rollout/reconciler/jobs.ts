@@ -195,7 +195,7 @@ export const pollWorkflowCheck = async (
   if (workflows === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
   const dispatch = buildWorkflowDispatch(plan, plannedCheck, step);
   if (!cancels)
-    return requestedCheck.state === 'asked' ? workflows.start(dispatch) : workflows.look(dispatch, requestedCheck.run);
+    return requestedCheck.state === 'asked' ? workflows.start(dispatch) : workflows.poll(dispatch, requestedCheck.run);
   let outcome = await workflows.cancel(dispatch, requestedCheck.run);
   for (let tries = 1; tries < MAX_CANCEL_ATTEMPTS && outcome.kind !== 'cancelled'; tries += 1) {
     await clock.sleepUntil(clock.now() + CANCEL_RETRY_MS, signal);

@@ -29,7 +29,7 @@ const READ_TIMEOUT_MS: Ms = 10_000;
  */
 export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Promise<LastRelease> => {
   const read = await readObjectsIntoCache(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
-  return parseLastReleaseAnnotation(read.kind === 'read' ? getCachedObject(read.seen, stable) : null);
+  return parseLastReleaseAnnotation(read.kind === 'read' ? getCachedObject(read.cache, stable) : null);
 };
 
 export const isRollbackRelease = ({ template, manifest }: Target): boolean =>

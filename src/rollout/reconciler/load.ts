@@ -48,7 +48,7 @@ interface GeneratorState {
   readonly target: Plan['target'];
   readonly load: PlannedLoad;
   /** Aborts the generated requests that are in flight. */
-  readonly over: AbortSignal;
+  readonly stopSignal: AbortSignal;
   readonly lists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<readonly KubeObject[] | string> }>;
   /** For each pod, when it got its first generated request, and how many it has responded to. */
   readonly pods: Map<string, { readonly since: Ms; answered: number }>;
@@ -85,7 +85,7 @@ const listVersionPods = (
   const { cluster, workload, clock } = state.context;
   const cachedList = state.lists.get(version);
   if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
-  const signal = AbortSignal.any([state.over, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
+  const signal = AbortSignal.any([state.stopSignal, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
   const pods = cluster.list(workload.podsOf(cache, state.target, version), signal).then((listResult) => {
     if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.lists.delete(version);
     return listResult.kind === 'ok'
@@ -130,7 +130,7 @@ const sendLoadRequest = async (
   const podStats = state.pods.get(pod ?? version) ?? { since: at, answered: 0 };
   state.pods.set(pod ?? version, podStats);
   state.inFlight += 1;
-  const response = await sender.send(state.load, request, target, state.over);
+  const response = await sender.send(state.load, request, target, state.stopSignal);
   state.inFlight -= 1;
   const now = clock.now();
   if (response.kind === 'unsent') {
@@ -270,7 +270,7 @@ export const createLoadGenerator = (
 ): LoadGenerator | null => {
   if (load === undefined) return null;
   const state: GeneratorState = {
-    ...{ context, target, load, over: stopSignal, lists: new Map(), pods: new Map(), turns: new Map() },
+    ...{ context, target, load, stopSignal, lists: new Map(), pods: new Map(), turns: new Map() },
     ...{ owed: [], ended: [], attempts: [], reported: Promise.resolve(), generated: [], inFlight: 0, pausedUntil: 0 },
   };
   return {

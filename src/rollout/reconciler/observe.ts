@@ -103,8 +103,8 @@ const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): 
   depth === 'pods' ? version : { ...version, lives: null };
 
 /** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
-const wereAllRoutesRead = ({ unread }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>
-  findUnreadRoute(cache, target.routes) === null && (unread?.(cache, target) ?? []).length === 0;
+const wereAllRoutesRead = ({ listUnreadableRoutes }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>
+  findUnreadRoute(cache, target.routes) === null && (listUnreadableRoutes?.(cache, target) ?? []).length === 0;
 
 /**
  * True if the route already has the desired traffic split. During a rollback, a missing canary backend is as good as
@@ -118,7 +118,7 @@ const hasDesiredTraffic = (
 ): boolean => {
   const { target, original } = rollout.plan;
   if (rollout.phase === 'rolling-back')
-    return wereAllRoutesRead(router, cache, target) && router.wayBack(cache, target, guard, original).length === 0;
+    return wereAllRoutesRead(router, cache, target) && router.planRollback(cache, target, guard, original).length === 0;
   const planned = router.plan(cache, target, desiredTraffic, guard, original);
   return planned.ok && planned.value.length === 0;
 };
@@ -187,7 +187,7 @@ export const readNodesIfDigestsDiffer = async (
 export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
 
 type ReadResult =
-  | { readonly kind: 'read'; readonly seen: ObjectCache }
+  | { readonly kind: 'read'; readonly cache: ObjectCache }
   | { readonly kind: 'failed'; readonly problem: CallProblem; readonly what: string };
 
 /**
@@ -220,7 +220,7 @@ export const readObjectsIntoCache = async (
     const versions = response?.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
   }
-  return { kind: 'read', seen: { objects, lists } };
+  return { kind: 'read', cache: { objects, lists } };
 };
 
 /** Returns the first route that is missing from the cache because its API version is not served any more, or null. */

@@ -37,11 +37,11 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
       listFailedJobCheckPods(context, rollout, signal),
     ]);
     if (read.kind === 'failed') return { pods: [] };
-    const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.pods(read.seen, target, 'canary'))];
+    const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.pods(read.cache, target, 'canary'))];
     const [pods, diagnostics] = await Promise.all([
       rollout.phase === 'rolling-back' ? readPodNotes(cluster, failedPods, signal) : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
-      cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.seen, AbortSignal.any([signal, cancelled])),
+      cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelled])),
     ]);
     return diagnostics === null ? { pods } : { pods, signs: diagnostics };
   } catch {

@@ -33,9 +33,9 @@ import { executeWriteIntent } from './write.ts';
  * splits written so far.
  */
 interface LoopState {
-  seen: ObjectCache;
+  cache: ObjectCache;
   open: readonly Effect[];
-  left: WrittenSplits;
+  writtenSplits: WrittenSplits;
   readonly load: LoadGenerator | null;
 }
 
@@ -59,7 +59,7 @@ export async function* runReconcileLoop(
   const running: RunningEffects = new Map();
   const stopLoop = new AbortController();
   const load = createLoadGenerator(context, initialRollout.plan, stopLoop.signal);
-  const loopState: LoopState = { seen: EMPTY_CACHE, open: [], left: null, load };
+  const loopState: LoopState = { cache: EMPTY_CACHE, open: [], writtenSplits: null, load };
   let rollout = initialRollout;
   let lastEventAt = clock.now();
   const logEvent = createProgressLogger(context.log, lastEventAt);
@@ -212,27 +212,27 @@ const executeEffect = async (
           reason: `${read.what}: ${read.problem.message}`,
         };
       }
-      loopState.seen = mergeCaches(loopState.seen, read.seen);
-      const initialObservation = buildObservation(context, rollout, effect, loopState.seen, at);
+      loopState.cache = mergeCaches(loopState.cache, read.cache);
+      const initialObservation = buildObservation(context, rollout, effect, loopState.cache, at);
       const withNodes = await readNodesIfDigestsDiffer(
         cluster,
         rollout,
         initialObservation,
         effect,
-        loopState.seen,
+        loopState.cache,
         signal,
       );
       const observation =
         withNodes === null ? initialObservation : buildObservation(context, rollout, effect, withNodes, at);
       const progress =
         rollout.stage.name === 'watchdog'
-          ? await readWatchdogStartupProgress(context, rollout.plan, loopState.seen, signal)
+          ? await readWatchdogStartupProgress(context, rollout.plan, loopState.cache, signal)
           : observation.progress;
       return { ...eventBase, kind: 'observed', now: clock.now(), observation: { ...observation, progress } };
     }
     case 'query': {
       const now = clock.now();
-      const samples = await executeQueryEffect(context, rollout, effect, loopState.seen, abortSignal);
+      const samples = await executeQueryEffect(context, rollout, effect, loopState.cache, abortSignal);
       return {
         ...eventBase,
         kind: 'sampled',
@@ -241,19 +241,19 @@ const executeEffect = async (
       };
     }
     case 'load': {
-      const rounds = (await loopState.load?.next(effect.share, loopState.seen, abortSignal)) ?? [];
+      const rounds = (await loopState.load?.next(effect.share, loopState.cache, abortSignal)) ?? [];
       return { ...eventBase, kind: 'loaded', now: clock.now(), rounds };
     }
     case 'smoke': {
       const { plan, smoked } = rollout;
       const isAsleep =
-        smoked?.why === null && context.workload.isAsleep?.(loopState.seen, plan.target, 'canary') === true;
+        smoked?.why === null && context.workload.isAsleep?.(loopState.cache, plan.target, 'canary') === true;
       // A canary that scaled to zero has had no request since its last smoke test, so that result still holds. The
       // short sleep dates the result after the start of the stage.
       if (isAsleep) await clock.sleepUntil(clock.now() + 1, abortSignal);
       const outcome = isAsleep
         ? ({ kind: 'passed' } as const)
-        : await runSmokeTests(context, plan, 'canary', loopState.seen, abortSignal);
+        : await runSmokeTests(context, plan, 'canary', loopState.cache, abortSignal);
       return { ...eventBase, kind: 'smoked', now: clock.now(), outcome };
     }
     case 'workflow': {
@@ -283,7 +283,7 @@ const executeWriteEffect = async (
   loopState: LoopState,
 ): Promise<WriteOutcome> => {
   const rememberCache = (cache: ObjectCache): void => {
-    loopState.seen = cache;
+    loopState.cache = cache;
   };
   const isWriteStillWanted = (): boolean =>
     isLockStillValid(context) &&
@@ -292,23 +292,23 @@ const executeWriteEffect = async (
     effect.kind === 'write' ? await runApplicationTasks(context, rollout, effect.intent, isWriteStillWanted) : null;
   if (applicationOutcome !== null) return applicationOutcome;
   const signal = AbortSignal.timeout(WRITE_TIMEOUT_MS);
-  const { left, seen } = loopState;
+  const { writtenSplits, cache } = loopState;
   if (effect.kind === 'resize') {
     const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;
-    return executeWriteIntent(context, rollout, intent, seen, {
+    return executeWriteIntent(context, rollout, intent, cache, {
       signal,
       remember: () => undefined,
       isWanted: isWriteStillWanted,
     });
   }
-  loopState.left = recordSentTrafficSplit(left, effect.intent);
-  const outcome = await executeWriteIntent(context, rollout, effect.intent, seen, {
+  loopState.writtenSplits = recordSentTrafficSplit(writtenSplits, effect.intent);
+  const outcome = await executeWriteIntent(context, rollout, effect.intent, cache, {
     signal,
     remember: rememberCache,
     isWanted: isWriteStillWanted,
-    left,
+    left: writtenSplits,
   });
-  if (outcome.kind === 'done') loopState.left = recordWrittenTrafficSplit(left, effect.intent);
+  if (outcome.kind === 'done') loopState.writtenSplits = recordWrittenTrafficSplit(writtenSplits, effect.intent);
   return outcome;
 };
 

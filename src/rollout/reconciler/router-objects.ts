@@ -116,5 +116,5 @@ export const mayClaimRoute = (
 ): boolean => {
   const route = getCachedObject(cache, ref);
   if (ref.namespace === namespace || route === null || readFencingToken(route, guard.holder) !== null) return true;
-  return service !== null && router.leadsTo(route, { namespace, name: service }) === true;
+  return service !== null && router.routesToService(route, { namespace, name: service }) === true;
 };

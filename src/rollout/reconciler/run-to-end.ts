@@ -46,7 +46,7 @@ export const runRolloutToEnd = async (
       finalStepPodReport ??= collectPodReport(context, next);
     rollout = next;
     input.watch?.(next);
-    input.notifier?.turned(next);
+    input.notifier?.onRolloutEvent(next);
     if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(context, next);
     const milestone = buildMilestoneKey(next);
     const waits = JSON.stringify(next.waits.map(({ kind }) => kind));

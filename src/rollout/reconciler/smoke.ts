@@ -36,7 +36,7 @@ export const runSmokeTests = async (
   if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
   const readableRef = workload.canary(target);
   const outcomes = await Promise.all(
-    smoke.map((check) => runSmokeTestWithRetries({ ...context, known: readableRef }, check, pods, signal)),
+    smoke.map((check) => runSmokeTestWithRetries({ ...context, readableRef }, check, pods, signal)),
   );
   return outcomes.find(({ kind }) => kind === 'failed') ?? outcomes.find(({ kind }) => kind === 'unasked') ?? PASSED;
 };
@@ -51,7 +51,7 @@ const toUnsentSmokeOutcome = (problem: CallProblem): SmokeOutcome => ({
  * The context for a smoke test's request. `readableRef` is an object that is read to check whether the API server
  * responds.
  */
-type SmokeRequestContext = Pick<ReconcileContext, 'cluster' | 'clock'> & { readonly known: ObjectRef };
+type SmokeRequestContext = Pick<ReconcileContext, 'cluster' | 'clock'> & { readonly readableRef: ObjectRef };
 
 const runSmokeTestWithRetries = async (
   context: SmokeRequestContext,
@@ -70,7 +70,7 @@ const runSmokeTestWithRetries = async (
 };
 
 const sendSmokeTestRequest = async (
-  { cluster, known: readableRef }: SmokeRequestContext,
+  { cluster, readableRef }: SmokeRequestContext,
   check: PlannedCheck,
   pod: KubeObject,
   signal: AbortSignal,

@@ -228,5 +228,5 @@ export const readVersionStatuses = async (
   { plan: { target } }: Rollout,
 ): Promise<VersionStatuses | null> => {
   const read = await readObjectsIntoCache(cluster, workload.reads(target, true), AbortSignal.timeout(READ_TIMEOUT_MS));
-  return read.kind === 'read' ? workload.observe(read.seen, target) : null;
+  return read.kind === 'read' ? workload.observe(read.cache, target) : null;
 };

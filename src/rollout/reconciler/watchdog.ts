@@ -39,7 +39,7 @@ export const buildWatchdogStartRequests = (
   // The watchdog's patches are fixed when it starts, but a cohort's route rule is added and removed later. So the
   // cohort is rolled back through the canary Service, which always exists.
   const cohortRollback = hasMatchCohort(plan.target) && lastResort !== null ? [lastResort] : [];
-  const returns = [...router.returns(cache, plan.target, guard), ...cohortRollback];
+  const returns = [...router.planDeferredRollback(cache, plan.target, guard), ...cohortRollback];
   return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };
 
@@ -52,7 +52,7 @@ export const buildWatchdogDryRunRequests = (
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
-  const orders = { plan, guard, returns: router.returns(cache, plan.target, guard), lastResort: null };
+  const orders = { plan, guard, returns: router.planDeferredRollback(cache, plan.target, guard), lastResort: null };
   return watchdog?.creation(orders, 'dry-run') ?? [];
 };
 
@@ -94,12 +94,12 @@ export const readWatchdogStartupProgress = async (
   if (watchdog === null) return { kind: 'done' };
   const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal);
   if (read.kind === 'failed') return { kind: 'pending', waitingFor: `${read.what}: ${read.problem.message}` };
-  const health = watchdog.health(read.seen, plan.target);
+  const health = watchdog.health(read.cache, plan.target);
   // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
   const cannotStartWatchdog =
     health.kind !== 'unready' && buildWatchdogDryRunRequests(context, plan, routes).length === 0;
   if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
-  return watchdog.startup(plan, health, await readWatchdogPods(context, plan, read.seen, signal));
+  return watchdog.startup(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
 };
 
 /** True from the first weight until a rollback starts or the point of no return is passed. */
@@ -153,7 +153,7 @@ const pollAndRestartWatchdog = async (
   const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
   const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), callSignal).catch(() => null);
   if (watchdog === null || read?.kind !== 'read') return null;
-  const health = watchdog.health(read.seen, plan.target);
+  const health = watchdog.health(read.cache, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
   const why = health.kind === 'dead' ? `failed: ${health.reason}` : 'was deleted';
   const restartError = await restartWatchdog(context, plan, callSignal);
@@ -169,7 +169,7 @@ const restartWatchdog = async (context: ReconcileContext, plan: Plan, signal: Ab
   const read = await readObjectsIntoCache(context.cluster, refs, signal).catch(() => null);
   if (read === null) return 'the API server did not respond';
   if (read.kind === 'failed') return `${read.what}: ${read.problem.message}`;
-  const requests = buildWatchdogStartRequests(context, plan, read.seen);
+  const requests = buildWatchdogStartRequests(context, plan, read.cache);
   if (requests.length === 0) return 'the rollout state is missing, or this job has no `watchdog-image`';
   for (const request of requests) {
     const response = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
@@ -188,6 +188,6 @@ export const removeWatchdog = async (context: ReconcileContext, plan: Plan, sign
   if (watchdog === null || plan.watchdog === null) return;
   const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal).catch(() => null);
   if (read?.kind !== 'read') return;
-  for (const request of watchdog.remove(read.seen, plan.target))
+  for (const request of watchdog.remove(read.cache, plan.target))
     await cluster.send(request, { dryRun: false, signal }).catch(() => undefined);
 };

@@ -113,7 +113,7 @@ export const buildRequestsForIntent = (
     case 'traffic':
       return buildTrafficRequests(context, rollout, intent.want, cache);
     case 'way-back':
-      return ok(router.wayBack(cache, target, guard, original));
+      return ok(router.planRollback(cache, target, guard, original));
     case 'last-resort':
       return ok(dropNullRequests([buildLastResortRequest(cache, target, guard)]));
     case 'restore-route':
@@ -222,10 +222,10 @@ export const executeWriteIntent = async (
         routes,
       );
       if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
-      const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.seen, routes);
+      const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.cache, routes);
       if (unreadRoute !== null)
         return buildRejectedWriteOutcome('refused-by-cluster', describeUnservedRoute(unreadRoute), false);
-      latestCache = mergeCaches(latestCache, readResult.seen);
+      latestCache = mergeCaches(latestCache, readResult.cache);
       options.remember(latestCache);
     }
     const isWriteStillWanted = (): boolean => isRollbackWrite(intent) || (options.isWanted?.() ?? true);
@@ -300,7 +300,7 @@ const findRollbackBlocker = (
   requests: readonly WriteRequest[],
   cache: ObjectCache,
 ): WriteOutcome | null => {
-  const [unread] = requests.length > 0 ? [] : (context.router.unread?.(cache, target) ?? []);
+  const [unread] = requests.length > 0 ? [] : (context.router.listUnreadableRoutes?.(cache, target) ?? []);
   if (unread !== undefined)
     return buildRejectedWriteOutcome(
       'refused-by-cluster',

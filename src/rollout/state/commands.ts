@@ -21,7 +21,7 @@ const MAX_CONFLICTS = 5;
 const RETRY_DELAY_MS: Ms = 500;
 const COMMAND_ANNOTATIONS = [COMMAND_ANNOTATION, COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION] as const;
 
-export type CommandChannel = Pick<StateStore, 'commands' | 'pending' | 'hand' | 'acknowledge'>;
+export type CommandChannel = Pick<StateStore, 'commands' | 'pending' | 'submitCommand' | 'acknowledge'>;
 
 interface ConfigMapAccess {
   readonly cluster: Cluster;
@@ -40,7 +40,7 @@ export const createCommandChannel = (cluster: Cluster, ref: ObjectRef, clock: Cl
       const received = await receivePendingCommand(channel, null, signal);
       return received.kind === 'missing' ? { kind: 'ok', value: null } : received;
     },
-    hand: (command, signal) => writePendingCommand(channel, command, signal),
+    submitCommand: (command, signal) => writePendingCommand(channel, command, signal),
     acknowledge: async (command, signal) => {
       const result = await removeCommandAnnotations(channel, command, signal);
       return result.kind === 'ok' || result.kind === 'missing'

@@ -384,7 +384,7 @@ const isAlbIngress = (object: KubeObject): boolean =>
   Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith(ALB_ACTIONS_PREFIX));
 
 /** Restores the action annotation's exact original text, if it differs only in the canary backends and the weights. */
-const restoreActionAnnotation: NonNullable<RouteAdapter['close']> = (rule, record, object) => {
+const restoreActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
   const currentAnnotation = parseActionAnnotationForm(rule.form);
   const originalAnnotation = parseActionAnnotationForm(record.form);
   if (currentAnnotation === null || originalAnnotation?.key !== currentAnnotation.key) return null;
@@ -441,7 +441,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   zeroWeightEntry: true,
   noneIfAbsent: true,
   rules: parseAlbIngressRules,
-  isOf: isAlbIngress,
+  handlesObject: isAlbIngress,
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const name = findKeyIgnoringCase(stable.fields, 'serviceName');
     if (name === null) return [];
@@ -454,7 +454,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
     ];
   },
   remove: buildRemoveBackendOperations,
-  close: restoreActionAnnotation,
+  restoreForm: restoreActionAnnotation,
   rename: ({ at, fields }, { service }) => {
     const name = findKeyIgnoringCase(fields, 'serviceName');
     return service === null || name === null ? [] : [buildAddOperation(`${at}/${name}`, service)];
@@ -493,7 +493,7 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
   createWeightedRouter({
     name: 'alb',
     title: 'AWS Load Balancer Controller: Ingress with an action annotation',
-    dialects: [createAlbRouteAdapter(service)],
+    adapters: [createAlbRouteAdapter(service)],
     // An Ingress has no status for its rules, and the controller's Events do not name a generation.
     rung: 'V0',
     // The controller calls AWS, which then programs every node of the load balancer. Users report delays of up to

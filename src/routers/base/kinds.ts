@@ -13,7 +13,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 /** A kind that cannot split traffic, with a function that detects whether one of its objects routes to a Service. */
 export interface UnsplittableKindAdapter {
   readonly kind: UnsplittableKind;
-  readonly leads: (object: KubeObject, service: ServiceHost) => boolean;
+  readonly routesToService: (object: KubeObject, service: ServiceHost) => boolean;
 }
 
 /** Creates a route kind. `aliases` are the names that users may write for it in the `route` input. */

@@ -134,7 +134,7 @@ interface RegexPathPrefix {
   /** The literal prefix of every path that the regex matches. */
   readonly start: string;
   /** True if the regex matches every path that has this prefix. */
-  readonly all: boolean;
+  readonly matchesAllWithPrefix: boolean;
 }
 
 /**
@@ -145,9 +145,9 @@ const parseRegexPathPrefix = (path: string): RegexPathPrefix | null => {
   const [, caseModifier, text = ''] = /^~(\*?)\s*(.*)$/.exec(path) ?? [];
   if (caseModifier === undefined) return null;
   const [, literal, rest = ''] = /^\^((?:[\w/%~@:,=&!'-]|\\[./-])*)(.*)$/.exec(text) ?? [];
-  if (literal === undefined) return { start: '', all: false };
+  if (literal === undefined) return { start: '', matchesAllWithPrefix: false };
   const start = (/^[*?{]/.test(rest) ? literal.replace(/\\?.$/, '') : literal).replaceAll('\\', '').toLowerCase();
-  return { start, all: /^(\(?\.\*\)?\$?)?$/.test(rest) };
+  return { start, matchesAllWithPrefix: /^(\(?\.\*\)?\$?)?$/.test(rest) };
 };
 
 /**
@@ -185,7 +185,7 @@ const checkRegexPathOrder = (
       !(otherPrefix.start.startsWith(pathPrefix.start) || pathPrefix.start.startsWith(otherPrefix.start))
     )
       return [];
-    const takesAllRequests = pathPrefix.all && otherPrefix.start.startsWith(pathPrefix.start);
+    const takesAllRequests = pathPrefix.matchesAllWithPrefix && otherPrefix.start.startsWith(pathPrefix.start);
     const where = convertedRule.rule.text.replace(/\d+/, `${index}`);
     const text = `: ${where} is a regex path listed before ${convertedRule.rule.text}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;
     const advice = 'Use a prefix for the earlier path. `^~ /pay/cards` takes precedence in any position.';

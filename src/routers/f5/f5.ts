@@ -362,7 +362,7 @@ const removeCanarySplits = (rule: RouteRule): ReturnType<RouteAdapter['remove']>
 };
 
 /** Removes the canary's splits and gives stable their weight, so that the total stays 100 despite other edits. */
-const restoreStableOnlyRule: NonNullable<RouteAdapter['close']> = (rule) => {
+const restoreStableOnlyRule: NonNullable<RouteAdapter['restoreForm']> = (rule) => {
   const [stable, ...others] = listBackendsByRole(rule, 'stable');
   const foreignBackends = rule.backends.filter(({ role }) => role === 'foreign');
   const canaries = listBackendsByRole(rule, 'canary');
@@ -396,10 +396,10 @@ const createSplitsAdapter = (kind: SupportedRouteKind, list: 'routes' | 'subrout
   limits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
   zeroWeightEntry: true,
   rules: (object, serviceNames) => parseVirtualServerRules(object, list, serviceNames),
-  opens: ({ form }) => form === ACTION,
+  insertSetsStableWeight: ({ form }) => form === ACTION,
   insert: insertCanarySplit,
   remove: (rule, backend) => (backend === listBackendsByRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
-  close: restoreStableOnlyRule,
+  restoreForm: restoreStableOnlyRule,
   rename: ({ at, pair, fields }) => {
     const upstream = findActionUpstream(asRecord(fields[ACTION]));
     return upstream === null ? [] : [buildAddOperation(`${at}${upstream.at}`, pair)];
@@ -430,7 +430,7 @@ const transportServer: UnsplittableKindAdapter = {
     plural: 'transportservers',
     versions: ['v1', 'v1alpha1'],
   },
-  leads: (object, service) => {
+  routesToService: (object, service) => {
     const { pass } = asRecord(asRecord(object['spec'])['action']);
     return (
       typeof pass === 'string' && createUpstreamClassifier(object, toServiceNames(service))(pass).role === 'stable'
@@ -441,7 +441,7 @@ const transportServer: UnsplittableKindAdapter = {
 const f5WeightedRouter = createWeightedRouter({
   name: 'f5',
   title: 'F5 NGINX Ingress Controller: VirtualServer and VirtualServerRoute',
-  dialects: [
+  adapters: [
     createSplitsAdapter(createF5RouteKind('VirtualServer', 'virtualservers'), 'routes'),
     createSplitsAdapter(createF5RouteKind('VirtualServerRoute', 'virtualserverroutes'), 'subroutes'),
   ],

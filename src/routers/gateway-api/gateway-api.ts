@@ -97,7 +97,7 @@ const parseGatewayRouteRules: RouteAdapter['rules'] = (object, serviceNames) => 
 const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   limits: GATEWAY_API_LIMITS,
-  limitsOf: computeGatewayWeightLimits,
+  detectLimits: computeGatewayWeightLimits,
   zeroWeightEntry: true,
   rules: parseGatewayRouteRules,
   ...createBackendListWriters('name', ({ text }) => `${text}.backendRefs`),
@@ -159,7 +159,7 @@ const buildPreviewRule = (rule: UnknownRecord, service: string, condition: Unkno
  * https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
  */
 const previewRoute: PreviewRouteAdapter = {
-  isOf: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
+  handlesKind: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
   copy: (object, service, cohort) => {
     const condition = buildCohortHeaderMatch(cohort);
     const allRules = listSpecRules(object);
@@ -210,7 +210,7 @@ const findActiveStableBackend = (rule: UnknownRecord, service: string): UnknownR
  * https://gateway-api.sigs.k8s.io/reference/spec/#httprequestmirrorfilter
  */
 const mirrorAdapter: MirrorAdapter = {
-  cannot: (object) => {
+  describeObstacle: (object) => {
     if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
       return `${object.kind} does not support percentage-based mirroring`;
     const unsupportedProfile = listParentStatuses(object)
@@ -299,7 +299,7 @@ const UDP_ROUTE: UnsplittableKind = {
  * Describes a backendRef that is not a Service, although it may have the Service's name. Examples are an InferencePool,
  * a ServiceImport and Envoy Gateway's Backend (https://gateway.envoyproxy.io/docs/tasks/traffic/backend).
  */
-const describeNonServiceBackend: NonNullable<TrafficRouter['others']> = (object) => {
+const describeNonServiceBackend: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
   const refs = asArray(asRecord(object['spec'])['rules']).flatMap((rule) => asArray(asRecord(rule)['backendRefs']));
   const nonServiceRef = refs.map(asRecord).find((ref) => !isServiceBackendRef(ref));
   return nonServiceRef === undefined
@@ -313,11 +313,12 @@ const describeNonServiceBackend: NonNullable<TrafficRouter['others']> = (object)
 const gatewayWeightedRouter = createWeightedRouter({
   name: 'gateway-api',
   title: 'Kubernetes Gateway API: HTTPRoute, GRPCRoute, TLSRoute, TCPRoute',
-  dialects: ROUTE_KINDS.map(createBackendRefsAdapter),
+  adapters: ROUTE_KINDS.map(createBackendRefsAdapter),
   unsplit: [
     {
       kind: UDP_ROUTE,
-      leads: (object, service) => doesRouteSendTrafficToStable({ rules: parseGatewayRouteRules }, object, service),
+      routesToService: (object, service) =>
+        doesRouteSendTrafficToStable({ rules: parseGatewayRouteRules }, object, service),
     },
   ],
   rung: 'V1',
@@ -332,5 +333,5 @@ export const gatewayApiRouter: TrafficRouter = {
     withPreviewRoutes(withTrafficMirroring(gatewayWeightedRouter, mirrorAdapter), [previewRoute]),
     createHttpRouteStickyAdapter(parseGatewayRouteRules),
   ),
-  others: describeNonServiceBackend,
+  describeOtherController: describeNonServiceBackend,
 };

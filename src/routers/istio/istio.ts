@@ -182,7 +182,7 @@ const getMirrorHost = (mirror: unknown): string => parseIstioDestination(mirror)
  * everything (istio pilot/pkg/networking/core/route/route.go, MirrorPercentByPolicy).
  */
 const mirrorAdapter: MirrorAdapter = {
-  cannot: (object, service) => {
+  describeObstacle: (object, service) => {
     const stableRules = listHttpRules(object).filter(
       (rule) => findActiveStableDestination(rule, object.metadata.namespace ?? '', service) !== null,
     );
@@ -416,7 +416,7 @@ const checkAmbientMode = (cache: ObjectCache, target: Target): readonly Finding[
 const istioWeightedRouter = createWeightedRouter({
   name: 'istio',
   title: 'Istio: VirtualService',
-  dialects: [virtualServiceAdapter],
+  adapters: [virtualServiceAdapter],
   // A VirtualService has a status only if istiod's analysis is on, and that status does not cover the proxies.
   rung: 'V0',
   // Istiod pushes a change once the mesh has been quiet for 100 ms, or after 10s at most (PILOT_DEBOUNCE_AFTER, _MAX).

@@ -260,14 +260,13 @@ const hasNginxClassOrAnnotations = (object: KubeObject): boolean =>
  */
 export const describeOtherIngressController = (
   object: KubeObject,
-): { readonly whose: string; readonly instead: string } | null => {
+): { readonly clause: string; readonly advice: string } | null => {
   const name = readIngressClass(object);
   const advice = findAdviceForIngressClass(name);
-  if (advice !== null)
-    return { whose: `has class ${truncateIngressText(name ?? '')}, whose controller`, instead: advice };
+  if (advice !== null) return { clause: `has class ${truncateIngressText(name ?? '')}, whose controller`, advice };
   // An Ingress without a known class may still be served by Traefik, which is the default class in k3s.
   return isServedByTraefik(object) && !hasNginxClassOrAnnotations(object)
-    ? { whose: 'is served by Traefik, which', instead: TRAEFIK_ADVICE }
+    ? { clause: 'is served by Traefik, which', advice: TRAEFIK_ADVICE }
     : null;
 };
 
@@ -287,13 +286,13 @@ const CLASS_BY_ANNOTATION_PREFIX: readonly (readonly [prefix: RegExp, className:
  */
 export const guessControllerFromAnnotations = (
   object: KubeObject,
-): { readonly key: string; readonly instead: string } | null => {
+): { readonly key: string; readonly advice: string } | null => {
   if (readIngressClass(object) !== null || hasNginxAnnotations(object)) return null;
   const hints = Object.keys(getIngressAnnotations(object)).flatMap((key) => {
     const advice = findAdviceForIngressClass(
       CLASS_BY_ANNOTATION_PREFIX.find(([prefix]) => prefix.test(key))?.[1] ?? null,
     );
-    return advice === null ? [] : [{ key, instead: advice }];
+    return advice === null ? [] : [{ key, advice }];
   });
   return hints[0] ?? null;
 };
@@ -338,8 +337,8 @@ const checkIngressClass = ({ ref, object }: UserRoute): readonly Finding[] => {
       createRouteFinding(
         'nginx-other-controller',
         { ref },
-        ` ${otherController.whose} does not support canary annotations`,
-        `The canary Ingress would get requests regardless of its weight. Instead, ${otherController.instead}.`,
+        ` ${otherController.clause} does not support canary annotations`,
+        `The canary Ingress would get requests regardless of its weight. Instead, ${otherController.advice}.`,
       ),
     ];
   return hasNginxAnnotations(object) || isServedByIngressNginx(object)

@@ -66,7 +66,7 @@ const previewFields: PreviewFieldsAdapter = {
     const [path] = listIngressPathsToService(object, service);
     return path === undefined || path.host === '' ? null : `${path.host}${path.path}`;
   },
-  cannot: ({ kind, name, value }) =>
+  describeObstacle: ({ kind, name, value }) =>
     kind === 'cookie' && value !== CANARY_COOKIE_VALUE
       ? `cookie routing supports only the value \`${CANARY_COOKIE_VALUE}\`. Use \`cookie ${name}=${CANARY_COOKIE_VALUE}\``
       : null,
@@ -173,11 +173,11 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
   kind: createIngressKind('nginx'),
   parts: WEIGHT_TOTAL_FOR_TENTHS,
   nameLimit: 253,
-  isOf: isNginxCompatibleIngress,
+  handlesObject: isNginxCompatibleIngress,
   readsSiblings: true,
-  places: (object, _namespace, service) => findIngressLocations(object, service),
+  findLocations: (object, _namespace, service) => findIngressLocations(object, service),
   backends: listIngressServiceNames,
-  leads: (object, { name }) =>
+  routesToService: (object, { name }) =>
     isIdleCanaryIngress(object) ? false : getDefaultBackendService(object) === name ? true : null,
   copy: (object, { service, canaryService }) => ({
     labels: buildLabelsForCopy(object),
@@ -190,9 +190,9 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
       },
     },
   }),
-  ties: listSharedIngressClassFields,
+  sharedFields: listSharedIngressClassFields,
   weightAt: toNginxAnnotationPointer('canary-weight'),
-  none: '0',
+  zeroWeight: '0',
   write: buildCanaryWeightFields,
   read: readCanaryIngressWeight,
   field: `metadata.annotations[${NGINX_ANNOTATION_PREFIX}canary-weight]`,
@@ -206,7 +206,7 @@ const listIngressPortsForService = (object: KubeObject, service: string): readon
  * A canary attaches to the upstream, which all Ingress rules for the same Service port share (ingress-nginx,
  * controller.go, `mergeAlternativeBackends`; Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
  */
-const sharesNginxUpstream: NonNullable<TrafficRouter['joined']> = (object, otherIngress, { name }) => {
+const sharesNginxUpstream: NonNullable<TrafficRouter['sharesSplit']> = (object, otherIngress, { name }) => {
   const [ports, otherPorts] = [
     listIngressPortsForService(object, name),
     listIngressPortsForService(otherIngress, name),
@@ -219,7 +219,7 @@ const sharesNginxUpstream: NonNullable<TrafficRouter['joined']> = (object, other
   );
 };
 
-const describeUnsupportedIngress: NonNullable<TrafficRouter['others']> = (object) => {
+const describeUnsupportedIngress: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
   if (hasF5Annotations(object))
     return {
       whose: 'has annotations of the F5 NGINX Ingress Controller, which does not support canary Ingresses',
@@ -233,14 +233,14 @@ const describeUnsupportedIngress: NonNullable<TrafficRouter['others']> = (object
   const otherController = describeOtherIngressController(object);
   if (otherController !== null)
     return {
-      whose: `${otherController.whose} does not support ingress-nginx canary annotations`,
-      wayOut: otherController.instead,
+      whose: `${otherController.clause} does not support ingress-nginx canary annotations`,
+      wayOut: otherController.advice,
     };
   const hint = guessControllerFromAnnotations(object);
   if (hint !== null)
     return {
       whose: `has no class, and its annotation ${truncateIngressText(hint.key)} belongs to a controller without canary Ingress support`,
-      wayOut: hint.instead,
+      wayOut: hint.advice,
     };
   const name = readIngressClass(object);
   return name === null
@@ -254,7 +254,7 @@ const describeUnsupportedIngress: NonNullable<TrafficRouter['others']> = (object
 const nginxSiblingRouter = createSiblingRouter({
   name: 'nginx',
   title: 'Ingress with the canary annotations of ingress-nginx',
-  dialect: nginxIngressAdapter,
+  adapter: nginxIngressAdapter,
   // Ingress-nginx syncs at most every 3.3s (--sync-rate-limit 0.3), and a worker reads its backends up to 1s later
   // (balancer.lua).
   settleMs: 10_000,
@@ -289,8 +289,8 @@ export const nginxRouter: TrafficRouter = {
   ...routerWithPreview,
   abilities: { ...routerWithPreview.abilities, needsReadyStable: NEEDS_READY_STABLE },
   narrowAbilities: adjustCapabilitiesForTraefik,
-  hints: listIngressClassRefs,
-  coarser: findNginxGranularityLimit,
-  joined: sharesNginxUpstream,
-  others: describeUnsupportedIngress,
+  granularityReads: listIngressClassRefs,
+  findGranularityLimit: findNginxGranularityLimit,
+  sharesSplit: sharesNginxUpstream,
+  describeOtherController: describeUnsupportedIngress,
 };

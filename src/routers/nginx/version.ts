@@ -28,7 +28,7 @@ const buildIngressClassRef = (ingress: KubeObject): ObjectRef | null => {
  * Lists the routes' IngressClasses, because ingress-nginx's chart and manifests label its IngressClass with the
  * controller version.
  */
-export const listIngressClassRefs: NonNullable<TrafficRouter['hints']> = (cache, target) =>
+export const listIngressClassRefs: NonNullable<TrafficRouter['granularityReads']> = (cache, target) =>
   listExistingRoutes(cache, target).flatMap(({ object }) => buildIngressClassRef(object) ?? []);
 
 /**
@@ -83,7 +83,7 @@ const createWholePercentLimit = (versionClause: string): GranularityLimit => ({
  * Limits weights to whole percentages unless the controller is known to support `canary-weight-total`. One that ignores
  * it would send the canary ten times the intended traffic.
  */
-export const findNginxGranularityLimit: NonNullable<TrafficRouter['coarser']> = (cache, { routes }) => {
+export const findNginxGranularityLimit: NonNullable<TrafficRouter['findGranularityLimit']> = (cache, { routes }) => {
   for (const ref of routes) {
     const ingress = getCachedObject(cache, ref);
     if (ingress === null || isServedByTraefik(ingress)) continue;

@@ -39,7 +39,7 @@ interface PathGroup {
   readonly signature: string;
   readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: UnknownRecord }[];
   /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
-  readonly twice: string | null;
+  readonly duplicateService: string | null;
 }
 
 const MAX_QUOTED_LENGTH = 100;
@@ -49,7 +49,7 @@ const MAX_QUOTED_LENGTH = 100;
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/ingressv1.go (computeBackendWeightsV1)
  */
 export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGroup[] => {
-  const groups = new Map<string, Omit<PathGroup, 'twice'>>();
+  const groups = new Map<string, Omit<PathGroup, 'duplicateService'>>();
   for (const { rule, host, service, at, fields } of listIngressPaths(object)) {
     if (service === undefined) continue;
     const { path = '' } = fields;
@@ -59,7 +59,7 @@ export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGro
   }
   return [...groups.values()].map((group) => {
     const names = group.entries.map(({ service }) => service);
-    return { ...group, twice: names.find((name, index) => names.indexOf(name) !== index) ?? null };
+    return { ...group, duplicateService: names.find((name, index) => names.indexOf(name) !== index) ?? null };
   });
 };
 
@@ -224,9 +224,11 @@ const parseSkipperIngressRules = (
   const sharingServices = findServicesSharingWeights(groups, serviceNames.service, serviceNames.canaryService);
   const weights = parseBackendWeightsAnnotation(object, sharingServices);
   if (!weights.ok) return weights;
-  const duplicateGroup = groups.find(({ twice: service }) => service !== null && sharingServices.has(service));
+  const duplicateGroup = groups.find(
+    ({ duplicateService: service }) => service !== null && sharingServices.has(service),
+  );
   if (duplicateGroup !== undefined)
-    return problem(`${duplicateGroup.text} lists Service ${duplicateGroup.twice} more than once`);
+    return problem(`${duplicateGroup.text} lists Service ${duplicateGroup.duplicateService} more than once`);
   const rolloutGroups = groups.filter(({ entries }) =>
     entries.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
   );
@@ -251,7 +253,7 @@ const removePathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation
  * Restores the weights annotation to its exact original text, or removes it if it was absent. Returns null if it was
  * also edited outside the rollout.
  */
-const restoreWeightsAnnotation: NonNullable<RouteAdapter['close']> = (rule, record, object) => {
+const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
   const canaries = listBackendsByRole(rule, 'canary');
   const weightOperations = rule.backends.flatMap((backend) => {
     if (backend.role === 'canary') return [buildRemoveOperation(backend.weightAt)];
@@ -324,8 +326,8 @@ export const skipperIngressAdapter: RouteAdapter = {
   zeroWeightEntry: true,
   noneIfAbsent: true,
   rules: parseSkipperIngressRules,
-  isOf: isSkipperIngress,
-  leads: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
+  handlesObject: isSkipperIngress,
+  routesOutsideRules: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
   insert: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
     const firstEntry = groupIngressBackendsByPath(object).find(({ entries }) =>
@@ -344,7 +346,7 @@ export const skipperIngressAdapter: RouteAdapter = {
     ];
   },
   remove: (_rule, backend) => removePathAndWeight(backend),
-  close: restoreWeightsAnnotation,
+  restoreForm: restoreWeightsAnnotation,
   rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/backend/service/name`, service)]),
   undefine: ({ object }, { canaryService }) =>
     canaryService !== null &&

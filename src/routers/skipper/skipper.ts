@@ -469,8 +469,8 @@ const CERT_MANAGER_ANNOTATIONS = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/
  * (dataclients/kubernetes/ingress.go, applyAnnotationPredicates; routing/matcher.go, leafWeight).
  */
 const ingressPreviewAdapter: PreviewRouteAdapter = {
-  isOf: ({ kind }) => kind === 'Ingress',
-  boundBy: SKIPPER_PREDICATE_ANNOTATION,
+  handlesKind: ({ kind }) => kind === 'Ingress',
+  conditionAnnotation: SKIPPER_PREDICATE_ANNOTATION,
   copy: (object, service, cohort) => {
     const { tls: _tls, defaultBackend: _default, ...spec } = getIngressSpec(object);
     const groups = groupIngressBackendsByPath(object).filter(({ entries }) =>
@@ -514,7 +514,7 @@ const ingressPreviewAdapter: PreviewRouteAdapter = {
 const skipperWeightedRouter = createWeightedRouter({
   name: 'skipper',
   title: 'Skipper: Ingress with backend weights, and RouteGroup',
-  dialects: [skipperIngressAdapter, routeGroupAdapter],
+  adapters: [skipperIngressAdapter, routeGroupAdapter],
   // Skipper does not report in the status of an Ingress or a RouteGroup which weights it has applied.
   rung: 'V0',
   // Each Skipper instance polls the API server every 3s (source-poll-timeout), and then rebuilds its routes.
@@ -562,8 +562,9 @@ export const skipperRouter: TrafficRouter = {
   check: (cache, target, ...rest) => selectRouterForTarget(target).check(cache, target, ...rest),
   current: (cache, target, ...rest) => selectRouterForTarget(target).current(cache, target, ...rest),
   plan: (cache, target, ...rest) => selectRouterForTarget(target).plan(cache, target, ...rest),
-  wayBack: (cache, target, ...rest) => selectRouterForTarget(target).wayBack(cache, target, ...rest),
-  returns: (cache, target, ...rest) => selectRouterForTarget(target).returns(cache, target, ...rest),
+  planRollback: (cache, target, ...rest) => selectRouterForTarget(target).planRollback(cache, target, ...rest),
+  planDeferredRollback: (cache, target, ...rest) =>
+    selectRouterForTarget(target).planDeferredRollback(cache, target, ...rest),
   restore: (cache, target, ...rest) => selectRouterForTarget(target).restore(cache, target, ...rest),
   verify: (cache, target, ...rest) => selectRouterForTarget(target).verify(cache, target, ...rest),
   fields: (cache, target) => selectRouterForTarget(target).fields(cache, target),

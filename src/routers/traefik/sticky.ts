@@ -70,7 +70,7 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['rules']): S
             ),
           ],
     original: readStickyConfig,
-    held: listPinnedVersions,
+    listPinnedVersions,
     isPinned: (route) => new Set(listPinnedVersions(route)).size === 2,
     write: (route, shouldPin) =>
       shouldPin

@@ -379,7 +379,7 @@ const buildPreviewRoute = (route: UnknownRecord, service: string, cohort: Cohort
  * https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/ingressroute/
  */
 const previewRoute: PreviewRouteAdapter = {
-  isOf: ({ kind }) => kind === 'IngressRoute',
+  handlesKind: ({ kind }) => kind === 'IngressRoute',
   copy: (object, service, cohort) => {
     const allRoutes = listSpecRoutes(object);
     const stableRoutes = allRoutes.filter((route) => listActiveBackendsForService(route, service).length > 0);
@@ -432,7 +432,7 @@ const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<RouteRul
  * Restores stable's original weight of 0, but only if it will be the rule's only service again. Next to a service that
  * was added since, weight 0 would stop its traffic.
  */
-const restoreSoleZeroWeight: NonNullable<RouteAdapter['close']> = (rule) => {
+const restoreSoleZeroWeight: NonNullable<RouteAdapter['restoreForm']> = (rule) => {
   const [firstBackend, ...others] = listBackendsByRole(rule, 'stable');
   if (firstBackend === undefined || others.length > 0 || listBackendsByRole(rule, 'foreign').length > 0) return null;
   return [
@@ -461,7 +461,7 @@ const parseIngressRouteRules: RouteAdapter['rules'] = (object, serviceNames) => 
 /**
  * Returns true if an IngressRoute sends requests to stable, even if its services cannot be parsed as a weighted list.
  */
-const doesIngressRouteTargetStable: NonNullable<RouteAdapter['leads']> = (object, serviceNames) =>
+const doesIngressRouteTargetStable: NonNullable<RouteAdapter['routesOutsideRules']> = (object, serviceNames) =>
   asArray(asRecord(object['spec'])['routes'])
     .map((route) => asArray(asRecord(route)['services']))
     .some((services) => {
@@ -481,8 +481,8 @@ const ingressRouteAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), yields: true },
   rules: parseIngressRouteRules,
-  close: restoreSoleZeroWeight,
-  leads: doesIngressRouteTargetStable,
+  restoreForm: restoreSoleZeroWeight,
+  routesOutsideRules: doesIngressRouteTargetStable,
   check: checkIngressRoute,
 };
 
@@ -490,8 +490,8 @@ const ingressRouteTcpAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('IngressRouteTCP', 'ingressroutetcps'),
   rules: parseIngressRouteRules,
-  close: restoreSoleZeroWeight,
-  leads: doesIngressRouteTargetStable,
+  restoreForm: restoreSoleZeroWeight,
+  routesOutsideRules: doesIngressRouteTargetStable,
   check: checkIngressRouteTcp,
 };
 
@@ -505,7 +505,7 @@ const ADVICE_BY_UNWEIGHTED_FORM: Readonly<Record<string, string>> = {
 };
 
 /** Explains an unusable TraefikService when auto-detection finds no route. */
-const describeUnweightedTraefikService: NonNullable<TrafficRouter['others']> = ({ kind, spec }) => {
+const describeUnweightedTraefikService: NonNullable<TrafficRouter['describeOtherController']> = ({ kind, spec }) => {
   const [, wayOut] =
     Object.entries(ADVICE_BY_UNWEIGHTED_FORM).find(([name]) => asRecord(spec)[name] !== undefined) ?? [];
   return kind === 'TraefikService' && wayOut !== undefined
@@ -535,7 +535,7 @@ const parseTraefikServiceRules: RouteAdapter['rules'] = (object, serviceNames) =
  * Returns true if a TraefikService of any type sends requests to stable. `mirroring.mirrors` does not count, because
  * mirrors do not serve responses to users.
  */
-const doesTraefikServiceTargetStable: NonNullable<RouteAdapter['leads']> = (object, serviceNames) => {
+const doesTraefikServiceTargetStable: NonNullable<RouteAdapter['routesOutsideRules']> = (object, serviceNames) => {
   const { weighted, highestRandomWeight, mirroring, failover } = asRecord(object['spec']);
   const { service, fallback } = asRecord(failover);
   const lists = [weighted, highestRandomWeight].flatMap((form) => asArray(asRecord(form)['services']));
@@ -546,7 +546,7 @@ const traefikServiceAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('TraefikService', 'traefikservices'),
   rules: parseTraefikServiceRules,
-  leads: doesTraefikServiceTargetStable,
+  routesOutsideRules: doesTraefikServiceTargetStable,
   check: checkTraefikService,
 };
 
@@ -561,7 +561,7 @@ const createUnsplittableKindAdapter = (
   routesToStable: typeof doesIngressRouteTargetStable,
 ): UnsplittableKindAdapter => ({
   kind: type,
-  leads: (object, service) => routesToStable(object, toServiceNames(service)) === true,
+  routesToService: (object, service) => routesToStable(object, toServiceNames(service)) === true,
 });
 
 /**
@@ -588,7 +588,7 @@ const UNSPLITTABLE_KINDS: readonly UnsplittableKindAdapter[] = [
 const traefikWeightedRouter = createWeightedRouter({
   name: 'traefik',
   title: 'Traefik: IngressRoute, TraefikService and IngressRouteTCP',
-  dialects: [ingressRouteAdapter, traefikServiceAdapter, ingressRouteTcpAdapter],
+  adapters: [ingressRouteAdapter, traefikServiceAdapter, ingressRouteTcpAdapter],
   unsplit: UNSPLITTABLE_KINDS,
   rung: 'V0',
   // Traefik's `providersThrottleDuration` (default 2s) can delay a change. On the e2e stack, the change itself took
@@ -620,5 +620,5 @@ const routerWithPreviewAndSticky = withStickySessions(
 export const traefikRouter: TrafficRouter = {
   ...routerWithPreviewAndSticky,
   abilities: { ...routerWithPreviewAndSticky.abilities, needsReadyStable: NEEDS_READY_STABLE },
-  others: describeUnweightedTraefikService,
+  describeOtherController: describeUnweightedTraefikService,
 };

@@ -507,7 +507,7 @@ const checkAutoscalerOwnership = ({ target: { autoscaler } }: RuleContext, cache
  */
 export const gitopsCheck: ClusterCheck = {
   name: 'gitops',
-  ofAll: true,
+  appliesToAllWorkloads: true,
   reads: () => [],
   permissions: [],
   find: (context, cache) => [

@@ -38,7 +38,7 @@ export interface SeriesIndex {
 export interface EmptySelector {
   readonly metric: string;
   /** The selector's name in messages: `failures`, or one selector of a `query`. */
-  readonly what: string;
+  readonly description: string;
   /** The consequence while the selector matches nothing, such as "no request counts as a failure". */
   readonly effect: string;
   readonly selector: CompiledSelector;
@@ -51,7 +51,7 @@ export const describeEmptyFailuresSelector = (
   requests: CompiledSelector,
 ): EmptySelector => ({
   metric,
-  what: '`failures`',
+  description: '`failures`',
   effect: 'no request counts as a failure',
   selector,
   others: [requests],
@@ -109,7 +109,7 @@ export const checkEmptySelector = async (
     [...new Set([...newLabelMatchers, ...distinctMatchers])].map(async (matcher): Promise<SelectorDiagnosis> => {
       const remainingMatchers = requiredMatchers.filter((candidate) => candidate !== matcher);
       const isOfStable = siblings.length > 0 || hasSeriesExisted(await seriesIndex.has(metric, remainingMatchers));
-      const unmatched = { metric, matcher, isOfStable };
+      const unmatched = { metric, matcher, hasStableSeries: isOfStable };
       const labelPresence = newLabelMatchers.includes(matcher)
         ? await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher)])
         : 'now';
@@ -140,7 +140,7 @@ interface UnmatchedMatcher {
    * True if some series satisfy all the other matchers. Series of other apps prove little, because those apps may use
    * different labels.
    */
-  readonly isOfStable: boolean;
+  readonly hasStableSeries: boolean;
 }
 
 const hasSeriesExisted = (presence: SeriesPresence): boolean => presence === 'now' || presence === 'past';
@@ -217,7 +217,7 @@ const checkRemovedLabels = async (
             await buildUnknownLabelFinding(
               seriesIndex,
               emptySelector,
-              { metric, matcher, isOfStable: true },
+              { metric, matcher, hasStableSeries: true },
               nonMatchingPresence,
             ),
           ]
@@ -242,15 +242,21 @@ const RULE_BY_UNKNOWN_PART = {
 
 const buildSelectorFinding = (
   unknownPart: keyof typeof RULE_BY_UNKNOWN_PART,
-  { metric, what }: EmptySelector,
+  { metric, description }: EmptySelector,
   severity: Finding['severity'],
   message: string,
   advice: string | null,
 ): Finding =>
-  createFinding(RULE_BY_UNKNOWN_PART[unknownPart], formatQueryLocation({ metric }), `${what} ${message}`, advice, {
-    severity,
-    ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
-  });
+  createFinding(
+    RULE_BY_UNKNOWN_PART[unknownPart],
+    formatQueryLocation({ metric }),
+    `${description} ${message}`,
+    advice,
+    {
+      severity,
+      ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
+    },
+  );
 
 /**
  * Lists the matchers that require their label to exist. Prometheus treats a missing label as empty, so a matcher that
@@ -307,12 +313,12 @@ const buildUnknownMetricFinding = async (
 const buildUnknownLabelFinding = async (
   seriesIndex: SeriesIndex,
   emptySelector: EmptySelector,
-  { metric, matcher, isOfStable }: UnmatchedMatcher,
+  { metric, matcher, hasStableSeries }: UnmatchedMatcher,
   labelPresence: SeriesPresence,
 ): Promise<Finding> => {
   const { label } = matcher;
   const isForFailures = isFailureOnlyLabel(matcher);
-  if (labelPresence === 'never' && (isForFailures || !isOfStable)) {
+  if (labelPresence === 'never' && (isForFailures || !hasStableSeries)) {
     const explanation = isForFailures ? ', which only appears with the first error' : '';
     const message = `matches nothing yet: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
     return buildSelectorFinding(
@@ -359,12 +365,12 @@ const describeAvailableLabels = async (
 const checkUnknownLabelValue = async (
   seriesIndex: SeriesIndex,
   emptySelector: EmptySelector,
-  { metric, matcher, isOfStable }: UnmatchedMatcher,
+  { metric, matcher, hasStableSeries }: UnmatchedMatcher,
 ): Promise<SelectorDiagnosis> => {
   if ((await seriesIndex.has(metric, [matcher])) !== 'never') return EMPTY_DIAGNOSIS;
   const values = await seriesIndex.values(metric, matcher.label, []);
   const prediction = values === null ? ({ kind: 'open' } as const) : predictFutureMatch(matcher, values);
-  if (prediction.kind === 'never' && isOfStable)
+  if (prediction.kind === 'never' && hasStableSeries)
     return {
       ...EMPTY_DIAGNOSIS,
       findings: [buildImpossibleValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],

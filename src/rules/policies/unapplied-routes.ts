@@ -73,7 +73,12 @@ const checkSubsetsLosingPods = (cache: ObjectCache, target: Target): readonly Fi
   const stable = findVersionDeployment(cache, target, 'stable');
   const { service, namespace } = target;
   if (stable === null || service === null || target.template === null) return [];
-  const pods = { service, namespace, now: stable.labels, next: withReleasedTemplate(stable, target).labels };
+  const pods = {
+    service,
+    namespace,
+    currentLabels: stable.labels,
+    newLabels: withReleasedTemplate(stable, target).labels,
+  };
   return getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace)).flatMap((rule) => {
     const names = listSubsetsLosingPods(rule, pods).slice(0, 5).map(toSanitizedLine);
     if (names.length === 0) return [];

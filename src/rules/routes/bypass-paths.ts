@@ -141,7 +141,7 @@ const routesToService = ({ paths, target }: RuleContext, object: KubeObject, nam
   const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
   const verdicts = paths
     .filter(({ type }) => isSameKind(type, object))
-    .map((path) => path.leadsTo(object, service))
+    .map((path) => path.routesToService(object, service))
     .filter((verdict) => verdict !== null);
   return verdicts.length > 0
     ? verdicts.includes(true)
@@ -166,7 +166,7 @@ const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
 /** True if splitting one of the rollout's routes also splits this object's traffic. */
 const isSplitWithRoute = ({ paths, target }: RuleContext, object: KubeObject, cache: ObjectCache): boolean => {
   const { service: name, namespace, router } = target;
-  const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.joined;
+  const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
   return (
     name !== null &&
     joined !== undefined &&

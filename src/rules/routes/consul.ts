@@ -22,7 +22,7 @@ interface CanaryRegistration {
   readonly where: string;
   readonly template: UnknownRecord;
   readonly service: string;
-  readonly isPair: boolean;
+  readonly usesExistingCanary: boolean;
 }
 
 const getCanaryRegistration = (cache: ObjectCache, target: Target, service: string): CanaryRegistration | null => {
@@ -31,7 +31,7 @@ const getCanaryRegistration = (cache: ObjectCache, target: Target, service: stri
   const deployment = findVersionDeployment(cache, target, version);
   if (deployment === null) return null;
   const { template } = usesExistingCanary ? deployment : withReleasedTemplate(deployment, target);
-  return { where: formatObjectRef(getDeploymentRef(target, version)), template, service, isPair: usesExistingCanary };
+  return { where: formatObjectRef(getDeploymentRef(target, version)), template, service, usesExistingCanary };
 };
 
 const reportRegistrationError = (
@@ -58,7 +58,7 @@ const checkConsulServiceAnnotations = (registration: CanaryRegistration): readon
           'consul-service-annotation',
           registration,
           `has the annotation ${CONNECT_SERVICE_ANNOTATION}: ${connectService} in its pod template. Consul would register canary pods as service ${connectService}, so they would get traffic regardless of the weight`,
-          registration.isPair
+          registration.usesExistingCanary
             ? `Set it to \`${registration.service}\`, or remove the annotation.`
             : 'Remove the annotation so that pods are registered under their Service name, and use that name in the route. Or use your own canary Deployment (`canary-deployment`) with a different annotation value.',
         )),
@@ -98,7 +98,7 @@ const checkConsulServiceAccount = (
     'consul-service-account',
     registration,
     `runs as ServiceAccount ${serviceAccount}. With Consul ACLs enabled, pods of service ${registration.service} can only start as ServiceAccount ${registration.service}`,
-    registration.isPair
+    registration.usesExistingCanary
       ? `Create that ServiceAccount, and set \`serviceAccountName: ${registration.service}\` in the pod template.`
       : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${registration.service}\` in its pod template.`,
   );

@@ -19,7 +19,7 @@ test('an answer may have a limit of its own', async () => {
   const { origin } = await answering(200, 'x'.repeat(1024 * 1024 + 1));
   const http = createHttpClient({ environment: {} });
 
-  expect(await http.get(origin, { ...OPTIONS, largestBytes: 1024 * 1024 })).toMatchObject({
+  expect(await http.get(origin, { ...OPTIONS, maxResponseBytes: 1024 * 1024 })).toMatchObject({
     kind: 'unreachable',
     message: expect.stringContaining('larger than 1 MiB'),
   });

@@ -26,7 +26,7 @@ test('a proxy is asked for the whole URL, without a tunnel', async () => {
     body: null,
     url,
     headers,
-    largestBytes: 100,
+    maxResponseBytes: 100,
     signal,
   });
 
@@ -44,7 +44,7 @@ test('an answer without an end is given up', async () => {
     body: null,
     url,
     headers: [],
-    largestBytes: 100,
+    maxResponseBytes: 100,
     signal,
   });
 

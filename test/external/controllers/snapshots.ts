@@ -31,7 +31,7 @@ export const lookAt = (
   ...others: readonly KubeObject[]
 ): ControllerSnapshot => {
   const seen = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
-  const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: own, seen };
+  const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: own, cache: seen };
   for (const ref of [controller.holder(snapshot), ...controller.reads(snapshot), ...controller.details(snapshot)]) {
     const ofKind = [own, ...others].filter(({ kind }) => kind === ref.kind);
     if (isListRef(ref)) seen.lists.set(toCacheKey(ref), ofKind);

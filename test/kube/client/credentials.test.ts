@@ -312,7 +312,7 @@ describe('the reader of a plugin', () => {
       env: {},
       cluster: null,
       installHint: '',
-      needsPerson: false,
+      requiresTerminal: false,
     } as const;
     const read = createCredentialReader(own, {}, () => time.now);
     return { read, time, calls: () => readFileSync(count, 'utf8').length };

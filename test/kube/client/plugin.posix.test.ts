@@ -16,7 +16,7 @@ test('a credential plugin that was ended is not waited for, whatever it has star
       env: {},
       cluster: null,
       installHint: '',
-      needsPerson: false,
+      requiresTerminal: false,
     },
     {},
   );

@@ -153,8 +153,8 @@ describe('the files of $KUBECONFIG are read as kubectl reads them', () => {
     const folder = folderWith({ ...files, 'x/c': HEAD + user('u', '{ exec: { command: login } }') });
     const commandWith = (name: string): unknown => {
       const KUBECONFIG = [join(folder, 'x', name), join(folder, 'y/b')].join(delimiter);
-      const { own } = loaded({ environment: { KUBECONFIG } });
-      return own?.kind === 'exec' ? own.command : own;
+      const { renewableCredential } = loaded({ environment: { KUBECONFIG } });
+      return renewableCredential?.kind === 'exec' ? renewableCredential.command : renewableCredential;
     };
 
     expect(commandWith('a')).toBe(join(folder, 'x/bin/login'));

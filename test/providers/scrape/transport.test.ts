@@ -114,7 +114,7 @@ describe('the way to a pod', () => {
         ca: null,
         timeoutMs: 300,
         signal,
-        largestBytes: 2 * 1024 * 1024,
+        maxResponseBytes: 2 * 1024 * 1024,
         retries: 0,
       },
     ]);

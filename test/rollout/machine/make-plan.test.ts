@@ -39,7 +39,7 @@ const facts = (change: Partial<PlanInputs> = {}): PlanInputs => {
     paceMs: 5_000,
     metrics: [],
     calibrations: {},
-    readsPerLook: 3,
+    readsPerPoll: 3,
     smoke: [],
     ...change,
   };
@@ -111,7 +111,7 @@ describe('a plan for requests', () => {
   });
 
   test('looks less often when a look costs more', () => {
-    expect(planned(aSpec([500]), facts({ readsPerLook: 9 })).timings.observeMs).toBe(15_000);
+    expect(planned(aSpec([500]), facts({ readsPerPoll: 9 })).timings.observeMs).toBe(15_000);
   });
 
   test('does not warn of usual scrapes that come a moment late', () => {

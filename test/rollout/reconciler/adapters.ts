@@ -60,7 +60,7 @@ export const router: TrafficRouter = {
   writes: [],
   permissions: [],
   candidates: (objects) => objects.map(({ metadata }) => ({ ...ROUTE, name: metadata.name })),
-  leadsTo: () => null,
+  routesToService: () => null,
   reads: ({ routes }) => routes,
   check: () => [],
   original: () => null,
@@ -76,7 +76,7 @@ export const router: TrafficRouter = {
             ]),
           ],
     ),
-  wayBack: (seen, _target, { wayBack }) =>
+  planRollback: (seen, _target, { wayBack }) =>
     weightOf(getCachedObject(seen, ROUTE)) === 0
       ? []
       : [
@@ -85,7 +85,7 @@ export const router: TrafficRouter = {
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
-  returns: (_seen, _target, { wayBack }) => [
+  planDeferredRollback: (_seen, _target, { wayBack }) => [
     buildJsonPatchRequest(ROUTE, [
       buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
       buildAddOperation('/spec/weight', 0),
@@ -134,7 +134,7 @@ export const aStore = (change: Partial<StateStore> = {}): StateStore => ({
   commands: async function* () {},
   acknowledge: async () => ({ kind: 'saved' }),
   pending: async () => ({ kind: 'ok', value: null }),
-  hand: async (command) => ({ kind: 'ok', value: { ...command, raw: command.name } }),
+  submitCommand: async (command) => ({ kind: 'ok', value: { ...command, raw: command.name } }),
   ...change,
 });
 

@@ -130,7 +130,13 @@ describe('a look at the route', () => {
     } as const;
     const seen = { objects: new Map([[toCacheKey(ROUTE), aRoute(0)]]), lists: new Map() };
     const by = (unread: readonly (typeof ROUTE)[]) =>
-      buildObservation({ router: { ...router, unread: () => unread }, workload, guard }, rollout, effect, seen, 0);
+      buildObservation(
+        { router: { ...router, listUnreadableRoutes: () => unread }, workload, guard },
+        rollout,
+        effect,
+        seen,
+        0,
+      );
 
     expect(by([ROUTE])).toMatchObject({ asWanted: false, restored: false });
     expect(by([])).toMatchObject({ asWanted: true, restored: true });

@@ -11,8 +11,8 @@ const aCluster = (uid: string): FakeCluster =>
 
 const markOf = (cluster: FakeCluster): Promise<string | null> => {
   const mark = createClusterIdLookup();
-  mark.connected(cluster);
-  return mark.of('shop');
+  mark.setCluster(cluster);
+  return mark.getId('shop');
 };
 
 describe('the mark of a cluster', () => {
@@ -25,7 +25,7 @@ describe('the mark of a cluster', () => {
   });
 
   test('is not known before a cluster is connected, nor in one that publishes nothing', async () => {
-    expect(await createClusterIdLookup().of('shop')).toBeNull();
+    expect(await createClusterIdLookup().getId('shop')).toBeNull();
     expect(await markOf(fakeCluster())).toBeNull();
   });
 
@@ -38,10 +38,10 @@ describe('the mark of a cluster', () => {
       return isDown ? { kind: 'unreachable', message: 'no answer' } : undefined;
     });
     const mark = createClusterIdLookup();
-    mark.connected(cluster);
-    const first = await mark.of('shop');
+    mark.setCluster(cluster);
+    const first = await mark.getId('shop');
     isDown = false;
-    const [second, third] = [await mark.of('shop'), await mark.of('shop')];
+    const [second, third] = [await mark.getId('shop'), await mark.getId('shop')];
 
     expect([first, second === third, second === null]).toEqual([null, true, false]);
     expect(reads).toEqual(['read', 'read']);

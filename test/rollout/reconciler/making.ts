@@ -43,7 +43,7 @@ export const making: TrafficRouter = {
     const creation = buildManagedCreateRequest(MADE, { fields: { spec: { weight: 0 } } }, target, guard);
     return ok(want.canary === 0 ? [creation] : [creation, weigh]);
   },
-  wayBack: (seen, _target, { wayBack }) =>
+  planRollback: (seen, _target, { wayBack }) =>
     weightIn(seen) === 0
       ? []
       : [

@@ -52,7 +52,7 @@ const marksOn = async (annotations: Readonly<Record<string, string>>) => {
   const cluster = fakeCluster({ objects: [aRoute(0, annotations)] });
   const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return read.seen;
+  return read.cache;
 };
 
 describe('marking', () => {
@@ -74,7 +74,7 @@ describe('marking', () => {
   ])('that was planned on %s and comes late does not overwrite the mark of a later run', async (_what, before) => {
     const cluster = fakeCluster({ objects: [aRoute(0, before)] });
     const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
-    const late = read.kind === 'failed' ? null : buildClaimRequest(read.seen, ROUTE, both);
+    const late = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, both);
     const theirs = { ...MARKS, [guard.holder.key]: 'token-2' };
     cluster.put(ROUTE, aRoute(0, theirs));
 
@@ -87,7 +87,7 @@ describe('marking', () => {
   test('takes over a mark whatever else has changed on the object', async () => {
     const cluster = fakeCluster({ objects: [aRoute(0, { ...MARKS, [guard.holder.key]: 'token-0' })] });
     const read = await readObjectsIntoCache(cluster, [ROUTE], signal());
-    const request = read.kind === 'failed' ? null : buildClaimRequest(read.seen, ROUTE, both);
+    const request = read.kind === 'failed' ? null : buildClaimRequest(read.cache, ROUTE, both);
     cluster.put(ROUTE, aRoute(5, { ...MARKS, [guard.holder.key]: 'token-0' }));
 
     const sent = request === null ? null : await cluster.send(request, { dryRun: false, signal: signal() });
@@ -287,7 +287,7 @@ describe('a dry run', () => {
     const read = await readObjectsIntoCache(cluster, [ROUTE, STABLE_SERVICE, CANARY_SERVICE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
     return dryRunPlannedWrites(
-      { cluster, router, workload, watchdog: null, guard, seen: read.seen, plan: aPlan() },
+      { cluster, router, workload, watchdog: null, guard, seen: read.cache, plan: aPlan() },
       signal(),
     );
   };
@@ -330,7 +330,7 @@ describe('a dry run', () => {
 });
 
 const claimOf = () => {
-  const planned = router.wayBack(
+  const planned = router.planRollback(
     { objects: new Map([['example.com/v1/Split/shop/checkout', aRoute(5)]]), lists: new Map() },
     aPlan().target,
     guard,

@@ -93,10 +93,10 @@ describe('the loop', () => {
     let isBroken = false;
     const broken: TrafficRouter = {
       ...router,
-      unread: () => (isBroken ? [ROUTE] : []),
+      listUnreadableRoutes: () => (isBroken ? [ROUTE] : []),
       current: (...args) => (isBroken ? problem('it cannot be read') : router.current(...args)),
       plan: (...args) => (isBroken ? problem('it cannot be read') : router.plan(...args)),
-      wayBack: (...args) => (isBroken ? [] : router.wayBack(...args)),
+      planRollback: (...args) => (isBroken ? [] : router.planRollback(...args)),
     };
 
     const driven = await run({ router: broken }, ({ stage, step }) => {

@@ -165,7 +165,7 @@ describe('before the first write', () => {
     const cluster = aCluster(...made);
     const read = await readObjectsIntoCache(cluster, [ROUTE, MADE], signal());
     if (read.kind === 'failed') throw new Error(read.what);
-    return { cluster, seen: read.seen };
+    return { cluster, seen: read.cache };
   };
   const { target } = makingPlan();
 

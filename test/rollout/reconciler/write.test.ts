@@ -42,7 +42,7 @@ const carryOut = (cluster: FakeCluster, intent: WriteIntent, seen: ObjectCache =
 const seenNow = async (cluster: FakeCluster): Promise<ObjectCache> => {
   const read = await readObjectsIntoCache(cluster, [ROUTE, CANARY_SERVICE, STABLE_SERVICE], signal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return read.seen;
+  return read.cache;
 };
 
 const weightIn = (cluster: FakeCluster): unknown => cluster.get(ROUTE)?.['spec'];
@@ -50,7 +50,7 @@ const sent = (cluster: FakeCluster): number => cluster.writes.length;
 
 test('a way back is refused, so that the last resort follows, while a route that names the canary cannot be read', async () => {
   const cluster = aCluster(0);
-  const context = aContext(cluster, { router: { ...router, unread: () => [ROUTE] } });
+  const context = aContext(cluster, { router: { ...router, listUnreadableRoutes: () => [ROUTE] } });
   const options = { signal: signal(), remember: () => undefined };
 
   const outcome = await executeWriteIntent(context, createInitialRollout(aPlan(), 0), back, EMPTY_CACHE, options);

@@ -10,7 +10,10 @@ describe('a command that is handed over', () => {
     const ear = listen(store, true);
     await turns(2);
 
-    const handed = await other.hand({ name: 'promote', rolloutId: 'r-812-1', by: 'mona', id: 'job-7' }, signal);
+    const handed = await other.submitCommand(
+      { name: 'promote', rolloutId: 'r-812-1', by: 'mona', id: 'job-7' },
+      signal,
+    );
     await turns(8);
     const heard = await ear.stop();
 
@@ -24,9 +27,9 @@ describe('a command that is handed over', () => {
 
   test('is the last word: what stood there before goes with all that belongs to it', async () => {
     const { store, other } = await running();
-    await other.hand({ name: 'resume', rolloutId: null, by: 'mona', id: '1' }, signal);
+    await other.submitCommand({ name: 'resume', rolloutId: null, by: 'mona', id: '1' }, signal);
 
-    await other.hand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
+    await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
     expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
   });
@@ -34,7 +37,7 @@ describe('a command that is handed over', () => {
   test('has nowhere to go when no rollout is open', async () => {
     const { store } = setUp();
 
-    expect(await store().hand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).toMatchObject({
+    expect(await store().submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).toMatchObject({
       kind: 'missing',
     });
     expect(await store().pending(signal)).toEqual({ kind: 'ok', value: null });
@@ -42,7 +45,7 @@ describe('a command that is handed over', () => {
 
   test('tests nothing but which ConfigMap it is', async () => {
     const { cluster, other } = await running();
-    await other.hand({ name: 'abort', rolloutId: null, by: 'mona', id: '1' }, signal);
+    await other.submitCommand({ name: 'abort', rolloutId: null, by: 'mona', id: '1' }, signal);
 
     const body = cluster.writes.at(-1)?.request.body;
 
@@ -57,7 +60,7 @@ describe('a command that is handed over', () => {
     const { annotations: _annotations, ...metadata } = object?.metadata ?? { name: '' };
     if (object !== null) cluster.put(STATE, { ...object, metadata });
 
-    await other.hand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
+    await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
     expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
   });
@@ -65,7 +68,7 @@ describe('a command that is handed over', () => {
   test('has bounded texts, and is known by them again', async () => {
     const { store, other } = await running();
 
-    const handed = await other.hand(
+    const handed = await other.submitCommand(
       { name: 'abort', rolloutId: null, by: 'x'.repeat(500), id: 'y'.repeat(500) },
       signal,
     );
@@ -86,7 +89,7 @@ describe('a command that is handed over', () => {
       return problem;
     });
 
-    expect((await other.hand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).kind).toBe(kind);
+    expect((await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).kind).toBe(kind);
   });
 });
 

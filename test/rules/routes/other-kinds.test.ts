@@ -271,7 +271,10 @@ describe('an Ingress', () => {
   test('leads by its default for the router that it is of', () => {
     const spec = (name: string) => ({ ingressClassName: 'skipper', defaultBackend: backend(name).backend });
     const told = (name: string) =>
-      skipperRouter.leadsTo(object(INGRESS, 'admin', { spec: spec(name) }), { namespace: 'shop', name: 'checkout' });
+      skipperRouter.routesToService(object(INGRESS, 'admin', { spec: spec(name) }), {
+        namespace: 'shop',
+        name: 'checkout',
+      });
 
     expect([told('checkout'), told('catalog')]).toEqual([true, false]);
   });

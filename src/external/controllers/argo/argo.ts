@@ -107,7 +107,7 @@ const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {
         'Release it without this action',
       ),
     ];
-  const workload = getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot));
+  const workload = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
   if (workload === null || parseDeployment(workload).replicas === 0) return [];
   const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
   return [

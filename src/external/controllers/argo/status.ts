@@ -166,7 +166,7 @@ const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
   return (
     /^\d+$/.test(observedGeneration) &&
     Number(observedGeneration) <
-      (getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot))?.metadata.generation ?? 0)
+      (getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot))?.metadata.generation ?? 0)
   );
 };
 
@@ -176,7 +176,7 @@ const readStatusIgnoringPause = (
   variant: ArgoVariant,
 ): ExternalReleaseStatus => {
   const { object } = snapshot;
-  const templateObject = getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot));
+  const templateObject = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
   const [canary, stable] = [
     findReplicaSetByHash(snapshot, getCurrentPodHash(object)),
     findReplicaSetByHash(snapshot, variant.stableHash(object)),
@@ -294,7 +294,7 @@ export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): Obje
 export const listArgoReplicaSetReads = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
     getValueAtPointer(snapshot.object, '/spec/selector') ??
-    getValueAtPointer(getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
+    getValueAtPointer(getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
   return isRecord(selector)
     ? [createListRef(REPLICA_SET, snapshot.ref.namespace, toLabelSelectorQuery(parseKubeLabelSelector(selector)))]
     : [];
@@ -306,7 +306,7 @@ const getCreationTime = (replicaSet: KubeObject | null): number =>
 
 const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
   listArgoReplicaSetReads(snapshot)
-    .flatMap((list) => getCachedList(snapshot.seen, list))
+    .flatMap((list) => getCachedList(snapshot.cache, list))
     .filter((replicaSet) => getControllerUid(replicaSet) === snapshot.object.metadata.uid);
 
 export const findReplicaSetByHash = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
@@ -342,7 +342,7 @@ export const chooseRevisionAnnotation = (
   const replicaSets = listOwnedReplicaSets(snapshot);
   const liveObjects = [
     findReplicaSetByHash(snapshot, stableHash),
-    getCachedObject(snapshot.seen, getArgoPodTemplateRef(snapshot)),
+    getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)),
   ];
   const [formerStable] = replicaSets
     .filter((replicaSet) =>
@@ -413,7 +413,7 @@ const toControllerCheck = (run: KubeObject, result: UnknownRecord): ControllerCh
 
 /** Returns each metric's result from the newest AnalysisRun that has it. */
 const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
-  const checks = getCachedList(snapshot.seen, getAnalysisRunListRef(snapshot))
+  const checks = getCachedList(snapshot.cache, getAnalysisRunListRef(snapshot))
     .filter((run) => getControllerUid(run) === snapshot.object.metadata.uid)
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
     .flatMap((run) =>

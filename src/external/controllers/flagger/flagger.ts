@@ -144,7 +144,7 @@ const GENERIC_ROLLBACK_EVENT = /^(?:Canary failed!|Rolling back \S+ failed check
  * can be lost, so they are used for reporting only.
  */
 const findLatestWarningSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
-  const latestEvent = getCachedList(snapshot.seen, getWarningEventListRef(snapshot))
+  const latestEvent = getCachedList(snapshot.cache, getWarningEventListRef(snapshot))
     .map((event) => asBuiltInKind('Event', event))
     .map(({ lastTimestamp, message = '' }) => ({
       at: Date.parse(lastTimestamp ?? ''),
@@ -229,7 +229,7 @@ const isPromotionInProgress = (snapshot: ControllerSnapshot): boolean =>
 const getPromotionId = (snapshot: ControllerSnapshot): string =>
   asString(
     getValueAtPointer(
-      getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot)) ?? {},
+      getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)) ?? {},
       '/spec/template/metadata/annotations/flagger-id',
     ),
   ) ?? '';
@@ -280,7 +280,7 @@ const isTemplateReverted = (
   )
     return false;
   if (Object.keys(asRecord(getValueAtPointer(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
-  const target = getCachedObject(snapshot.seen, getTargetDeploymentRef(snapshot));
+  const target = getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot));
   const writers = target === null ? [] : listFieldManagers(target);
   return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(toManagedFieldPath('spec.template')));
 };
@@ -293,7 +293,7 @@ const isTemplateReverted = (
 const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
   const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
     toCanonicalJson(
-      getValueAtPointer(getCachedObject(snapshot.seen, ref) ?? {}, '/spec/template/spec') ?? null,
+      getValueAtPointer(getCachedObject(snapshot.cache, ref) ?? {}, '/spec/template/spec') ?? null,
     ).replaceAll('-primary"', '"'),
   );
   return target !== primary;
@@ -324,7 +324,7 @@ const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseSta
 
 /** With `skipAnalysis`, Flagger reports Succeeded before the primary has rolled out, so the primary is checked too. */
 const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ExternalReleaseStatus => {
-  const primary = getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot));
+  const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
   const base = {
     ...UNNOTICED_STATUS,
     weight: null,
@@ -398,8 +398,8 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatu
 
 const readFlaggerReleaseStatus = (snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus => {
   const [target, primary] = [
-    getCachedObject(snapshot.seen, getTargetDeploymentRef(snapshot)),
-    getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
+    getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot)),
+    getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)),
   ];
   const phase = getCanaryPhase(snapshot);
   // Flagger also reports Succeeded after the template is reverted, so only the primary shows which version was
@@ -538,12 +538,12 @@ export const flaggerController: ExternalController = {
   paceMs: ({ object }) => getAnalysisIntervalMs(object),
   arms: (snapshot) => ({
     stable: {
-      owner: getCachedObject(snapshot.seen, getPrimaryDeploymentRef(snapshot)),
+      owner: getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)),
       deployment: getPrimaryDeploymentRef(snapshot).name,
       service: `${getApexServiceName(snapshot)}-primary`,
     },
     canary: {
-      owner: getCachedObject(snapshot.seen, getTargetDeploymentRef(snapshot)),
+      owner: getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot)),
       deployment: getTargetDeploymentRef(snapshot).name,
       service: `${getApexServiceName(snapshot)}-canary`,
     },

@@ -79,7 +79,7 @@ const shouldRestoreRouteForHelm = (rollout: Rollout): boolean =>
 export const helmHandoverStages: readonly StageDefinition[] = [
   defineStage('yield-traffic', 'promote-failed', {
     applies: shouldRestoreRouteForHelm,
-    wants: (rollout) => ({ ...buildDesiredTraffic(rollout, 0), cohort: null }),
+    desiredTraffic: (rollout) => ({ ...buildDesiredTraffic(rollout, 0), cohort: null }),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,

@@ -64,7 +64,7 @@ export const cleanupStages: readonly StageDefinition[] = [
   defineStage('give-back', 'promote-failed', {
     applies: ({ plan }) => getWorkloadKind(plan.target).canary === 'borrowed',
     intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
-    watches: buildCanaryRestoreStage,
+    watchedStage: buildCanaryRestoreStage,
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyMs,

@@ -32,7 +32,7 @@ const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
  */
 export const endCohortStage: StageDefinition = defineStage('end-cohort', 'weight-not-confirmed', {
   applies: (rollout) => isCountingCohortTraffic(rollout) && rollout.step === rollout.steps.length,
-  wants: () => toWeightOnlyTraffic(0),
+  desiredTraffic: () => toWeightOnlyTraffic(0),
   intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
   waitingFor: (rollout, now) => {
     const isWithinNoDataTimeout = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataMs;

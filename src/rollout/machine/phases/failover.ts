@@ -68,7 +68,7 @@ export const formatFailoverWarning = (
 
 const defineFailoverStage = (name: Failover, weight: number): StageDefinition =>
   defineStage(name, 'promote-failed', {
-    wants: (rollout) => buildDesiredTraffic(rollout, weight),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, weight),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,

@@ -71,7 +71,7 @@ export const preparingStages: readonly StageDefinition[] = [
   defineStage('pin', 'refused-by-cluster', {
     applies: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'pin' } }),
-    watches: () => ({ kind: 'pin' }),
+    watchedStage: () => ({ kind: 'pin' }),
     waitingFor: describeWriteOrWorkloadWait,
   }),
   // The preview pod is created here, so that it starts in parallel with the canary's pods.
@@ -81,7 +81,7 @@ export const preparingStages: readonly StageDefinition[] = [
   }),
   defineStage('canary', 'canary-not-ready', {
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getInitialCanaryReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
@@ -90,13 +90,13 @@ export const preparingStages: readonly StageDefinition[] = [
   { ...smokeStage, applies: (rollout) => isTrafficSplitByRouter(rollout) && smokeStage.applies(rollout) },
   defineStage('preview-ready', 'canary-not-ready', {
     applies: hasPreviewPod,
-    watches: () => ({ kind: 'preview' }),
+    watchedStage: () => ({ kind: 'preview' }),
     waitingFor: (rollout) => describeWorkloadWait(rollout, 'the status of the preview pod'),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   defineStage('route-entry', 'weight-not-confirmed', {
     applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.abilities.zeroWeightEntry,
-    wants: () => toWeightOnlyTraffic(0),
+    desiredTraffic: () => toWeightOnlyTraffic(0),
     intent: () => ({ kind: 'traffic', want: toWeightOnlyTraffic(0) }),
     // The router's settle time is not awaited here, because the next stage waits at least that long.
     waitingFor: describeRouterStatusWait,
@@ -117,7 +117,7 @@ export const preparingStages: readonly StageDefinition[] = [
   // The preview pod has been ready throughout the settle time, so the proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
     applies: ({ plan }) => plan.target.preview !== undefined && !hasMatchCohort(plan.target),
-    wants: (rollout) => buildDesiredTraffic(rollout, 0),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     // The preview is announced as open only once the router has confirmed it as far as it can.
     waitingFor: describeWeightVerificationWait,

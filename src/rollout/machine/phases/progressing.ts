@@ -106,14 +106,14 @@ export const progressingStages: readonly StageDefinition[] = [
         (rollout.step > 0 && needsMorePodsThanPreviousStep(rollout, rollout.step)) ||
         (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getCurrentStepReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   endCohortStage,
   defineStage('shift', 'weight-not-confirmed', {
-    wants: (rollout) =>
+    desiredTraffic: (rollout) =>
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     // With `route: replicas`, the shift waits for canary pods, so their problem is the one to report.

@@ -139,14 +139,14 @@ export const promotingStages: readonly StageDefinition[] = [
         (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getFullCanaryReplicas(rollout) ||
         (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanaryReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,
   }),
   defineStage('all-traffic', 'weight-not-confirmed', {
     applies: shouldCanaryTakeAllTraffic,
-    wants: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
@@ -161,13 +161,13 @@ export const promotingStages: readonly StageDefinition[] = [
   }),
   // After `until: promotion`, the user's deploy step updates stable. The next two stages are entered only by name.
   defineStage('read-stable', 'stable-not-updated', {
-    watches: () => ({ kind: 'update-stable' }),
+    watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
   }),
   defineStage('await-stable', 'stable-not-updated', {
-    watches: () => ({ kind: 'update-stable' }),
+    watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: describeStableRolloutWait,
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',
@@ -175,7 +175,7 @@ export const promotingStages: readonly StageDefinition[] = [
   ...failoverStages,
   defineStage('stable-ready', 'promote-failed', {
     applies: needsStableUpdate,
-    watches: () => ({ kind: 'update-stable' }),
+    watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: getRollingUpdateTimeoutMs,
     onFailure: 'halt',
@@ -185,7 +185,7 @@ export const promotingStages: readonly StageDefinition[] = [
   defineStage('revert-stable', 'promote-failed', {
     intent: (rollout) =>
       isStableDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
-    watches: buildRevertStableStage,
+    watchedStage: buildRevertStableStage,
     waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: (plan) =>
       getRollingUpdateTimeoutMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
@@ -199,7 +199,7 @@ export const promotingStages: readonly StageDefinition[] = [
       !isCanaryDownAndStableUp(rollout) &&
       !wasRouteResetByDeploy(rollout) &&
       buildFirstReturnTraffic(rollout).canary > 0,
-    wants: buildFirstReturnTraffic,
+    desiredTraffic: buildFirstReturnTraffic,
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) =>
       isCanaryDownAndStableUp(rollout)
@@ -211,7 +211,7 @@ export const promotingStages: readonly StageDefinition[] = [
   defineStage('return-all', 'promote-failed', {
     applies: (rollout) =>
       needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !wasTrafficReturnedForHelm(rollout),
-    wants: (rollout) => buildDesiredTraffic(rollout, 0),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: (rollout, now) =>
       describeWeightVerificationWait(rollout, now) ??
@@ -235,7 +235,7 @@ export const promotingStages: readonly StageDefinition[] = [
  */
 export const fallbackToCanaryStages: readonly StageDefinition[] = [
   defineStage('keep-canary', 'promote-failed', {
-    wants: (rollout) => buildDesiredTraffic(rollout, computeFallbackCanaryWeight(rollout)),
+    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, computeFallbackCanaryWeight(rollout)),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
@@ -243,7 +243,7 @@ export const fallbackToCanaryStages: readonly StageDefinition[] = [
   }),
   defineStage('keep-capacity', 'canary-not-ready', {
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanaryReplicas(rollout) } }),
-    watches: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyMs,

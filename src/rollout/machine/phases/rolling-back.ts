@@ -84,7 +84,7 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
  */
 export const rollbackStages: readonly StageDefinition[] = [
   defineStage('way-back', 'weight-not-confirmed', {
-    wants: () => toWeightOnlyTraffic(0),
+    desiredTraffic: () => toWeightOnlyTraffic(0),
     intent: (rollout) => ({ kind: needsLastResortRollback(rollout) ? 'last-resort' : 'way-back' }),
     waitingFor: describeRollbackWait,
     deadlineMs: () => 10 * 60_000,
@@ -101,7 +101,7 @@ export const rollbackStages: readonly StageDefinition[] = [
   defineStage('withdraw', 'canary-not-ready', {
     applies: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'withdraw' } }),
-    watches: () => ({ kind: 'withdraw' }),
+    watchedStage: () => ({ kind: 'withdraw' }),
     waitingFor: describeWriteOrWorkloadWait,
     deadlineMs: ({ timings }) => timings.readyMs,
     onFailure: 'halt',

@@ -12,11 +12,11 @@ export interface StageDefinition {
   /** Returns false if the stage must be skipped. */
   readonly applies: (rollout: Rollout) => boolean;
   /** Returns the desired traffic split from this stage on, or null to keep the current one. */
-  readonly wants: (rollout: Rollout) => Traffic | null;
+  readonly desiredTraffic: (rollout: Rollout) => Traffic | null;
   /** Returns the stage's write, or null for a stage that only waits. */
   readonly intent: (rollout: Rollout) => WriteIntent | null;
   /** Returns the workload operation whose progress is polled during the stage, or null. */
-  readonly watches: (rollout: Rollout) => WorkloadStage | null;
+  readonly watchedStage: (rollout: Rollout) => WorkloadStage | null;
   /** Returns a phrase that completes "waiting for …", or null once the stage is finished. */
   readonly waitingFor: (rollout: Rollout, now: Ms) => string | null;
   readonly deadlineMs: (plan: Plan) => Ms;
@@ -36,9 +36,9 @@ export const defineStage = (
   name,
   code,
   applies: () => true,
-  wants: () => null,
+  desiredTraffic: () => null,
   intent: () => null,
-  watches: () => null,
+  watchedStage: () => null,
   waitingFor: (rollout) => describeWriteWait(rollout),
   deadlineMs: () => DEFAULT_STAGE_TIMEOUT_MS,
   onFailure: 'roll-back',

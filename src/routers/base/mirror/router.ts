@@ -22,7 +22,7 @@ interface MirroredRule {
 /** Describes how one route kind mirrors requests to the canary. Its functions are pure. */
 export interface MirrorAdapter {
   /** Explains why the route cannot mirror requests. Returns null if it can. */
-  readonly cannot: (object: KubeObject, service: string) => string | null;
+  readonly describeObstacle: (object: KubeObject, service: string) => string | null;
   readonly rules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
 }
 
@@ -68,7 +68,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       ...(original !== undefined || target.mirrors !== true
         ? []
         : listExistingRoutes(cache, target).flatMap(({ ref, object }) => {
-            const reason = adapter.cannot(object, target.service ?? '');
+            const reason = adapter.describeObstacle(object, target.service ?? '');
             return reason === null ? [] : [buildMirrorUnsupportedFinding(ref, reason)];
           })),
     ],
@@ -94,7 +94,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
         }, weightRequests.value),
       );
     },
-    wayBack: (cache, target, guard, original) =>
+    planRollback: (cache, target, guard, original) =>
       listMirroredRoutes(cache, target).reduce(
         (requests, { ref, rules }) =>
           mergeOperationsIntoPatch(
@@ -103,9 +103,9 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
             [buildFencingTokenTest(ref, guard.wayBack)],
             buildStopMirroringOperations(rules, false),
           ),
-        router.wayBack(cache, target, guard, original),
+        router.planRollback(cache, target, guard, original),
       ),
-    returns: (cache, target, guard) =>
+    planDeferredRollback: (cache, target, guard) =>
       listMirroredRoutes(cache, target).reduce(
         (requests, { ref, rules }) =>
           mergeOperationsIntoPatch(
@@ -114,7 +114,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
             [buildFencingTokenTest(ref, guard.wayBack)],
             buildStopMirroringOperations(rules, true),
           ),
-        router.returns(cache, target, guard),
+        router.planDeferredRollback(cache, target, guard),
       ),
     restore: (cache, target, original, guard) =>
       listMirroredRoutes(cache, target).reduce(

@@ -23,7 +23,7 @@ export type ServiceNameField = readonly [pointer: string, name: string, naming?:
  */
 export interface PreviewRouteAdapter {
   /** Returns true if this adapter handles the route's kind and API group. */
-  readonly isOf: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
+  readonly handlesKind: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
   /**
    * Copies the rules that route to the Service, and adds the preview condition to each. The copy still routes to that
    * Service.
@@ -33,12 +33,12 @@ export interface PreviewRouteAdapter {
   /**
    * Describes a conflict between the preview route and other routes in the namespace. Returns null if there is none.
    */
-  readonly cannot?: (userRoute: UserRoute, cohort: Cohort) => string | null;
+  readonly describeObstacle?: (userRoute: UserRoute, cohort: Cohort) => string | null;
   /**
    * The annotation that holds the preview condition, if the spec has no field for it. Without that annotation, the
    * preview route would match all requests.
    */
-  readonly boundBy?: string;
+  readonly conditionAnnotation?: string;
   /** Lists the fields of a preview route that reference a Service. */
   readonly names: (copy: KubeObject) => readonly ServiceNameField[];
   /** Reads the preview route's status. Returns null if the route is accepted or has no status. */
@@ -75,7 +75,7 @@ export interface PreviewRulesAdapter {
    * Set if the preview rules are written together with the canary backend, initially routing to stable. The proxy then
    * knows their Service before it gets traffic.
    */
-  readonly standsClosedFirst?: true;
+  readonly isCreatedDisabled?: true;
   /**
    * Lists this rollout's preview rules, in order. `preview` is their target Service, which is the canary Service if the
    * `match` input is set.

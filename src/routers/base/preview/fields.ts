@@ -28,7 +28,7 @@ export interface PreviewFieldsAdapter {
   readonly closed: (cohort: Cohort) => readonly RouteFieldValue[];
   readonly address?: FindPublicAddress;
   /** Explains why the router cannot match this cohort's header or cookie. Returns null if it can. */
-  readonly cannot: (cohort: Cohort) => string | null;
+  readonly describeObstacle: (cohort: Cohort) => string | null;
 }
 
 const hasFieldValues = (object: KubeObject | null, fields: readonly RouteFieldValue[]): boolean =>
@@ -42,16 +42,16 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
   const listCanaryCopies = (
     cache: ObjectCache,
     target: Target,
-  ): readonly { readonly ref: ObjectRef; readonly made: KubeObject | null }[] =>
+  ): readonly { readonly ref: ObjectRef; readonly copy: KubeObject | null }[] =>
     target.preview === undefined
       ? []
-      : (router.creates?.(target) ?? []).map((ref) => ({ ref, made: getCachedObject(cache, ref) }));
+      : (router.creates?.(target) ?? []).map((ref) => ({ ref, copy: getCachedObject(cache, ref) }));
   const addPreviewRollback = (
     requests: readonly WriteRequest[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
   ): readonly WriteRequest[] =>
-    listCanaryCopies(cache, target).reduce((mergedRequests, { ref, made: copy }) => {
+    listCanaryCopies(cache, target).reduce((mergedRequests, { ref, copy }) => {
       const disabledFields = target.preview === undefined ? [] : adapter.closed(target.preview.cohort);
       const shouldDisable =
         copy !== null && isCreatedByRollout(copy, guard) && (isDeferred || !hasFieldValues(copy, disabledFields));
@@ -66,7 +66,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
     preview: { permissions: [], ownPod: false, address: adapter.address ?? (() => null) },
     check: (cache, target, original) => {
       const cohort = original === undefined ? target.preview?.cohort : undefined;
-      const reason = cohort === undefined ? null : adapter.cannot(cohort);
+      const reason = cohort === undefined ? null : adapter.describeObstacle(cohort);
       const previewFindings =
         cohort === undefined || reason === null
           ? []
@@ -77,9 +77,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       const traffic = router.current(cache, target, original);
       const cohort = target.preview?.cohort;
       if (!traffic.ok || cohort === undefined) return traffic;
-      const isOpen = listCanaryCopies(cache, target).every(({ made: copy }) =>
-        hasFieldValues(copy, adapter.open(cohort)),
-      );
+      const isOpen = listCanaryCopies(cache, target).every(({ copy }) => hasFieldValues(copy, adapter.open(cohort)));
       return ok({ ...traffic.value, cohort: isOpen ? cohort : null });
     },
     plan: (cache, target, desiredTraffic, guard, original) => {
@@ -87,7 +85,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       const cohort = target.preview?.cohort;
       if (!weightRequests.ok || cohort === undefined) return weightRequests;
       const desiredFields = desiredTraffic.cohort === null ? adapter.closed(cohort) : adapter.open(cohort);
-      const requests = listCanaryCopies(cache, target).reduce((mergedRequests, { ref, made: copy }) => {
+      const requests = listCanaryCopies(cache, target).reduce((mergedRequests, { ref, copy }) => {
         const operations = desiredFields.flatMap(([pointer, value]) => {
           const currentValue = copy === null ? null : (getValueAtPointer(copy, pointer) ?? null);
           if (currentValue === value) return [];
@@ -97,14 +95,14 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       }, weightRequests.value);
       return ok(requests);
     },
-    wayBack: (cache, target, guard, original) =>
-      addPreviewRollback(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
-    returns: (cache, target, guard) =>
-      addPreviewRollback(router.returns(cache, target, guard), { cache, target, guard }, true),
+    planRollback: (cache, target, guard, original) =>
+      addPreviewRollback(router.planRollback(cache, target, guard, original), { cache, target, guard }, false),
+    planDeferredRollback: (cache, target, guard) =>
+      addPreviewRollback(router.planDeferredRollback(cache, target, guard), { cache, target, guard }, true),
     verify: (cache, target, desiredTraffic, original) => {
       const { cohort } = desiredTraffic;
       const pendingCopy = listCanaryCopies(cache, target).find(
-        ({ made: copy }) => cohort !== null && !hasFieldValues(copy, adapter.open(cohort)),
+        ({ copy }) => cohort !== null && !hasFieldValues(copy, adapter.open(cohort)),
       );
       return pendingCopy === undefined
         ? router.verify(cache, target, { ...desiredTraffic, cohort: null }, original)

@@ -141,7 +141,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
         return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
       const cohort =
         desiredTraffic.cohort ??
-        (adapter.standsClosedFirst && desiredTraffic.canary === 0 ? target.preview?.cohort : undefined);
+        (adapter.isCreatedDisabled && desiredTraffic.canary === 0 ? target.preview?.cohort : undefined);
       let requests = weightRequests.value;
       for (const route of readRoutes(cache, target)) {
         const { ref, object, rules } = route;
@@ -163,10 +163,10 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       }
       return ok(requests);
     },
-    wayBack: (cache, target, guard, original) =>
-      addPreviewRollback(router.wayBack(cache, target, guard, original), { cache, target, guard }, false),
-    returns: (cache, target, guard) =>
-      addPreviewRollback(router.returns(cache, target, guard), { cache, target, guard }, true),
+    planRollback: (cache, target, guard, original) =>
+      addPreviewRollback(router.planRollback(cache, target, guard, original), { cache, target, guard }, false),
+    planDeferredRollback: (cache, target, guard) =>
+      addPreviewRollback(router.planDeferredRollback(cache, target, guard), { cache, target, guard }, true),
     restore: (cache, target, original, guard) =>
       addPreviewRuleRemoval(router.restore(cache, target, original, guard), cache, target, guard),
     fields: (cache, target) => {

@@ -47,7 +47,7 @@ const MAX_NAME_LENGTH = 253;
 
 /** A user's route paired with its preview route. */
 interface PreviewPair extends SiblingPair {
-  readonly dialect: PreviewRouteAdapter;
+  readonly adapter: PreviewRouteAdapter;
 }
 
 /**
@@ -63,7 +63,7 @@ const buildPreviewRouteRef = (ref: ObjectRef, service: string | null): ObjectRef
 });
 
 const findPreviewAdapter = (adapters: readonly PreviewRouteAdapter[], ref: ObjectRef): PreviewRouteAdapter | null =>
-  adapters.find(({ isOf }) => isOf(ref)) ?? null;
+  adapters.find(({ handlesKind }) => handlesKind(ref)) ?? null;
 
 /**
  * Pairs each route with its preview route. A preview that shares the canary's pods has no route of its own, so the list
@@ -83,16 +83,16 @@ const listPreviewPairs = (
           ? []
           : [
               {
-                dialect: adapter,
+                adapter,
                 ref,
-                main: getCachedObject(cache, ref),
-                madeRef: copyRef,
-                made: getCachedObject(cache, copyRef),
+                userRoute: getCachedObject(cache, ref),
+                copyRef,
+                copy: getCachedObject(cache, copyRef),
               },
             ];
       });
 
-const doesPreviewTargetService = ({ dialect: adapter, made: copy }: PreviewPair, service: string): boolean => {
+const doesPreviewTargetService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
   const names = copy === null ? [] : adapter.names(copy);
   return names.length > 0 && names.every(([, name]) => name === service);
 };
@@ -102,19 +102,24 @@ const doesPreviewTargetService = ({ dialect: adapter, made: copy }: PreviewPair,
  * spec.
  */
 const buildConditionAnnotationTests = (
-  { dialect: adapter }: PreviewPair,
+  { adapter }: PreviewPair,
   annotations: ManagedObjectContent['annotations'],
 ): readonly PatchOperation[] | null =>
-  adapter.boundBy === undefined
+  adapter.conditionAnnotation === undefined
     ? null
-    : [buildTestOperation(buildAnnotationPointer(adapter.boundBy), annotations?.[adapter.boundBy] ?? 'nothing')];
+    : [
+        buildTestOperation(
+          buildAnnotationPointer(adapter.conditionAnnotation),
+          annotations?.[adapter.conditionAnnotation] ?? 'nothing',
+        ),
+      ];
 
-const hasPreviewCondition = ({ dialect: adapter, made: copy }: PreviewPair): boolean =>
-  adapter.boundBy === undefined || copy?.metadata.annotations?.[adapter.boundBy] !== undefined;
+const hasPreviewCondition = ({ adapter, copy }: PreviewPair): boolean =>
+  adapter.conditionAnnotation === undefined || copy?.metadata.annotations?.[adapter.conditionAnnotation] !== undefined;
 
 /** Builds a patch that points the preview route at a Service, regardless of its current backend. */
 const buildRetargetPreviewPatch = (
-  { dialect: adapter, madeRef: copyRef }: PreviewPair,
+  { adapter, copyRef }: PreviewPair,
   copy: KubeObject,
   service: string,
   token: FencingToken,
@@ -136,7 +141,7 @@ const planPreviewRoute = (
   { service, to, cohort }: { readonly service: string; readonly to: string; readonly cohort: Cohort },
   guard: FencingGuard,
 ): Result<readonly WriteRequest[], string> => {
-  const { dialect: adapter, ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
+  const { adapter, ref, userRoute, copyRef, copy } = pair;
   if (copy !== null) {
     if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
     const condition = buildConditionAnnotationTests(pair, copy.metadata.annotations);
@@ -162,7 +167,7 @@ const planPreviewRoute = (
 };
 
 const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
-  const { dialect: adapter, madeRef: copyRef, made: copy } = pair;
+  const { adapter, copyRef, copy } = pair;
   if (copy === null || !doesPreviewTargetService(pair, service))
     return { kind: 'pending', waitingFor: `${formatObjectRef(copyRef)} to route to Service ${service}` };
   return adapter.status?.({ ref: copyRef, object: copy }) ?? null;
@@ -173,7 +178,7 @@ const listPreviewPermissions = (
   adapters: readonly PreviewRouteAdapter[],
 ): readonly Permission[] =>
   kinds
-    .filter((kind) => adapters.some(({ isOf }) => isOf(kind)))
+    .filter((kind) => adapters.some(({ handlesKind }) => handlesKind(kind)))
     .map((kind) => ({
       group: getApiGroup(kind),
       resource: kind.plural,
@@ -203,10 +208,10 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     const { service } = target;
     if (service === null) return [];
     return listPairs(cache, target).flatMap((pair) =>
-      pair.made !== null &&
-      isCreatedByRollout(pair.made, guard) &&
+      pair.copy !== null &&
+      isCreatedByRollout(pair.copy, guard) &&
       (isDeferred || !doesPreviewTargetService(pair, service))
-        ? [buildRetargetPreviewPatch(pair, pair.made, service, guard.wayBack)]
+        ? [buildRetargetPreviewPatch(pair, pair.copy, service, guard.wayBack)]
         : [],
     );
   };
@@ -216,7 +221,8 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     preview: {
       permissions: listPreviewPermissions(router.kinds, adapters),
       ownPod: true,
-      address: (object, service) => adapters.find(({ isOf }) => isOf(object))?.address?.(object, service) ?? null,
+      address: (object, service) =>
+        adapters.find(({ handlesKind }) => handlesKind(object))?.address?.(object, service) ?? null,
     },
     // Auto-detection skips routes that this action created, because an orphaned preview route also routes to stable.
     candidates: (objects, service) =>
@@ -252,10 +258,10 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.cohort === null) {
         const activePairs = listPairs(cache, target).filter(
-          (pair) => pair.made !== null && !doesPreviewTargetService(pair, service),
+          (pair) => pair.copy !== null && !doesPreviewTargetService(pair, service),
         );
         const disableRequests = activePairs.flatMap((pair) =>
-          pair.made === null ? [] : [buildRetargetPreviewPatch(pair, pair.made, service, guard.holder)],
+          pair.copy === null ? [] : [buildRetargetPreviewPatch(pair, pair.copy, service, guard.holder)],
         );
         return ok([...disableRequests, ...weightRequests.value]);
       }
@@ -272,13 +278,13 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       }
       return ok([...weightRequests.value, ...requests]);
     },
-    wayBack: (cache, target, guard, original) => [
+    planRollback: (cache, target, guard, original) => [
       ...planPreviewRollback(cache, target, guard, false),
-      ...router.wayBack(cache, target, guard, original),
+      ...router.planRollback(cache, target, guard, original),
     ],
-    returns: (cache, target, guard) => [
+    planDeferredRollback: (cache, target, guard) => [
       ...planPreviewRollback(cache, target, guard, true),
-      ...router.returns(cache, target, guard),
+      ...router.planDeferredRollback(cache, target, guard),
     ],
     restore: (cache, target, original, guard) => [
       ...planPreviewRemoval(cache, target, guard),
@@ -310,6 +316,8 @@ const checkPreviewSupport = (
     const object = getCachedObject(cache, ref);
     if (object === null || isClaimedByRollout({ object }, target)) return [];
     const content = adapter.copy(object, target.service ?? '', cohort);
-    const reason = content.ok ? (adapter.cannot?.(readUserRoute(cache, ref, object), cohort) ?? null) : content.problem;
+    const reason = content.ok
+      ? (adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null)
+      : content.problem;
     return reason === null ? [] : [buildPreviewUnsupportedFinding(ref, reason, cohort)];
   });

@@ -51,10 +51,10 @@ import type {
 export interface SiblingPair {
   readonly ref: ObjectRef;
   /** The user's route, or null if it does not exist. */
-  readonly main: KubeObject | null;
-  readonly madeRef: ObjectRef;
+  readonly userRoute: KubeObject | null;
+  readonly copyRef: ObjectRef;
   /** The canary's copy of the route, or null if it does not exist. */
-  readonly made: KubeObject | null;
+  readonly copy: KubeObject | null;
 }
 
 /** Returns null if the target has no stable or canary Service, because a router that copies routes needs both. */
@@ -93,7 +93,7 @@ export const listSiblingPairs = (
     const copyRef = refs[index];
     return copyRef === undefined
       ? []
-      : [{ ref, main: getCachedObject(cache, ref), madeRef: copyRef, made: getCachedObject(cache, copyRef) }];
+      : [{ ref, userRoute: getCachedObject(cache, ref), copyRef, copy: getCachedObject(cache, copyRef) }];
   });
 };
 
@@ -106,11 +106,11 @@ export const listOwnedSiblingPairs = (
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): readonly PairWithCopy[] =>
-  listSiblingPairs(cache, target, adapter).flatMap(({ made: copy, ...pair }) =>
-    copy !== null && isCreatedByRollout(copy, guard) ? [{ ...pair, made: copy }] : [],
+  listSiblingPairs(cache, target, adapter).flatMap(({ copy, ...pair }) =>
+    copy !== null && isCreatedByRollout(copy, guard) ? [{ ...pair, copy }] : [],
   );
 
-type PairWithCopy = SiblingPair & { readonly made: KubeObject };
+type PairWithCopy = SiblingPair & { readonly copy: KubeObject };
 
 export const buildSameKindListRef = (ref: ObjectRef): ListRef => createListRef(ref, ref.namespace);
 
@@ -146,13 +146,13 @@ const formatFieldValue = (value: unknown): string =>
  * suggests that.
  */
 export const describeControllerMismatch = (
-  { ref, main: userRoute, madeRef: copyRef, made: copy }: SiblingPair,
+  { ref, userRoute, copyRef, copy }: SiblingPair,
   adapter: SiblingRouteAdapter,
 ): string | null => {
   if (userRoute === null || copy === null) return null;
   const differsInCopy = ({ pointer, value }: SharedRouteField): boolean =>
     toCanonicalJson(getValueAtPointer(copy, pointer) ?? null) !== toCanonicalJson(value);
-  const sharedField = adapter.ties(userRoute).find(differsInCopy);
+  const sharedField = adapter.sharedFields(userRoute).find(differsInCopy);
   if (sharedField === undefined) return null;
   const [copyValue, userValue] = [
     formatFieldValue(getValueAtPointer(copy, sharedField.pointer)),
@@ -177,17 +177,17 @@ export const describeOutsideRouteEdit = (
   adapter: SiblingRouteAdapter,
   original: Json | undefined,
 ): string | null => {
-  const { ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
+  const { ref, userRoute, copyRef, copy } = pair;
   const { namespace, service, canaryService } = target;
   if (userRoute === null) return `${formatObjectRef(ref)} does not exist`;
-  const locations = adapter.places(userRoute, namespace, service);
+  const locations = adapter.findLocations(userRoute, namespace, service);
   if (!locations.ok) return `${formatObjectRef(ref)}: ${locations.problem}`;
   const originalLocations = original === undefined ? locations.value : parseSavedRouteLocations(original, ref);
   const missingInRoute = findMissingLocation(locations.value, originalLocations);
   if (missingInRoute !== null)
     return `${formatObjectRef(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
   if (copy === null) return null;
-  const copyLocations = adapter.places(copy, namespace, canaryService);
+  const copyLocations = adapter.findLocations(copy, namespace, canaryService);
   if (!copyLocations.ok) return `${formatObjectRef(copyRef)}: ${copyLocations.problem}`;
   const missingInCopy = findMissingLocation(copyLocations.value, originalLocations);
   if (missingInCopy !== null)
@@ -200,19 +200,19 @@ export const describeOutsideRouteEdit = (
  * them.
  */
 export const listAddedRouteLocations = (
-  { ref, main: userRoute }: SiblingPair,
+  { ref, userRoute }: SiblingPair,
   target: TargetWithServices,
   adapter: SiblingRouteAdapter,
   original: Json,
 ): readonly RouteLocation[] => {
-  const locations = userRoute === null ? null : adapter.places(userRoute, target.namespace, target.service);
+  const locations = userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service);
   const originalSignatures = new Set(parseSavedRouteLocations(original, ref).map(({ signature }) => signature));
   return locations?.ok === true ? locations.value.filter(({ signature }) => !originalSignatures.has(signature)) : [];
 };
 
 /** Reads the canary's weight from its copy of the route. The weight is 0 if the copy does not exist. */
 export const readCanaryCopyWeight = (
-  { made: copy, madeRef: copyRef }: SiblingPair,
+  { copy, copyRef }: SiblingPair,
   adapter: SiblingRouteAdapter,
 ): Result<BasisPoints, string> => {
   const share = copy === null ? 0 : adapter.read(copy);
@@ -238,7 +238,7 @@ const buildSharedFieldTests = (
 ): readonly PatchOperation[] =>
   userRoute === null || share === 0
     ? []
-    : adapter.ties(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
+    : adapter.sharedFields(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
 
 /**
  * Creates the canary copy, always with weight 0. A create cannot test the fencing token, so a delayed one must not
@@ -251,7 +251,7 @@ const buildCreateCopyRequest = (
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): WriteRequest => {
-  const request = buildManagedCreateRequest(pair.madeRef, adapter.copy(userRoute, target), target, guard);
+  const request = buildManagedCreateRequest(pair.copyRef, adapter.copy(userRoute, target), target, guard);
   const canRollBack = readFencingToken(userRoute, guard.wayBack) === guard.wayBack.value;
   const body = applyJsonPatch(request.body, [
     ...adapter.write(0).flatMap(([pointer, value]) => (value === null ? [] : [buildAddOperation(pointer, value)])),
@@ -278,13 +278,13 @@ export const planCanaryCopyWeight = (
   share: BasisPoints,
   guard: FencingGuard,
 ): Result<readonly WriteRequest[], string> => {
-  const { ref, main: userRoute, madeRef: copyRef, made: copy } = pair;
+  const { ref, userRoute, copyRef, copy } = pair;
   if (copy === null) {
     if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
     const initialFields = new Map(adapter.write(0));
     const weightOperations = [
       buildFencingTokenTest(copyRef, guard.holder),
-      buildTestOperation(adapter.weightAt, adapter.none),
+      buildTestOperation(adapter.weightAt, adapter.zeroWeight),
       ...buildSharedFieldTests(userRoute, adapter, share),
       ...buildSetFieldOperations(
         adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
@@ -311,11 +311,11 @@ export const planCanaryCopyWeight = (
 
 /** Builds a patch that sets the canary copy's weight to 0, regardless of the current weight and the lock holder. */
 export const buildCopyRollbackPatch = (
-  { madeRef: copyRef }: PairWithCopy,
+  { copyRef }: PairWithCopy,
   adapter: SiblingRouteAdapter,
   { wayBack }: FencingGuard,
 ): WriteRequest =>
   buildJsonPatchRequest(copyRef, [
     buildFencingTokenTest(copyRef, wayBack),
-    buildAddOperation(adapter.weightAt, adapter.none),
+    buildAddOperation(adapter.weightAt, adapter.zeroWeight),
   ]);

@@ -56,32 +56,36 @@ export interface SiblingRouteAdapter {
   /** The maximum length of an object name of this kind. */
   readonly nameLimit: number;
   /** Returns true if this router handles the object. It is needed if several routers use the same kind. */
-  readonly isOf?: (object: KubeObject) => boolean;
+  readonly handlesObject?: (object: KubeObject) => boolean;
   /** True if `check` needs the other objects of this kind in the namespace. */
   readonly readsSiblings: boolean;
   /**
    * Lists the locations in the object that route to this Service. On failure, the message is a clause that follows the
    * object's name.
    */
-  readonly places: (object: KubeObject, namespace: string, service: string) => Result<readonly RouteLocation[], string>;
+  readonly findLocations: (
+    object: KubeObject,
+    namespace: string,
+    service: string,
+  ) => Result<readonly RouteLocation[], string>;
   /** Lists the names of all the object's backends, for messages. */
   readonly backends: (object: KubeObject) => readonly string[];
   /**
    * Returns true if the object routes to the Service in any way, including as a default or unweighted backend. If it
    * returns null, the object's list of locations decides.
    */
-  readonly leads: (object: KubeObject, service: ServiceHost) => boolean | null;
+  readonly routesToService: (object: KubeObject, service: ServiceHost) => boolean | null;
   /** Builds the canary's copy of the route, without a weight. */
   readonly copy: (object: KubeObject, target: TargetWithServices) => ManagedObjectContent;
   /**
    * Lists the fields, other than its locations, that the copy must share with the user's route. The API server may fill
    * in defaults for absent ones.
    */
-  readonly ties: (object: KubeObject) => readonly SharedRouteField[];
+  readonly sharedFields: (object: KubeObject) => readonly SharedRouteField[];
   /** The JSON Pointer to the weight in the canary copy. */
   readonly weightAt: string;
   /** The weight value that sends the canary no traffic, whatever the copy's other fields are. */
-  readonly none: Json;
+  readonly zeroWeight: Json;
   /** Lists the field values that give the canary this share of traffic, with the weight last. */
   readonly write: (share: BasisPoints) => readonly RouteFieldValue[];
   /**

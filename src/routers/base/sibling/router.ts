@@ -45,15 +45,15 @@ export const toRouteChangedWarnings = (findings: readonly Finding[]): readonly F
   findings.map((finding) => ({ ...finding, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
 
 const checkRouteBeforeRollout = (
-  pair: SiblingPair & { readonly main: NonNullable<SiblingPair['main']> },
+  pair: SiblingPair & { readonly userRoute: NonNullable<SiblingPair['userRoute']> },
   target: TargetWithServices,
   adapter: SiblingRouteAdapter,
 ): readonly Finding[] => {
-  const locations = adapter.places(pair.main, target.namespace, target.service);
+  const locations = adapter.findLocations(pair.userRoute, target.namespace, target.service);
   if (!locations.ok) return [createRouteFinding('route-unreadable', pair, `: ${locations.problem}`)];
   return locations.value.length > 0
     ? []
-    : [buildNoStableBackendFinding(pair, target.service, adapter.backends(pair.main))];
+    : [buildNoStableBackendFinding(pair, target.service, adapter.backends(pair.userRoute))];
 };
 
 const checkRouteDuringRollout = (
@@ -66,7 +66,7 @@ const checkRouteDuringRollout = (
     createRouteFinding(
       'route-changed',
       pair,
-      `: ${text} was added during the rollout and is not in ${formatObjectRef(pair.madeRef)}; its traffic may stay on stable`,
+      `: ${text} was added during the rollout and is not in ${formatObjectRef(pair.copyRef)}; its traffic may stay on stable`,
     ),
   );
 
@@ -83,7 +83,7 @@ const checkSiblingRoutes = (
       createRouteFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
     );
   return listSiblingPairs(cache, target, adapter).flatMap((pair) => {
-    const { ref, main: userRoute } = pair;
+    const { ref, userRoute } = pair;
     if (userRoute === null) return [createRouteFinding('route-missing', pair, ' does not exist')];
     const isRolloutStarted = isClaimedByRollout({ object: userRoute }, target);
     return [
@@ -91,7 +91,7 @@ const checkSiblingRoutes = (
       ...adapter.check(readUserRoute(cache, ref, userRoute), targetWithServices, isRolloutStarted),
       ...(isRolloutStarted
         ? checkRouteDuringRollout(pair, targetWithServices, adapter, original)
-        : checkRouteBeforeRollout({ ...pair, main: userRoute }, targetWithServices, adapter)),
+        : checkRouteBeforeRollout({ ...pair, userRoute }, targetWithServices, adapter)),
     ];
   });
 };
@@ -100,7 +100,7 @@ const checkSiblingRoutes = (
 export interface SiblingRouterDefinition {
   readonly name: string;
   readonly title: string;
-  readonly dialect: SiblingRouteAdapter;
+  readonly adapter: SiblingRouteAdapter;
   readonly unsplit?: readonly UnsplittableKindAdapter[];
   readonly settleMs: RouterCapabilities['settleMs'];
   readonly writes: TrafficRouter['writes'];
@@ -116,10 +116,7 @@ const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapt
   },
 ];
 
-const buildSiblingRouterCapabilities = ({
-  dialect: adapter,
-  settleMs,
-}: SiblingRouterDefinition): RouterCapabilities => ({
+const buildSiblingRouterCapabilities = ({ adapter, settleMs }: SiblingRouterDefinition): RouterCapabilities => ({
   unit: 'requests',
   granularity: 10_000 / adapter.parts,
   // The status of these kinds does not confirm that the data plane has applied a weight.
@@ -140,14 +137,14 @@ const createRouteAutoDetector =
       .map((object) => toRouteRef(object, adapter.kind, namespace));
 
 const createRoutesToServicePredicate =
-  (adapter: SiblingRouteAdapter, unsplit: readonly UnsplittableKindAdapter[]): TrafficRouter['leadsTo'] =>
+  (adapter: SiblingRouteAdapter, unsplit: readonly UnsplittableKindAdapter[]): TrafficRouter['routesToService'] =>
   (object, service) => {
     const unsplittable = unsplit.find(({ kind }) => matchesGroupAndKind(object, kind));
-    if (unsplittable !== undefined) return unsplittable.leads(object, service);
+    if (unsplittable !== undefined) return unsplittable.routesToService(object, service);
     if (!matchesGroupAndKind(object, adapter.kind)) return null;
-    const routesToService = adapter.leads(object, service);
-    if (routesToService !== null || adapter.isOf?.(object) === false) return routesToService;
-    const locations = adapter.places(object, service.namespace, service.name);
+    const routesToService = adapter.routesToService(object, service);
+    if (routesToService !== null || adapter.handlesObject?.(object) === false) return routesToService;
+    const locations = adapter.findLocations(object, service.namespace, service.name);
     return locations.ok ? locations.value.length > 0 : specMentionsService(object, service);
   };
 
@@ -160,10 +157,10 @@ const isDetectableRouteToService = (
   if (
     !matchesGroupAndKind(object, adapter.kind) ||
     object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE ||
-    adapter.isOf?.(object) === false
+    adapter.handlesObject?.(object) === false
   )
     return false;
-  const locations = adapter.places(object, namespace, service);
+  const locations = adapter.findLocations(object, namespace, service);
   return locations.ok && locations.value.length > 0;
 };
 
@@ -187,7 +184,7 @@ const readCommonCanaryWeight = (
   for (const pair of pairs) {
     const share = readCanaryCopyWeight(pair, adapter);
     if (!share.ok) return share;
-    const where = formatObjectRef(pair.madeRef);
+    const where = formatObjectRef(pair.copyRef);
     if (first !== null && first.share !== share.value)
       return problem(
         `${first.where} gives the canary ${formatWeight(first.share)}, ${where} ${formatWeight(share.value)}`,
@@ -254,8 +251,9 @@ const createOriginalRouteRecorder =
   (adapter: SiblingRouteAdapter): TrafficRouter['original'] =>
   (cache, target) =>
     Object.fromEntries(
-      listSiblingPairs(cache, target, adapter).map(({ ref, main: userRoute }) => {
-        const locations = userRoute === null ? null : adapter.places(userRoute, target.namespace, target.service ?? '');
+      listSiblingPairs(cache, target, adapter).map(({ ref, userRoute }) => {
+        const locations =
+          userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service ?? '');
         return [toCacheKey(ref), serializeRouteLocations(locations?.ok === true ? locations.value : [])];
       }),
     );
@@ -265,7 +263,7 @@ const createOriginalRouteRecorder =
  * weight, and deletes the copy at the end.
  */
 export const createSiblingRouter = (definition: SiblingRouterDefinition): TrafficRouter => {
-  const { name, title, dialect: adapter, unsplit = [], writes } = definition;
+  const { name, title, adapter, unsplit = [], writes } = definition;
   const listCopyRefs = (target: Target): readonly ObjectRef[] => listCanaryCopyRefs(target, adapter);
   return {
     name,
@@ -277,7 +275,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     permissions: listSiblingRouterPermissions(adapter),
     creates: listCopyRefs,
     candidates: createRouteAutoDetector(adapter),
-    leadsTo: createRoutesToServicePredicate(adapter, unsplit),
+    routesToService: createRoutesToServicePredicate(adapter, unsplit),
     reads: (target) => [
       ...target.routes,
       ...listCopyRefs(target),
@@ -287,11 +285,11 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     original: createOriginalRouteRecorder(adapter),
     current: createCurrentWeightReader(adapter),
     plan: createWeightChangePlanner(adapter),
-    wayBack: (cache, target, guard) =>
+    planRollback: (cache, target, guard) =>
       listOwnedSiblingPairs(cache, target, adapter, guard)
-        .filter(({ made: copy }) => adapter.read(copy) !== 0)
+        .filter(({ copy }) => adapter.read(copy) !== 0)
         .map((pair) => buildCopyRollbackPatch(pair, adapter, guard)),
-    returns: (cache, target, guard) =>
+    planDeferredRollback: (cache, target, guard) =>
       listOwnedSiblingPairs(cache, target, adapter, guard).map((pair) => buildCopyRollbackPatch(pair, adapter, guard)),
     restore: (cache, target, _original, guard) =>
       listCopyRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []),

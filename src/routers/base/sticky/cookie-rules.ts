@@ -280,7 +280,7 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
     ];
   },
   hide: (route) => withoutCookieRules(format, route),
-  held: (route) => listCookieRules(format, route).flatMap(({ pins, version }) => (pins ? [version] : [])),
+  listPinnedVersions: (route) => listCookieRules(format, route).flatMap(({ pins, version }) => (pins ? [version] : [])),
   isPinned: (route) => isRouteFullyPinned(format, route),
   write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
   release: (route) => buildUnpinCanaryOperations(format, route),

@@ -32,7 +32,7 @@ export interface StickyAdapter {
   /** Returns the user's original value of a field that `write` replaces. */
   readonly original?: (route: StickyRoute) => Json;
   /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
-  readonly held: (route: StickyRoute) => readonly StickyVersion[];
+  readonly listPinnedVersions: (route: StickyRoute) => readonly StickyVersion[];
   /** Returns true if every rule sets the cookie and routes by it, for both versions. */
   readonly isPinned: (route: StickyRoute) => boolean;
   /**

@@ -44,7 +44,7 @@ const readStickySessionState = (
   // After a rollback, cookies may still pin clients to stable. That is harmless, because stable gets all traffic
   // anyway.
   const overridesWeights = routes.some((route) =>
-    adapter.held(route).some((version) => version === 'canary' || canary > 0),
+    adapter.listPinnedVersions(route).some((version) => version === 'canary' || canary > 0),
   );
   return overridesWeights
     ? problem(`${formatObjectRef(unpinnedRoute.ref)}: its sticky session settings were changed`)
@@ -140,19 +140,19 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
         ),
       );
     },
-    wayBack: (cache, target, guard, original) => {
+    planRollback: (cache, target, guard, original) => {
       const canaryPinnedRoutes = listStickyRoutes(cache, target).filter((route) =>
-        adapter.held(route).includes('canary'),
+        adapter.listPinnedVersions(route).includes('canary'),
       );
       return addUnpinOperations(
-        router.wayBack(withoutCookieRules(cache, target), target, guard, original),
+        router.planRollback(withoutCookieRules(cache, target), target, guard, original),
         canaryPinnedRoutes,
         guard,
       );
     },
-    returns: (cache, target, guard) =>
+    planDeferredRollback: (cache, target, guard) =>
       addUnpinOperations(
-        router.returns(withoutCookieRules(cache, target), target, guard),
+        router.planDeferredRollback(withoutCookieRules(cache, target), target, guard),
         listStickyRoutes(cache, target),
         guard,
       ),

@@ -136,7 +136,7 @@ export interface RouteAdapter {
   readonly kind: SupportedRouteKind;
   readonly limits: WeightLimits;
   /** Overrides `limits` if the route's status or class identifies a specific implementation. */
-  readonly limitsOf?: (object: KubeObject) => WeightLimits;
+  readonly detectLimits?: (object: KubeObject) => WeightLimits;
   /** True if a canary backend stays in the route at weight 0. Otherwise setting weight 0 removes it. */
   readonly zeroWeightEntry: boolean;
   /**
@@ -148,12 +148,12 @@ export interface RouteAdapter {
    * Returns true if the object's class or annotations assign it to this router. It is needed if several routers use the
    * same kind.
    */
-  readonly isOf?: (object: KubeObject) => boolean;
+  readonly handlesObject?: (object: KubeObject) => boolean;
   /**
    * Returns whether the object routes to stable outside its weighted rules. Unset if the kind cannot do that. If it
    * returns null, a route that cannot be parsed is assumed to route to every Service that it names.
    */
-  readonly leads?: (object: KubeObject, serviceNames: ServiceNames) => boolean | null;
+  readonly routesOutsideRules?: (object: KubeObject, serviceNames: ServiceNames) => boolean | null;
   /**
    * Builds the operations that insert a canary backend next to this stable backend. Indexes refer to the list before
    * the first insertion.
@@ -171,7 +171,7 @@ export interface RouteAdapter {
    * Restores the original form of a rule that was not a plain list of backends, instead of only removing the canary
    * backend. Returns null if there were other edits, so that the current form must stay.
    */
-  readonly close?: (rule: RouteRule, record: RuleRecord, object: KubeObject) => readonly PatchOperation[] | null;
+  readonly restoreForm?: (rule: RouteRule, record: RuleRecord, object: KubeObject) => readonly PatchOperation[] | null;
   /**
    * True if a backend without a weight gets no traffic when the rule has other backends. Restoring the route then keeps
    * explicit weights if backends were added.
@@ -181,7 +181,7 @@ export interface RouteAdapter {
    * Returns true if `insert` also writes stable's weight. That is the case if a rule with one destination has no weight
    * field.
    */
-  readonly opens?: (rule: RouteRule) => boolean;
+  readonly insertSetsStableWeight?: (rule: RouteRule) => boolean;
   /**
    * Builds the operations that point a canary backend at stable's Service, for a rule that has lost its stable backend.
    */
@@ -223,5 +223,5 @@ export interface RouteAdapter {
 export type FindRouteAdapter = (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => RouteAdapter | null;
 
 /** Returns the weight limits for this route object, which may depend on its controller. */
-export const getWeightLimits = ({ limits, limitsOf }: RouteAdapter, object: KubeObject): WeightLimits =>
-  limitsOf?.(object) ?? limits;
+export const getWeightLimits = ({ limits, detectLimits }: RouteAdapter, object: KubeObject): WeightLimits =>
+  detectLimits?.(object) ?? limits;

@@ -35,7 +35,7 @@ import {
 
 /** A patch's changes to one route rule, with the backends whose positions it relies on. */
 export interface RuleChange {
-  readonly relies: readonly Backend[];
+  readonly testedBackends: readonly Backend[];
   readonly operations: readonly PatchOperation[];
   /** True if the rule has a canary backend after the change. */
   readonly hasCanary: boolean;
@@ -60,7 +60,7 @@ const filterNonEmptyChanges = (changes: readonly RuleChange[]): readonly RuleCha
   changes.filter(({ operations }) => operations.length > 0);
 
 const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly PatchOperation[] => [
-  ...filterNonEmptyChanges(changes).flatMap(({ relies }) => relies.flatMap(({ identity }) => identity)),
+  ...filterNonEmptyChanges(changes).flatMap(({ testedBackends }) => testedBackends.flatMap(({ identity }) => identity)),
   ...filterNonEmptyChanges(changes).flatMap(({ operations }) => operations),
 ];
 
@@ -177,10 +177,10 @@ export const planRuleWeightChange = (
   rule: RouteRule,
   record: RuleRecord,
   {
-    dialect: adapter,
-    sides: serviceNames,
+    adapter,
+    serviceNames,
     canary,
-  }: { readonly dialect: RouteAdapter; readonly sides: ServiceNames; readonly canary: BasisPoints },
+  }: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames; readonly canary: BasisPoints },
 ): Result<RuleChange, string> => {
   const pairs = validateBackendPairs(rule, record, serviceNames);
   const scaleOperations = scaleOtherBackendWeights(rule, record);
@@ -193,7 +193,7 @@ export const planRuleWeightChange = (
     return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
   // The rule has no canary backend and does not need one.
   if (!keepsCanaryBackend && pairs.value.every(({ canary: entry }) => entry === null))
-    return ok({ relies: [], operations: [], hasCanary: false });
+    return ok({ testedBackends: [], operations: [], hasCanary: false });
   const weightOperations: PatchOperation[] = [];
   const listOperations: PatchOperation[] = [];
   const originals = matchOriginalStableWeights(
@@ -207,7 +207,8 @@ export const planRuleWeightChange = (
       roundWeight(canary * roundWeight(desiredWeights.stable + desiredWeights.canary))
     )
       return problem(`${rule.text} supports only whole percentages`);
-    const insertSetsStableWeight = entry === null && keepsCanaryBackend && adapter.opens?.(rule) === true;
+    const insertSetsStableWeight =
+      entry === null && keepsCanaryBackend && adapter.insertSetsStableWeight?.(rule) === true;
     // An omitted weight may have a different default once the canary backend is added, so stable's weight is written
     // even if it seems correct.
     const setStableWeight = entry === null && stable.written === null ? setWeightUnconditionally : setWeightIfChanged;
@@ -222,7 +223,7 @@ export const planRuleWeightChange = (
   if (!keepsCanaryBackend) listOperations.push(...buildRemoveCanaryBackendOperations(route, rule, adapter));
   const entries = pairs.value.flatMap(({ stable, canary: entry }) => [stable, ...(entry === null ? [] : [entry])]);
   return ok({
-    relies: [...entries, ...listOtherBackendsToScale(rule, record)],
+    testedBackends: [...entries, ...listOtherBackendsToScale(rule, record)],
     // Indexes refer to the original list, so insertions and removals come last and start from the end of the list.
     operations: [...weightOperations, ...scaleOperations.value, ...listOperations],
     hasCanary: keepsCanaryBackend,
@@ -272,10 +273,10 @@ export const planRuleRollback = (
   route: WeightedRoute,
   rule: RouteRule,
   {
-    dialect: adapter,
-    sides: serviceNames,
+    adapter,
+    serviceNames,
     set = setWeightIfChanged,
-  }: { readonly dialect: RouteAdapter; readonly sides: ServiceNames; readonly set?: SetWeight },
+  }: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames; readonly set?: SetWeight },
 ): RuleChange => {
   const { pairs, strays } = pairStableAndCanaryBackends(rule);
   const canaries = listBackendsByRole(rule, 'canary');
@@ -286,12 +287,12 @@ export const planRuleRollback = (
     const weightOperations =
       replacementBackend === undefined ? [] : set(replacementBackend, adapter.limits.sum?.total ?? 1);
     return {
-      relies: strays,
+      testedBackends: strays,
       operations: [...weightOperations, ...strays.flatMap((backend) => adapter.rename(backend, serviceNames))],
       hasCanary,
     };
   }
-  if (!hasCanary) return { relies: [], operations: [], hasCanary };
+  if (!hasCanary) return { testedBackends: [], operations: [], hasCanary };
   const isEmpty = sumBackendWeights(canaries) + sumBackendWeights(listBackendsByRole(rule, 'stable')) === 0;
   // If the weights have a fixed total, other backends may hold all of it by now.
   const requiredTotal = adapter.limits.sum?.total;
@@ -307,7 +308,7 @@ export const planRuleRollback = (
   const listTests =
     requiredTotal === undefined || operations.length === 0 ? [] : buildBackendListTest(rule, operations);
   return {
-    relies: [...listBackendsByRole(rule, 'stable'), ...canaries],
+    testedBackends: [...listBackendsByRole(rule, 'stable'), ...canaries],
     operations: [...operations, ...listTests],
     hasCanary,
   };
@@ -331,8 +332,8 @@ export const withCanaryBackendsAdded = (
   const limits = getWeightLimits(adapter, route.object);
   const changes = route.rules.filter(hasStableBackend).flatMap((rule) => {
     const change = planRuleWeightChange(route, rule, recordOriginalRuleWeights(rule, limits), {
-      dialect: adapter,
-      sides: serviceNames,
+      adapter,
+      serviceNames,
       canary: PLACEHOLDER_WEIGHT,
     });
     return change.ok ? [change.value] : [];

@@ -156,11 +156,11 @@ export const parseSavedRuleRecords = (
   });
 
 export interface RuleMatchResult {
-  readonly ours: readonly { readonly record: RuleRecord; readonly rule: RouteRule | null }[];
+  readonly recordedRules: readonly { readonly record: RuleRecord; readonly rule: RouteRule | null }[];
   /** Rules that were added during the rollout and have a stable backend but no canary backend. */
-  readonly added: readonly RouteRule[];
+  readonly addedRules: readonly RouteRule[];
   /** Rules that got a canary backend through an outside edit, such as copying a rule. */
-  readonly strange: readonly RouteRule[];
+  readonly copiedRules: readonly RouteRule[];
 }
 
 /**
@@ -183,9 +183,9 @@ export const matchRecordsToRules = (route: WeightedRoute, records: readonly Rule
   assignMatchingRules((record, rule) => record.signature === rule.signature);
   const unmatchedRules = route.rules.filter((rule) => ![...rulesByRecord.values()].includes(rule));
   return {
-    ours: records.map((record) => ({ record, rule: rulesByRecord.get(record) ?? null })),
-    added: unmatchedRules.filter((rule) => hasBackendRole('stable')(rule) && !hasBackendRole('canary')(rule)),
-    strange: unmatchedRules.filter(hasBackendRole('canary')),
+    recordedRules: records.map((record) => ({ record, rule: rulesByRecord.get(record) ?? null })),
+    addedRules: unmatchedRules.filter((rule) => hasBackendRole('stable')(rule) && !hasBackendRole('canary')(rule)),
+    copiedRules: unmatchedRules.filter(hasBackendRole('canary')),
   };
 };
 
@@ -256,10 +256,7 @@ const listRulesWithRecords = (
     return route.rules
       .filter((rule) => listBackendsByRole(rule, 'stable').length + listBackendsByRole(rule, 'canary').length > 0)
       .map((rule) => ({ record: null, rule }));
-  const { ours: recordedRules, strange: copiedRules } = matchRecordsToRules(
-    route,
-    parseSavedRuleRecords(original, route),
-  );
+  const { recordedRules, copiedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
   return [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
 };
 

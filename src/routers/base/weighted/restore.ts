@@ -38,29 +38,29 @@ export const planRuleRestore = (
   route: WeightedRoute,
   rule: RouteRule,
   record: RuleRecord | null,
-  { dialect: adapter, sides: serviceNames }: { readonly dialect: RouteAdapter; readonly sides: ServiceNames },
+  { adapter, serviceNames }: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames },
 ): RuleChange => {
   const canaries = listBackendsByRole(rule, 'canary');
   const stables = listBackendsByRole(rule, 'stable');
   if (stables.length === 0)
     return {
-      relies: canaries,
+      testedBackends: canaries,
       operations: canaries.flatMap((backend) => adapter.rename(backend, serviceNames)),
       hasCanary: false,
     };
   const testedBackends = [...stables, ...canaries, ...listOtherBackendsToScale(rule, record)];
   const hasFormChanged =
     record !== null && record.form !== null && toCanonicalJson(rule.form) !== toCanonicalJson(record.form);
-  const formOperations = hasFormChanged ? (adapter.close?.(rule, record, route.object) ?? null) : null;
-  if (formOperations !== null) return { relies: testedBackends, operations: formOperations, hasCanary: false };
+  const formOperations = hasFormChanged ? (adapter.restoreForm?.(rule, record, route.object) ?? null) : null;
+  if (formOperations !== null) return { testedBackends, operations: formOperations, hasCanary: false };
   // If the weights have a fixed total, stable's original weight may not fit it any more.
   const isRelative = getWeightLimits(adapter, route.object).sum === undefined;
   const weightOperations =
     record !== null && isRelative && !areAllOriginalWeightsZero(rule, record)
       ? restoreOriginalRuleWeights(rule, record, adapter)
-      : buildStableRollbackOperations(route, rule, { dialect: adapter, sides: serviceNames });
+      : buildStableRollbackOperations(route, rule, { adapter, serviceNames });
   return {
-    relies: testedBackends,
+    testedBackends,
     operations: [...weightOperations, ...buildRemoveCanaryBackendOperations(route, rule, adapter)],
     hasCanary: false,
   };
@@ -69,7 +69,7 @@ export const planRuleRestore = (
 const buildStableRollbackOperations = (
   route: WeightedRoute,
   rule: RouteRule,
-  context: { readonly dialect: RouteAdapter; readonly sides: ServiceNames },
+  context: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames },
 ): readonly PatchOperation[] =>
   planRuleRollback(route, rule, context).operations.filter(({ path }) =>
     listBackendsByRole(rule, 'stable').some(({ weightAt }) => path === weightAt),

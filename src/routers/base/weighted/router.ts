@@ -186,7 +186,7 @@ const checkRouteDuringRollout = (
   const buildRouteChangedFinding = (rule: RouteRule, text: string): Finding =>
     createRouteFinding('route-changed', route, `: ${rule.text} ${text}`);
   if (original !== undefined) {
-    const { added: addedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
+    const { addedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
     return addedRules.map((rule) =>
       buildRouteChangedFinding(rule, 'was added during the rollout. Its traffic stays on stable'),
     );
@@ -256,7 +256,7 @@ export const toServiceNames = ({ namespace, name, subsets }: StableService): Ser
  * route that cannot be parsed counts if it names the Service.
  */
 export const doesRouteSendTrafficToStable = (
-  adapter: Pick<RouteAdapter, 'rules' | 'leads'>,
+  adapter: Pick<RouteAdapter, 'rules' | 'routesOutsideRules'>,
   object: KubeObject,
   service: StableService,
 ): boolean => {
@@ -264,17 +264,17 @@ export const doesRouteSendTrafficToStable = (
   const rules = adapter.rules(object, serviceNames);
   const hasWeightedStableBackend =
     rules.ok && rules.value.some((rule) => listBackendsByRole(rule, 'stable').some(({ weight }) => weight > 0));
-  const routesOutsideRules = adapter.leads?.(object, serviceNames) ?? null;
+  const routesOutsideRules = adapter.routesOutsideRules?.(object, serviceNames) ?? null;
   return hasWeightedStableBackend || (routesOutsideRules ?? (!rules.ok && specMentionsService(object, service)));
 };
 
 const createRoutesToServicePredicate =
-  (findAdapter: FindRouteAdapter, unsplit: readonly UnsplittableKindAdapter[]): TrafficRouter['leadsTo'] =>
+  (findAdapter: FindRouteAdapter, unsplit: readonly UnsplittableKindAdapter[]): TrafficRouter['routesToService'] =>
   (object, service) => {
     const unsplittable = unsplit.find(({ kind }) => matchesGroupAndKind(object, kind));
     const adapter = findAdapter(object);
-    if (unsplittable !== undefined) return unsplittable.leads(object, service);
-    return adapter === null || adapter.isOf?.(object) === false
+    if (unsplittable !== undefined) return unsplittable.routesToService(object, service);
+    return adapter === null || adapter.handlesObject?.(object) === false
       ? null
       : doesRouteSendTrafficToStable(adapter, object, service);
   };
@@ -284,7 +284,7 @@ export interface WeightedRouterDefinition {
   readonly name: string;
   readonly title: string;
   /** One adapter for each route kind that the router supports. */
-  readonly dialects: readonly RouteAdapter[];
+  readonly adapters: readonly RouteAdapter[];
   readonly unsplit?: readonly UnsplittableKindAdapter[];
   readonly rung: RouterCapabilities['rung'];
   readonly settleMs: RouterCapabilities['settleMs'];
@@ -299,7 +299,7 @@ export interface WeightedRouterDefinition {
 }
 
 const buildWeightedRouterCapabilities = ({
-  dialects: adapters,
+  adapters,
   rung,
   settleMs,
 }: WeightedRouterDefinition): RouterCapabilities => ({
@@ -315,7 +315,7 @@ const buildWeightedRouterCapabilities = ({
 });
 
 interface RouteWithAdapter {
-  readonly dialect: RouteAdapter;
+  readonly adapter: RouteAdapter;
   readonly route: WeightedRoute;
 }
 
@@ -329,7 +329,7 @@ const parseAllRoutes = (
     const adapter = findAdapter(ref);
     const route = readWeightedRoute(cache, ref, adapter, target);
     if (!route.ok) return problem(route.problem.text);
-    if (adapter !== null) parsedRoutes.push({ dialect: adapter, route: route.value });
+    if (adapter !== null) parsedRoutes.push({ adapter, route: route.value });
   }
   return ok(parsedRoutes);
 };
@@ -343,7 +343,7 @@ const listParsableRoutes = (
   target.routes.flatMap((ref) => {
     const adapter = findAdapter(ref);
     const route = readWeightedRoute(cache, ref, adapter, target);
-    return route.ok && adapter !== null ? [{ dialect: adapter, route: route.value }] : [];
+    return route.ok && adapter !== null ? [{ adapter, route: route.value }] : [];
   });
 
 const describeUnsupportedTraffic = (
@@ -357,13 +357,13 @@ const describeUnsupportedTraffic = (
 };
 
 const planRouteWeightChanges = (
-  { dialect: adapter, route }: RouteWithAdapter,
+  { adapter, route }: RouteWithAdapter,
   target: Target,
   canary: BasisPoints,
   original: Json,
 ): Result<readonly RuleChange[], string> => {
   const records = parseSavedRuleRecords(original, route);
-  const { ours: recordedRules, strange: copiedRules } = matchRecordsToRules(route, records);
+  const { recordedRules, copiedRules } = matchRecordsToRules(route, records);
   const [copiedRule] = copiedRules;
   if (records.length === 0) return problem('its original weights are unknown');
   if (copiedRule !== undefined)
@@ -371,7 +371,7 @@ const planRouteWeightChanges = (
   const changes: RuleChange[] = [];
   for (const { record, rule } of recordedRules) {
     if (rule === null) return problem(`the rule originally at ${record.text} was removed`);
-    const change = planRuleWeightChange(route, rule, record, { dialect: adapter, sides: target, canary });
+    const change = planRuleWeightChange(route, rule, record, { adapter, serviceNames: target, canary });
     if (!change.ok) return change;
     changes.push(change.value);
   }
@@ -383,7 +383,7 @@ const createRouteAutoDetector =
   (objects, service) =>
     objects.flatMap((object): readonly ObjectRef[] => {
       const adapter = findAdapter(object);
-      if (adapter === null || adapter.isOf?.(object) === false) return [];
+      if (adapter === null || adapter.handlesObject?.(object) === false) return [];
       const rules = adapter.rules(object, toServiceNames(service));
       const routesToStable = rules.ok && rules.value.some(hasStableBackend);
       return routesToStable ? [toRouteRef(object, adapter.kind, service.namespace)] : [];
@@ -401,7 +401,7 @@ const createWeightVerifier =
         kind: 'pending',
         waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
       };
-    const verifications = routes.value.flatMap(({ dialect: adapter, route }) => adapter.status?.(route) ?? []);
+    const verifications = routes.value.flatMap(({ adapter, route }) => adapter.status?.(route) ?? []);
     return selectWeakestVerification(verifications) ?? { kind: 'reached', rung: verificationLevel };
   };
 
@@ -414,7 +414,7 @@ const createWeightChangePlanner =
     if (!routes.ok) return routes;
     const requests = [];
     for (const parsedRoute of routes.value) {
-      const { dialect: adapter, route } = parsedRoute;
+      const { adapter, route } = parsedRoute;
       const changes = planRouteWeightChanges(parsedRoute, target, desiredTraffic.canary, original);
       if (!changes.ok) return problem(`${formatObjectRef(route.ref)}: ${changes.problem}`);
       requests.push(...buildForwardRoutePatch(route, adapter, target, guard.holder, changes.value));
@@ -425,21 +425,18 @@ const createWeightChangePlanner =
 const createRouteRestorer =
   (findAdapter: FindRouteAdapter): TrafficRouter['restore'] =>
   (cache, target, original, guard) =>
-    listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route }) => {
-      const { ours: recordedRules, strange: copiedRules } = matchRecordsToRules(
-        route,
-        parseSavedRuleRecords(original, route),
-      );
+    listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {
+      const { recordedRules, copiedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
       const rules = [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
       const changes = rules.flatMap(({ record, rule }) =>
-        rule === null ? [] : [planRuleRestore(route, rule, record, { dialect: adapter, sides: target })],
+        rule === null ? [] : [planRuleRestore(route, rule, record, { adapter, serviceNames: target })],
       );
       return buildForwardRoutePatch(route, adapter, target, guard.holder, changes);
     });
 
 /** Creates a router for route kinds that hold their backends' weights, from one adapter for each kind. */
 export const createWeightedRouter = (definition: WeightedRouterDefinition): TrafficRouter => {
-  const { name, title, dialects: adapters, unsplit = [], rung, writes, settleOf } = definition;
+  const { name, title, adapters, unsplit = [], rung, writes, settleOf } = definition;
   const kinds = adapters.map(({ kind }) => kind);
   const findAdapter: FindRouteAdapter = (route) =>
     adapters.find(({ kind }) => kind.kind === route.kind && getApiGroup(kind) === getApiGroup(route)) ?? null;
@@ -452,7 +449,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     abilities: buildWeightedRouterCapabilities(definition),
     permissions: [...listRouteKindPermissions(kinds), ...(definition.permissions ?? [])],
     candidates: createRouteAutoDetector(findAdapter),
-    leadsTo: createRoutesToServicePredicate(findAdapter, unsplit),
+    routesToService: createRoutesToServicePredicate(findAdapter, unsplit),
     reads: (target) => [...target.routes, ...(definition.reads?.(target) ?? [])],
     check: (cache, target, original) => [
       ...checkWeightedRoutes(findAdapter, cache, target, original),
@@ -477,23 +474,23 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
     },
     plan: createWeightChangePlanner(findAdapter, adapters),
-    wayBack: (cache, target, guard) =>
-      listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route }) => {
-        const changes = route.rules.map((rule) => planRuleRollback(route, rule, { dialect: adapter, sides: target }));
+    planRollback: (cache, target, guard) =>
+      listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {
+        const changes = route.rules.map((rule) => planRuleRollback(route, rule, { adapter, serviceNames: target }));
         return buildRollbackRoutePatch(route, adapter, guard.wayBack, changes, true);
       }),
-    returns: (cache, target, guard) =>
-      listParsableRoutes(findAdapter, cache, target).flatMap(({ dialect: adapter, route: currentRoute }) => {
+    planDeferredRollback: (cache, target, guard) =>
+      listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route: currentRoute }) => {
         const route = adapter.zeroWeightEntry
           ? currentRoute
           : withCanaryBackendsAdded(currentRoute, adapter, target, guard.holder);
         const changes = route.rules.map((rule) =>
-          planRuleRollback(route, rule, { dialect: adapter, sides: target, set: setWeightUnconditionally }),
+          planRuleRollback(route, rule, { adapter, serviceNames: target, set: setWeightUnconditionally }),
         );
         return buildRollbackRoutePatch(route, adapter, guard.wayBack, changes, false);
       }),
     restore: createRouteRestorer(findAdapter),
-    unread: (cache, target) =>
+    listUnreadableRoutes: (cache, target) =>
       target.routes.filter((ref) => {
         const object = getCachedObject(cache, ref);
         return (
@@ -511,7 +508,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
         }),
     fields: (cache, target) =>
       Object.fromEntries(
-        listParsableRoutes(findAdapter, cache, target).map(({ dialect: adapter, route }) => [
+        listParsableRoutes(findAdapter, cache, target).map(({ adapter, route }) => [
           toCacheKey(route.ref),
           listWrittenRouteFields(route, adapter, target),
         ]),

@@ -80,19 +80,20 @@ export const buildCanaryDestinationRuleSpec = (
 export interface PodLabelChange {
   readonly service: string;
   readonly namespace: string;
-  readonly now: Labels;
-  readonly next: Labels;
+  readonly currentLabels: Labels;
+  readonly newLabels: Labels;
 }
 
 /** Lists the names of the DestinationRule subsets that match the pods' current labels but not their new labels. */
 export const listSubsetsLosingPods = (
   rule: KubeObject,
-  { service, namespace, now, next }: PodLabelChange,
+  { service, namespace, currentLabels, newLabels }: PodLabelChange,
 ): readonly string[] => {
   if (!canRuleHostMatchService(rule, service, namespace)) return [];
   return asRecordArray(asRecord(rule['spec'])['subsets'])
     .filter(
-      ({ labels }) => includesAllLabels(now, asStringMap(labels)) && !includesAllLabels(next, asStringMap(labels)),
+      ({ labels }) =>
+        includesAllLabels(currentLabels, asStringMap(labels)) && !includesAllLabels(newLabels, asStringMap(labels)),
     )
     .map(({ name }) => asString(name) ?? '?');
 };

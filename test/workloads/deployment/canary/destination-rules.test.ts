@@ -85,7 +85,7 @@ describe('a new version with other labels', () => {
 
   test('leaves the subsets that select by them', () => {
     const left = (now: Labels, next: Labels, one = rule) =>
-      listSubsetsLosingPods(one, { service: 'checkout', namespace: 'shop', now, next });
+      listSubsetsLosingPods(one, { service: 'checkout', namespace: 'shop', currentLabels: now, newLabels: next });
     const next = { ...LABELS, version: 'v2' };
     const of = (host: string) => ({ ...rule, spec: { ...(rule['spec'] as object), host } });
 

@@ -270,7 +270,7 @@ describe('where pods are the weight, a pair with the version before', () => {
 
   test('counts as weight 0, and there is nothing to bring back from it', () => {
     expect(replicasRouter.current(before, BY_PODS, original)).toEqual({ ok: true, value: toWeightOnlyTraffic(0) });
-    expect(replicasRouter.wayBack(before, BY_PODS, guard, original)).toEqual([]);
+    expect(replicasRouter.planRollback(before, BY_PODS, guard, original)).toEqual([]);
     expect(replicasRouter.verify(before, BY_PODS, toWeightOnlyTraffic(0), original)).toMatchObject({ kind: 'reached' });
     expect(replicasRouter.verify(before, BY_PODS, toWeightOnlyTraffic(4_000), original)).toMatchObject({
       kind: 'pending',
@@ -282,7 +282,7 @@ describe('where pods are the weight, a pair with the version before', () => {
       ok: true,
       value: toWeightOnlyTraffic(4_000),
     });
-    expect(replicasRouter.wayBack(released, BY_PODS, guard, original)).toHaveLength(1);
+    expect(replicasRouter.planRollback(released, BY_PODS, guard, original)).toHaveLength(1);
   });
 
   test('was found with the new image and no pods: then every pod counts', () => {
