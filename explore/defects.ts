@@ -223,7 +223,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: 'sticky clients are not pinned',
-    file: 'src/rollout/machine/phases/rule.ts',
+    file: 'src/rollout/machine/phases/stage-definition.ts',
     find: 'plan.target.sticky !== undefined &&',
     put: 'plan.target.sticky === null &&',
   },

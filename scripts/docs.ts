@@ -5,7 +5,7 @@ import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
 import { METRICS_PROVIDERS } from '../src/providers/index.ts';
 import { METRICS_VENDORS } from '../src/providers/vendors/index.ts';
 import { REASONS } from '../src/rollout/model/reason.ts';
-import { UNSUPPORTED_ROUTERS } from '../src/routers/refused.ts';
+import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { minimalRole } from './account.ts';
 import { importGraph } from './import-graph.ts';
 import { inputSections } from './inputs.ts';

@@ -8,9 +8,9 @@ import { GATEWAY_PROFILES, type GatewayProfile, GENERIC_GATEWAY_PROFILE } from '
 import { routers } from '../src/routers/index.ts';
 import { istioRouter } from '../src/routers/istio/istio.ts';
 import { nginxRouter } from '../src/routers/nginx/nginx.ts';
-import { UNSUPPORTED_ROUTERS } from '../src/routers/refused.ts';
 import { replicasRouter } from '../src/routers/replicas.ts';
 import { traefikRouter } from '../src/routers/traefik/traefik.ts';
+import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { formatDuration } from '../src/util/format.ts';
 import { code, table } from './tables.ts';
 

@@ -1,4 +1,5 @@
 import { findObviousFailure } from '../../src/analysis/backstop.ts';
+import { applyLatestDispersionEstimate, withLearnedDispersion } from '../../src/analysis/dispersion-learning.ts';
 import {
   addRequestCounts,
   computeEvidenceScore,
@@ -6,7 +7,6 @@ import {
   NO_EVIDENCE,
   updateEvidence,
 } from '../../src/analysis/evidence.ts';
-import { applyLatestDispersionEstimate, withLearnedDispersion } from '../../src/analysis/learning.ts';
 import {
   createDispersionState,
   recordReferenceDispersion,

@@ -1,10 +1,10 @@
 // Reads the inputs of a GitHub workflow step. The CLI does not use this file.
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { formatIgnoredInputsWarning, isCertainlyStepInput, listStepInputKeys } from '../config/inputs/undeclared.ts';
+import { parseInputText } from '../config/normalise-inputs.ts';
 import type { ConfigResult } from '../config/read.ts';
 import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
 import { toPlainData } from '../config/text/tree.ts';
-import { parseInputText } from '../config/typed-inputs.ts';
 import { isListedInAllowInput } from '../findings/allow.ts';
 import { createFinding } from '../findings/finding.ts';
 import { formatFindingWithPosition } from '../findings/position.ts';

@@ -18,7 +18,7 @@ import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sa
 import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { addRequestCounts } from './evidence.ts';
-import { withoutGeneratedLoad } from './generated.ts';
+import { withoutGeneratedLoad } from './generated-load.ts';
 import {
   type CounterDecrease,
   type CounterDecreasesByPod,

@@ -16,7 +16,7 @@ import { isSignalEnabled, type PresetFailureCause, type Signals } from '../rollo
 import { formatCount, formatDuration, formatNumber, formatRatio } from '../util/format.ts';
 import { usesStableBaseline } from './baseline.ts';
 import { findClientErrorRegression } from './client-errors.ts';
-import { withLearnedDispersion } from './learning.ts';
+import { withLearnedDispersion } from './dispersion-learning.ts';
 import { findBaselineFailureRatio, MAX_DEGRADED_HOLD_MS } from './overload.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import { countServedAndExpectedRequests, findCanaryIdlePeriod, findUnansweredRequestEvidence } from './unanswered.ts';

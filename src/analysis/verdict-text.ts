@@ -4,6 +4,7 @@ import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '
 import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { VersionRole } from '../util/units.ts';
+import { withLearnedDispersion } from './dispersion-learning.ts';
 import {
   computeEvidenceScore,
   computeZeroFailureUpperBound,
@@ -11,7 +12,6 @@ import {
   findRiskRatioUpperBound,
   findStepWithStrongestEvidence,
 } from './evidence.ts';
-import { withLearnedDispersion } from './learning.ts';
 import { estimateReferenceDispersion } from './overdispersion.ts';
 import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN, type SlowdownState } from './slowdown.ts';
 

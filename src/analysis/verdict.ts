@@ -2,6 +2,7 @@ import type { Evidence } from '../rollout/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
 import type { EvidenceStream, MetricVerdict } from '../rollout/model/rollout.ts';
 import { findObviousFailure } from './backstop.ts';
+import { findEvidenceWithoutBurstAllowance } from './dispersion-learning.ts';
 import {
   computeCeilingScore,
   computeEvidenceScore,
@@ -10,7 +11,6 @@ import {
   NO_EVIDENCE,
   ZERO_COUNTS,
 } from './evidence.ts';
-import { findEvidenceWithoutBurstAllowance } from './learning.ts';
 import { classifySlowdown, type SlowdownState } from './slowdown.ts';
 import {
   type AnalysisContext,

@@ -12,7 +12,7 @@ import { markdownToPlainText } from '../report/plain-text.ts';
 import { buildResultOutput, type ResultJson } from '../report/result.ts';
 import type { RunOutcome } from '../rollout/model/outcome.ts';
 import type { JobResult } from '../rollout/reconciler/run-to-end.ts';
-import { toLogSafeJson } from '../util/defuse.ts';
+import { toLogSafeJson } from '../util/workflow-commands.ts';
 import type { CliContext } from './subcommand.ts';
 import { rewordMessageForCli } from './wording.ts';
 

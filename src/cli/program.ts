@@ -2,8 +2,8 @@
 
 import { Command, CommanderError } from 'commander';
 import { listInputSecrets } from '../config/secrets/secrets.ts';
-import { escapeWorkflowCommands } from '../util/defuse.ts';
 import { getErrorMessage } from '../util/format.ts';
+import { escapeWorkflowCommands } from '../util/workflow-commands.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 import { buildAllInputOptions, buildGlobalOptions, type ParsedOptions, readInputsFromFlags } from './flags.ts';
 import { listenForInterrupts } from './interrupt.ts';

@@ -5,8 +5,8 @@ import { createLogUpdate } from 'log-update';
 import { selectSecretsForSubstringMasking } from '../config/secrets/secrets.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { revealInvisibleCharacters } from '../report/escape.ts';
-import { escapeWorkflowCommands } from '../util/defuse.ts';
 import { createSecretFragmentRedactor } from '../util/redact.ts';
+import { escapeWorkflowCommands } from '../util/workflow-commands.ts';
 
 export type TerminalStyle = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 export type Colorize = (style: TerminalStyle, text: string) => string;

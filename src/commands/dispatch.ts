@@ -2,7 +2,7 @@
 // (Flagger or Argo Rollouts) that owns the workload.
 
 import { createApplicationDriver } from '../application/driver.ts';
-import { NO_METRICS_WARNING_TEXT } from '../config/release/followed.ts';
+import { NO_METRICS_WARNING_TEXT } from '../config/release/external-controller.ts';
 import { finishControllerRelease, sendCommandToController } from '../external/commands.ts';
 import type { FollowContext } from '../external/context.ts';
 import { withControllerReleases } from '../external/overview.ts';
@@ -17,10 +17,10 @@ import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
 import { loadApplication } from './application.ts';
+import { type ControlInput, runStatusCommand, sendRolloutCommand } from './control.ts';
 import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } from './moving-tag.ts';
 import { withApplicationRoleAdvice } from './permissions.ts';
 import { finishRolloutInPostStep, type ReleaseInput, recoverEarlierRuns, runCanaryRelease } from './release.ts';
-import { type ControlInput, runStatusCommand, sendRolloutCommand } from './steer.ts';
 import { runSweepCommand } from './sweep.ts';
 
 /** The adapters that the front end chose to implement the ports. */

@@ -4,8 +4,8 @@
 import type { Application } from '../application/application.ts';
 import { listApplicationPermissions } from '../application/plan/permissions.ts';
 import type { NeededPermissions } from '../preflight/needed-permissions.ts';
-import { withMergedRoleAdvice } from '../preflight/one-role.ts';
 import { discoverReleasePermissions, type PreflightInput } from '../preflight/preflight.ts';
+import { withMergedRoleAdvice } from '../preflight/role-advice.ts';
 import { buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 

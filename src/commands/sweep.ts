@@ -17,8 +17,8 @@ import {
   takeOverRollout,
 } from '../rollout/reconciler/takeover.ts';
 import { formatTime } from '../util/format.ts';
+import { type ControlInput, listTargetRollouts, loadRolloutEntry } from './control.ts';
 import { ORPHANED_ROLLOUT_REASON } from './recovery.ts';
-import { type ControlInput, listTargetRollouts, loadRolloutEntry } from './steer.ts';
 
 /**
  * Rollouts are swept concurrently because each may watch a Lease for 30s. The limit avoids reconciling a whole large

@@ -12,7 +12,8 @@ import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { ALL_COMMANDS, type CommandChoice, isControlCommand, isUrgentCommand } from './inputs/commands.ts';
 import { checkInputTypes } from './inputs/config-file-shape.ts';
 import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
-import { type ParsedInputs, readAllInputs } from './parts.ts';
+import { normaliseChoiceValue, normaliseYamlListInput, parseInputText, YAML_INPUTS } from './normalise-inputs.ts';
+import { type ParsedInputs, readAllInputs } from './parsed-inputs.ts';
 import type { AdapterCatalog } from './release/routes.ts';
 import { buildSkipAnalysisStep, readSkipAnalysisInput, withoutAnalysisInputs } from './release/skip-analysis.ts';
 import { buildReleaseSpec } from './release-spec.ts';
@@ -22,7 +23,6 @@ import { type ConfigReader, type InputValue, readChoiceInput } from './text/fiel
 import type { WorkspaceFileResult } from './text/path.ts';
 import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
 import { quoteUserValue, suggestClosestName } from './text/words.ts';
-import { normaliseChoiceValue, normaliseYamlListInput, parseInputText, YAML_INPUTS } from './typed-inputs.ts';
 
 /** The user's inputs and config file as unparsed text. */
 export interface RawConfigText {

@@ -1,7 +1,7 @@
 import { CLUSTER_NAME_RULE, isClusterName } from '../rollout/model/cluster-name.ts';
 import type { NotifierSettings } from '../rollout/model/notification.ts';
 import { type FleetSettings, readFleetSettings } from './fleet/settings.ts';
-import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/receiver-inputs.ts';
+import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
 import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';
 import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';
 import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from './text/fields.ts';

@@ -7,7 +7,7 @@ import { mapInBatches } from '../util/batches.ts';
 import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
 import { type ControllerPoll, type FollowContext, logFollowMessage, type TrackedRelease } from './context.ts';
 import { createReason } from './controllers/shared.ts';
-import { getReleaseStatusKey } from './machine/fold.ts';
+import { getReleaseStatusKey } from './machine/apply-status.ts';
 import { findControllerObjectByName, listControllerObjects, pollController } from './observe.ts';
 import { findHaltReason, toUnfinishedRollout, withPromotionCaveats } from './reconcile.ts';
 import { readReleaseNote } from './release-note.ts';

@@ -26,7 +26,7 @@ import {
 } from './context.ts';
 import { createReason } from './controllers/shared.ts';
 import { buildDueSampleRequest, describeUnanalysedMetrics, findAbortReason } from './machine/analysis.ts';
-import { getReleaseStatusKey, updateCurrentStepRecord } from './machine/fold.ts';
+import { getReleaseStatusKey, updateCurrentStepRecord } from './machine/apply-status.ts';
 import {
   createControllerWorkload,
   listControllerVersionPods,

@@ -22,7 +22,7 @@ import { formatDuration } from '../util/format.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { type ControllerPoll, logFollowMessage, sleepUnlessCancelled, type TrackedRelease } from './context.ts';
 import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './controllers/shared.ts';
-import { applyControllerStatus } from './machine/fold.ts';
+import { applyControllerStatus } from './machine/apply-status.ts';
 import { findPodTemplateObject, findVersionPodOwner, markSnapshotStale, pollController } from './observe.ts';
 import {
   buildControllerPlanOutcome,

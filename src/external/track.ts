@@ -19,7 +19,7 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import { type Ms, problem, type Result } from '../util/units.ts';
 import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
 import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './controllers/shared.ts';
-import { applyControllerStatus } from './machine/fold.ts';
+import { applyControllerStatus } from './machine/apply-status.ts';
 import { buildControllerObservation, findPodTemplateObject, findVersionPodOwner } from './observe.ts';
 import { readReleaseNote } from './release-note.ts';
 

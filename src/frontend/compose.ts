@@ -43,7 +43,7 @@ import { listOpenRollouts } from '../rollout/state/open-rollouts.ts';
 import { createStateStore } from '../rollout/state/state-store.ts';
 import { createJobWatchdog } from '../rollout/watchdog/index.ts';
 import { routers } from '../routers/index.ts';
-import { UNSUPPORTED_ROUTERS } from '../routers/refused.ts';
+import { UNSUPPORTED_ROUTERS } from '../routers/unsupported.ts';
 import { CLUSTER_CHECKS } from '../rules/index.ts';
 import { type Ms, ok, problem } from '../util/units.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';

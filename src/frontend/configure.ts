@@ -15,7 +15,7 @@ import { PRESET_NAMES } from '../providers/presets/index.ts';
 import { METRICS_VENDORS } from '../providers/vendors/index.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import { routeKinds } from '../routers/index.ts';
-import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../routers/refused.ts';
+import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../routers/unsupported.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import type { Invocation } from './invocation.ts';
 

@@ -1,5 +1,4 @@
 import { DEPLOYMENT } from '../kube/objects/objects.ts';
-import { APPROVAL_STEP_NOTE, buildReplicaSplitRow, convertStepsToConfigRows, ONE_MINUTE_MS } from './course.ts';
 import {
   getFieldKey,
   getRootField,
@@ -29,6 +28,7 @@ import {
   markRowAsRemark,
   toActionsExpression,
 } from './row.ts';
+import { APPROVAL_STEP_NOTE, buildReplicaSplitRow, convertStepsToConfigRows, ONE_MINUTE_MS } from './steps.ts';
 
 // These inputs are defined in Azure/k8s-deploy 4fa6d56, action.yml.
 const INPUT_MAPPINGS: FieldMappings = [

@@ -1,13 +1,4 @@
 import {
-  APPROVAL_STEP_NOTE,
-  buildReplicaSplitRow,
-  type ConvertedStep,
-  convertStepsToConfigRows,
-  findStepWeightProblem,
-  formatCohortIfValid,
-  SINGLE_COHORT_NOTE,
-} from './course.ts';
-import {
   getSpecField,
   getSubfield,
   isFieldSet,
@@ -37,6 +28,15 @@ import {
   type FieldMappings,
   mapFieldToConfig,
 } from './row.ts';
+import {
+  APPROVAL_STEP_NOTE,
+  buildReplicaSplitRow,
+  type ConvertedStep,
+  convertStepsToConfigRows,
+  findStepWeightProblem,
+  formatCohortIfValid,
+  SINGLE_COHORT_NOTE,
+} from './steps.ts';
 
 // The Rollout's fields are defined in openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go. `objectRef` and `weight`
 // are from v1alpha1.

@@ -6,10 +6,10 @@ import { detectFlaggerMeshProvider } from './flagger/provider.ts';
 import { convertK8sDeployWorkflow } from './k8s-deploy.ts';
 import { convertKruiseRollout } from './kruise.ts';
 import { planArgoCutover } from './leave/argo.ts';
+import type { CutoverResult } from './leave/cutover-script.ts';
 import { planFlaggerCutover } from './leave/flagger.ts';
-import type { CutoverResult } from './leave/order.ts';
 import { buildMigrationFiles } from './print/files.ts';
-import { mergeAndValidateRows, mergeRowsIntoConfig } from './print/settle.ts';
+import { mergeAndValidateRows, mergeRowsIntoConfig } from './print/merge-rows.ts';
 import {
   formatFieldLocation,
   formatSourceTitle,

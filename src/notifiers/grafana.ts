@@ -4,7 +4,7 @@
  * https://grafana.com/docs/grafana/v13.4/developer-resources/api-reference/http-api/api-legacy/annotations/
  */
 
-import type { NotificationTarget } from '../ports/receiver.ts';
+import type { NotificationTarget } from '../ports/notification-target.ts';
 import {
   getReleaseStartTime,
   isFinalReleaseEvent,

@@ -1,4 +1,4 @@
-import type { NotificationTarget } from '../ports/receiver.ts';
+import type { NotificationTarget } from '../ports/notification-target.ts';
 import { cloudEventsTarget } from './events.ts';
 import { grafanaTarget } from './grafana.ts';
 import { otlpMetricsTarget } from './otlp/metrics.ts';

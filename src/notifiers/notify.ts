@@ -1,6 +1,6 @@
 import type { Clock } from '../ports/clock.ts';
 import type { Http } from '../ports/http.ts';
-import type { NotificationTarget, NotificationTargetContext, Notifier } from '../ports/receiver.ts';
+import type { NotificationTarget, NotificationTargetContext, Notifier } from '../ports/notification-target.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import { buildReleaseNotification } from '../report/notification/notification.ts';
@@ -12,7 +12,11 @@ import type { Rollout } from '../rollout/model/rollout.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import type { Ms } from '../util/units.ts';
 import { NOTIFICATION_TARGETS } from './index.ts';
-import { createNotificationDispatcher, type DeliveryContext, type NotificationDispatcher } from './shared/audience.ts';
+import {
+  createNotificationDispatcher,
+  type DeliveryContext,
+  type NotificationDispatcher,
+} from './shared/dispatcher.ts';
 
 interface NotifierOptions extends NotificationTargetContext {
   readonly http: Http<string | Buffer>;

@@ -3,7 +3,7 @@
  * https://github.com/PagerDuty/developer-docs
  */
 
-import type { NotificationTarget } from '../ports/receiver.ts';
+import type { NotificationTarget } from '../ports/notification-target.ts';
 import { truncateWithEllipsis } from '../report/escape.ts';
 import {
   formatDeploymentPath,

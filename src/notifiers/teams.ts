@@ -3,7 +3,7 @@
  * KB: https://learn.microsoft.com/en-us/connectors/teams/
  */
 
-import type { NotificationOutbox, NotificationTarget } from '../ports/receiver.ts';
+import type { NotificationOutbox, NotificationTarget } from '../ports/notification-target.ts';
 import { createTextSpan } from '../report/notification/blocks.ts';
 import {
   type NotificationBlock,

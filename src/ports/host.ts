@@ -3,7 +3,7 @@ import type { JournalEntry } from '../rollout/model/journal.ts';
 import type { RunInfo } from '../rollout/model/plan.ts';
 import type { Rollout } from '../rollout/model/rollout.ts';
 import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
-import type { Notifier } from './receiver.ts';
+import type { Notifier } from './notification-target.ts';
 import type { LockHolder } from './state-store.ts';
 
 export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;

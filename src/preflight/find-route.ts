@@ -15,8 +15,8 @@ import {
 } from '../kube/objects/objects.ts';
 import { specMentionsService } from '../kube/objects/service-host.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { UnsupportedRouter } from '../ports/refused-route.ts';
 import type { StableService, SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
 import type { RouteSupport } from '../rollout/reconciler/context.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../util/units.ts';

@@ -59,11 +59,11 @@ import {
 } from './follow-up-findings.ts';
 import { checkLoadRequests, listLoadTestPermissions, planLoadTest } from './load.ts';
 import { discoverNeededPermissions, type NeededPermissions } from './needed-permissions.ts';
-import { withCompleteRoleAdvice } from './one-role.ts';
 import { checkChangedManifestObjects } from './other-resources.ts';
 import { discoverPathKinds, listBypassCheckPermissions, withDiscoveryCache } from './path-kinds.ts';
 import { withPreviewAddress, withPreviewAndMirror } from './preview.ts';
 import { checkRbacPermissions, checkTargetRbac, listNamedRoutePermissions } from './rbac.ts';
+import { withCompleteRoleAdvice } from './role-advice.ts';
 import { listClusterCheckPermissions, runClusterChecks } from './run-rules.ts';
 import { withDefaultPolicyCopies, withScrapeTargetCopies } from './scraped-copies.ts';
 import { checkSelectorSwitchInputs, fallBackToSelectorSwitch, withServiceSelectors } from './selector.ts';

@@ -20,7 +20,7 @@ import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { findClosestName } from '../util/nearest.ts';
+import { findClosestName } from '../util/name-suggestions.ts';
 import { asRecord, asString } from '../util/shape.ts';
 import type { RouteSelection } from './find-route.ts';
 import { checkNamespaceExists } from './validate-namespace.ts';

@@ -13,8 +13,8 @@ import { findPlaceholders } from '../rollout/model/placeholders.ts';
 import type { Target } from '../rollout/model/plan.ts';
 import type { Spec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/arms.ts';
 import { getPodLabelsByVersion } from '../workloads/deployment/canary/coverage.ts';
+import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/version-objects.ts';
 import { parseDeployment } from '../workloads/deployment/read/shape.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 

@@ -1,7 +1,7 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { createListRef, createObjectRef, NAMESPACE, type ObjectCache } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import { formatNameSuggestion } from '../util/nearest.ts';
+import { formatNameSuggestion } from '../util/name-suggestions.ts';
 
 /**
  * Returns a finding if the namespace is missing, naming the existing ones if they can be listed. Returns null if it

@@ -9,7 +9,7 @@ import {
   type WorkflowFile,
 } from '../rollout/model/checks.ts';
 import type { Spec } from '../rollout/model/spec.ts';
-import { findClosestName, formatNameList } from '../util/nearest.ts';
+import { findClosestName, formatNameList } from '../util/name-suggestions.ts';
 import type { PreflightResult } from './preflight.ts';
 
 interface WorkflowCheckInput {

@@ -17,10 +17,10 @@ import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type U
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
-import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/dialect.ts';
+import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/adapter.ts';
 import { withPreviewRoutes } from './base/preview/sibling.ts';
 import { formatControllerMessage } from './base/status.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,

@@ -16,7 +16,7 @@ import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRec
 import { problem } from '../util/units.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,

@@ -8,7 +8,7 @@ import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
 import { formatControllerMessage } from './base/status.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   type BackendListFormat,

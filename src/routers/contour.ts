@@ -10,10 +10,10 @@ import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type U
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
-import { findFirstStringField, formatPublicAddress, type PreviewRulesAdapter } from './base/preview/dialect.ts';
+import { findFirstStringField, formatPublicAddress, type PreviewRulesAdapter } from './base/preview/adapter.ts';
 import { withPreviewRules } from './base/preview/inline-rules.ts';
 import { truncateQuotedText } from './base/status.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,

@@ -9,9 +9,9 @@ import { asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
-import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/dialect.ts';
+import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/adapter.ts';
 import { withPreviewRoutes } from './base/preview/sibling.ts';
-import type { SiblingRouteAdapter, UserRoute } from './base/sibling/dialect.ts';
+import type { SiblingRouteAdapter, UserRoute } from './base/sibling/adapter.ts';
 import { createSiblingRouter, toRouteChangedWarnings } from './base/sibling/router.ts';
 import { truncateQuotedText } from './base/status.ts';
 import { cloneJsonWithChanges } from './base/weighted/entries.ts';

@@ -16,9 +16,9 @@ import {
   type PreviewRouteAdapter,
   type ServiceNameField,
   wouldPreviewOverrideMatch,
-} from './base/preview/dialect.ts';
+} from './base/preview/adapter.ts';
 import { withPreviewRoutes } from './base/preview/sibling.ts';
-import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,

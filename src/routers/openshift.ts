@@ -13,7 +13,7 @@ import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
 import { formatControllerMessage, truncateQuotedText } from './base/status.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/dialect.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   type BackendListFormat,

@@ -2,7 +2,7 @@ import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.
 import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
-import type { RouteAdapter, RouteRule, ServiceNames } from './base/weighted/dialect.ts';
+import type { RouteAdapter, RouteRule, ServiceNames } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,

@@ -1,4 +1,4 @@
-import { findClosestName } from './nearest.ts';
+import { findClosestName } from './name-suggestions.ts';
 import { asArray, asRecord } from './shape.ts';
 import { ok, problem, type Result } from './units.ts';
 

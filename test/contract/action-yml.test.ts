@@ -4,8 +4,8 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { actionYml } from '../../scripts/action.ts';
 import { INPUTS } from '../../src/config/inputs/inputs.ts';
+import { NOTIFIER_INPUTS } from '../../src/config/inputs/notifier-inputs.ts';
 import { ACTION_OUTPUTS } from '../../src/config/inputs/outputs.ts';
-import { NOTIFIER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
 
 const text = readFileSync('action.yml', 'utf8');
 

@@ -8,7 +8,7 @@ import { METRIC_KEYS } from '../../src/config/inputs/config-file-shape.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
 import { REASONS } from '../../src/rollout/model/reason.ts';
 import { routers } from '../../src/routers/index.ts';
-import { UNSUPPORTED_ROUTERS } from '../../src/routers/refused.ts';
+import { UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 
 const documents = files('*.md', 'docs/**/*.md');
 const troubleshooting = textOf('docs/operate/troubleshooting.md');

@@ -8,7 +8,7 @@ import { readRouteChoice } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';
 import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { routeKinds, routers } from '../../src/routers/index.ts';
-import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/routers/refused.ts';
+import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 import { asRecord } from '../../src/util/shape.ts';
 
 const words = routeKinds.flatMap(({ kind }) => kind.aliases);

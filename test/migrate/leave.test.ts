@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { quoteForPosixShell, renderCutoverScript } from '../../src/migrate/leave/order.ts';
+import { quoteForPosixShell, renderCutoverScript } from '../../src/migrate/leave/cutover-script.ts';
 import { createSourceObject } from '../../src/migrate/read/sources.ts';
 import { convertAllReleases } from '../../src/migrate/translate.ts';
 import { canary, objectOf, podsOf, REQUEST, ROUTED, rollout } from './translated.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { parseArgoCondition } from '../../src/migrate/argo/condition.ts';
+import { convertRatioToErrorCounters, toRunnerReachableUrl } from '../../src/migrate/metrics/prometheus.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   READS_STABLE_REASON,
   rewriteQueryForEitherVersion,
   STABLE_HASH_PLACEHOLDER,
-} from '../../src/migrate/metrics/arms.ts';
-import { convertRatioToErrorCounters, toRunnerReachableUrl } from '../../src/migrate/metrics/prometheus.ts';
+} from '../../src/migrate/metrics/version-selectors.ts';
 import { renderMigrationLog, renderMigrationSummary } from '../../src/migrate/print/report.ts';
 import {
   canary,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NOTIFIER_INPUTS } from '../../src/config/inputs/receiver-inputs.ts';
+import { NOTIFIER_INPUTS } from '../../src/config/inputs/notifier-inputs.ts';
 import { parseConfigToSpec } from '../../src/config/read.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../../src/config/secrets/secrets.ts';
 import { createSecretFragmentRedactor } from '../../src/util/redact.ts';

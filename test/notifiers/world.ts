@@ -1,6 +1,6 @@
 import { createNotificationOutbox } from '../../src/notifiers/shared/outbox.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
-import type { NotificationTarget, NotificationTargetContext } from '../../src/ports/receiver.ts';
+import type { NotificationTarget, NotificationTargetContext } from '../../src/ports/notification-target.ts';
 import { buildReleaseNotification } from '../../src/report/notification/notification.ts';
 import type { Notification, TimelineSpan } from '../../src/rollout/model/notification.ts';
 import { STORIES, type Story } from '../fakes/stories.ts';

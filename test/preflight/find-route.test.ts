@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Finding } from '../../src/findings/finding.ts';
 import { createObjectRef, getApiGroup, type KubeObject, type Permission } from '../../src/kube/objects/objects.ts';
-import type { UnsupportedRouter } from '../../src/ports/refused-route.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../src/ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../../src/ports/unsupported-router.ts';
 import { chooseRoute } from '../../src/preflight/choose-route.ts';
 import { listRoutePermissions } from '../../src/preflight/rbac.ts';
 import { splitAdvice } from '../../src/util/advice.ts';

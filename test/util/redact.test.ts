@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decodePercentEncoding } from '../../src/util/percent.ts';
+import { decodePercentEncoding } from '../../src/util/percent-encoding.ts';
 import { createSecretFragmentRedactor, createSecretRedactor } from '../../src/util/redact.ts';
 import { cases } from '../many.ts';
 

@@ -1,4 +1,4 @@
-import { escapeWorkflowCommands } from '../../util/defuse.ts';
+import { escapeWorkflowCommands } from '../../util/workflow-commands.ts';
 
 /**
  * Prints a log line or a workflow command (`::name key=value::data`). Commands are escaped as in @actions/core, but

@@ -5,7 +5,7 @@ import { HttpsProxyAgent } from 'hpagent';
 import fetch from 'node-fetch';
 import pRetry from 'p-retry';
 import type { AnyMethodHttp, Http, HttpFailure, HttpOptions, HttpResult } from '../../ports/http.ts';
-import { decodePercentEncoding } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { createSecretRedactor } from '../../util/redact.ts';
 import { parseRetryAfter } from '../../util/retry-after.ts';
 import { fetchThroughProxy, type RawHttpRequest, type RawHttpResponse } from './plain-proxy.ts';

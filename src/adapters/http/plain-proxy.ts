@@ -1,6 +1,6 @@
 import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import { decodePercentEncoding } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 
 export interface RawHttpRequest {
   readonly method: string;

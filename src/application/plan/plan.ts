@@ -36,12 +36,12 @@ import {
   readLiveObjectsAndDiff,
   withNameAndNamespace,
 } from './compare.ts';
+import { buildRollbackIncompleteFinding, loadDesiredRelease } from './desired-release.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
 import { orderApplicationChanges } from './order.ts';
 import { listPlanPermissions } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { type Deletions, planPruning } from './prune.ts';
-import { buildRollbackIncompleteFinding, loadDesiredRelease } from './wanted.ts';
 
 export interface ApplicationPlan {
   readonly plan: PlannedApplication;

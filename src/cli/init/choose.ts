@@ -2,7 +2,7 @@ import { isCancel, select } from '@clack/prompts';
 import { revealInvisibleCharacters } from '../../report/escape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
-import { INTERRUPTED, type StopReason } from './release.ts';
+import { INTERRUPTED, type StopReason } from './shared.ts';
 
 export interface PromptChoice<Value> {
   readonly value: Value;

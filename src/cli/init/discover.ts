@@ -17,8 +17,8 @@ import type { InitInputValues } from './files.ts';
 import { discoverPrometheusAddresses, probeStableMetrics } from './find-metrics.ts';
 import { discoverServiceAndRoute } from './find-route.ts';
 import { selectDeploymentToRelease, selectImageRepository, stripImageTagAndDigest } from './find-workload.ts';
-import { buildCliPreflightInput, type StopReason } from './release.ts';
 import { replaceSecretsInText } from './secret-references.ts';
+import { buildCliPreflightInput, type StopReason } from './shared.ts';
 
 /** This tag replaces the commit's image tag while the configuration is validated. */
 export const PLACEHOLDER_IMAGE_TAG = 'next';

@@ -9,7 +9,7 @@ import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
 import { type PromptChoice, promptForChoice } from './choose.ts';
-import type { StopReason } from './release.ts';
+import type { StopReason } from './shared.ts';
 
 export interface DiscoveredRoute {
   /** The name of stable's Service. Null if no Service selects the pods. */

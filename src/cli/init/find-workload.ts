@@ -5,11 +5,11 @@ import { createListRef, DEPLOYMENT, type KubeObject } from '../../kube/objects/o
 import type { Cluster } from '../../ports/cluster.ts';
 import { buildRejectionFromFindings } from '../../rollout/model/rejection.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
-import { formatNameList } from '../../util/nearest.ts';
+import { formatNameList } from '../../util/name-suggestions.ts';
 import { problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
 import { promptForChoice } from './choose.ts';
-import type { StopReason } from './release.ts';
+import type { StopReason } from './shared.ts';
 
 const isManagedCanary = ({ metadata }: KubeObject): boolean => metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
 

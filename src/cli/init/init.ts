@@ -12,7 +12,6 @@ import { getErrorMessage } from '../../util/format.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext, Subcommand } from '../subcommand.ts';
-import { buildRbacFileYaml, formatServiceAccountUser } from './account.ts';
 import { buildDiscoveryInput, discoverReleaseInputs, PLACEHOLDER_IMAGE_TAG, parseConfigFromFlags } from './discover.ts';
 import {
   buildInitConfigFile,
@@ -24,8 +23,9 @@ import {
   listWorkflowOnlyInputs,
 } from './files.ts';
 import { formatGetTokenCommand } from './kubeconfig.ts';
-import { connectAndProbeCluster, INTERRUPTED, reportStopReason, type StopReason } from './release.ts';
 import { type InputsWithSecretReferences, replaceSecretsWithReferences } from './secret-references.ts';
+import { buildRbacFileYaml, formatServiceAccountUser } from './service-account.ts';
+import { connectAndProbeCluster, INTERRUPTED, reportStopReason, type StopReason } from './shared.ts';
 
 const ACTION_REF_PATTERN = /^(\.\/[\w./-]*|[\w.-]+\/[\w./-]+@[\w./-]+)$/;
 

@@ -8,8 +8,8 @@ import { buildKubeconfigRejection } from '../../rollout/model/rejection.ts';
 import { getErrorMessage } from '../../util/format.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext, Subcommand } from '../subcommand.ts';
-import { CI_SERVICE_ACCOUNT } from './account.ts';
-import { reportStopReason } from './release.ts';
+import { CI_SERVICE_ACCOUNT } from './service-account.ts';
+import { reportStopReason } from './shared.ts';
 
 export const formatGetTokenCommand = (kubectl: string): string =>
   `${kubectl} get secret ${CI_SERVICE_ACCOUNT} -o go-template='{{.data.token | base64decode}}'`;

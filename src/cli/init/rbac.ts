@@ -11,14 +11,14 @@ import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { withInputValues } from '../invocation.ts';
 import type { CliContext, Subcommand } from '../subcommand.ts';
-import { buildRbacFileYaml } from './account.ts';
+import { buildRbacFileYaml } from './service-account.ts';
 import {
   buildCliPreflightInput,
   connectAndProbeCluster,
   reportStopReason,
   type SpecWithSettings,
   type StopReason,
-} from './release.ts';
+} from './shared.ts';
 
 /**
  * RBAC permissions do not depend on the image, but a configuration is invalid without one, so this placeholder is used.

@@ -1,8 +1,8 @@
 import { roundOffFloatError } from '../../promql/arithmetic.ts';
 import { parsePromql } from '../../promql/expression.ts';
+import { getRatioFullScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
 import { normalisePromql } from '../metrics/normalise-query.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
-import { getRatioFullScale, parseCounterRatio } from '../metrics/shares.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 
 const NUMBER_PATTERN = '(-?\\d+(?:\\.\\d+)?)';

@@ -2,7 +2,7 @@ import type { AnalysisSpec } from '../../rollout/model/spec.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputGroup } from './input-definition.ts';
 import { LOAD_INPUTS } from './load-inputs.ts';
-import { NOTIFIER_INPUTS } from './receiver-inputs.ts';
+import { NOTIFIER_INPUTS } from './notifier-inputs.ts';
 
 export const ODDS_CHOICES = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
 export const MODE_CHOICES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];

@@ -40,12 +40,12 @@ import {
 import { appendKeyPath, formatBacktickList, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readVendorQuery, toVendorMetric, usesVendorQueryLanguage } from '../vendors/queries.ts';
 import type { ParsedVendorConfig } from '../vendors/vendor.ts';
-import { buildThresholdConversions, listUnitWarnings, reportAmbiguousUnit } from './limit-units.ts';
 import { createMetricFields, type MetricFields, readMetricKind } from './metric-fields.ts';
 import { listQueryRewriteWarnings, normalisePromql } from './normalise-query.ts';
 import { isPodsPreset, reportInvalidPodsPresetKeys } from './pods-preset.ts';
 import { applyQuerySanityChecks } from './query-checks.ts';
 import { findPromqlProblems, type PromqlUse } from './syntax.ts';
+import { buildThresholdConversions, listUnitWarnings, reportAmbiguousUnit } from './threshold-units.ts';
 
 /** Maps alternative names of routers, frameworks and instrumentation to the preset that covers them. */
 const PRESET_ALIASES: Readonly<Record<string, string>> = {

@@ -24,9 +24,14 @@ import {
 import { findUnitByName } from '../hints/numbers.ts';
 import type { ConfigReporter, ReportWarning } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
+import {
+  type CounterRatio,
+  getOutcomeThatRaisesRatio,
+  getRatioFullScale,
+  parseCounterRatio,
+} from './counter-ratios.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { inferQueryScale } from './query-scale.ts';
-import { type CounterRatio, getOutcomeThatRaisesRatio, getRatioFullScale, parseCounterRatio } from './shares.ts';
 import { hasPerVersionPlaceholder, parseSelectorMetricName } from './syntax.ts';
 
 type ThresholdedQuery = Pick<

@@ -1,5 +1,5 @@
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
-import { decodePercentEncoding } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { isCredentialName } from '../text/credentials.ts';
 import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
 import type { ReportError, ScalarTree } from '../text/tree.ts';

@@ -4,7 +4,7 @@ import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
 import type { Result } from '../../util/units.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import { readWebSource } from '../endpoints/web.ts';
-import type { ParsedInputs } from '../parts.ts';
+import type { ParsedInputs } from '../parsed-inputs.ts';
 import { type ConfigReader, getScalarInput, getValidInput, readTextInput } from '../text/fields.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { formatBacktickList } from '../text/words.ts';

@@ -1,4 +1,4 @@
-import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/receiver-inputs.ts';
+import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/notifier-inputs.ts';
 import { parseHeaderLines } from '../providers/prometheus-headers.ts';
 import {
   findAssignedCredentials,

@@ -1,4 +1,4 @@
-import { findClosestName } from '../../util/nearest.ts';
+import { findClosestName } from '../../util/name-suggestions.ts';
 
 export { findClosestName };
 

@@ -23,7 +23,7 @@ import type { RunOutcome } from '../../rollout/model/outcome.ts';
 import type { ContainerImage, RunInfo } from '../../rollout/model/plan.ts';
 import type { Rollout } from '../../rollout/model/rollout.ts';
 import { asRecord, asString } from '../../util/shape.ts';
-import { findCurrentReplicaSet } from '../../workloads/deployment/canary/arms.ts';
+import { findCurrentReplicaSet } from '../../workloads/deployment/canary/version-objects.ts';
 import { getControllerUid } from '../../workloads/deployment/read/discovery.ts';
 import { toLabelSelectorQuery } from '../../workloads/deployment/read/selectors.ts';
 import {

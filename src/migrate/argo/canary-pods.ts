@@ -1,7 +1,6 @@
 // Converts the Argo Rollouts settings for the number of canary pods, and for how long a failed canary is kept. Source:
 // argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 import { formatDurationInput } from '../../config/text/durations.ts';
-import { ONE_MINUTE_MS } from '../course.ts';
 import {
   getFieldKey,
   getSpecField,
@@ -20,6 +19,7 @@ import {
   type ConversionRow,
   mapFieldToConfig,
 } from '../row.ts';
+import { ONE_MINUTE_MS } from '../steps.ts';
 
 const SCALED_BY_WEIGHT_NOTE = 'The canary is scaled to match its weight.';
 

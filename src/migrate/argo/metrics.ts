@@ -2,8 +2,6 @@ import { isCredentialName } from '../../config/text/credentials.ts';
 import { formatDurationInput } from '../../config/text/durations.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { ONE_MINUTE_MS } from '../course.ts';
-import { CANARY_HASH_PLACEHOLDER, type CanaryIdentifiers, STABLE_HASH_PLACEHOLDER } from '../metrics/arms.ts';
 import {
   buildDryRunConfig,
   buildPrometheusHeadersRow,
@@ -20,6 +18,11 @@ import {
 } from '../metrics/prometheus.ts';
 import { substituteTemplateVariables } from '../metrics/variables.ts';
 import { convertVendorMetric, explainUnsupportedProvider } from '../metrics/vendors.ts';
+import {
+  CANARY_HASH_PLACEHOLDER,
+  type CanaryIdentifiers,
+  STABLE_HASH_PLACEHOLDER,
+} from '../metrics/version-selectors.ts';
 import {
   getFieldKey,
   getRootField,
@@ -49,6 +52,7 @@ import {
   type FieldMappings,
   markRowAsRemark,
 } from '../row.ts';
+import { ONE_MINUTE_MS } from '../steps.ts';
 import { type MetricCondition, parseArgoCondition } from './condition.ts';
 
 /** A metric of an AnalysisTemplate, as one analysis of a Rollout runs it. */

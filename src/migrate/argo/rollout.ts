@@ -1,18 +1,6 @@
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';
 import { convertAlertProvider } from '../alerts.ts';
-import {
-  APPROVAL_BEFORE_JOB_NOTE,
-  APPROVAL_STEP_NOTE,
-  buildReplicaSplitRow,
-  buildSelectorSwitchRows,
-  type ConvertedStep,
-  convertHeaderMatchToCohort,
-  convertStepsToConfigRows,
-  findStepWeightProblem,
-  ONE_MINUTE_MS,
-  SINGLE_COHORT_NOTE,
-} from '../course.ts';
-import type { CanaryIdentifiers } from '../metrics/arms.ts';
+import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
 import {
   getFieldKey,
   getOwnProperty,
@@ -51,6 +39,18 @@ import {
   mapFieldToConfig,
   markRowAsRemark,
 } from '../row.ts';
+import {
+  APPROVAL_BEFORE_JOB_NOTE,
+  APPROVAL_STEP_NOTE,
+  buildReplicaSplitRow,
+  buildSelectorSwitchRows,
+  type ConvertedStep,
+  convertHeaderMatchToCohort,
+  convertStepsToConfigRows,
+  findStepWeightProblem,
+  ONE_MINUTE_MS,
+  SINGLE_COHORT_NOTE,
+} from '../steps.ts';
 import { convertArgoCanaryPodSettings } from './canary-pods.ts';
 import { computeAnalysisDuration, convertArgoAnalyses } from './metrics.ts';
 

@@ -1,5 +1,4 @@
 import { convertAlertProvider } from '../alerts.ts';
-import { APPROVAL_BEFORE_JOB_NOTE, APPROVAL_STEP_NOTE } from '../course.ts';
 import {
   getOwnProperty,
   getSpecField,
@@ -34,6 +33,7 @@ import {
   mapFieldToConfig,
   type StepInputValues,
 } from '../row.ts';
+import { APPROVAL_BEFORE_JOB_NOTE, APPROVAL_STEP_NOTE } from '../steps.ts';
 import { convertLoadTestWebhooks, isLoadTestWebhook } from './load.ts';
 import { convertFlaggerMetrics } from './metrics.ts';
 import { convertFlaggerRouting, detectFlaggerMeshProvider, getApexServiceName } from './provider.ts';

@@ -1,6 +1,5 @@
 import { formatDurationInput } from '../../config/text/durations.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import { ONE_MINUTE_MS } from '../course.ts';
 import {
   buildPrometheusHeadersRow,
   buildSkippedMetricRow,
@@ -41,6 +40,7 @@ import {
   type ConfigValues,
   type ConversionRow,
 } from '../row.ts';
+import { ONE_MINUTE_MS } from '../steps.ts';
 import { getApexServiceName, resolveFlaggerMetricsServer } from './provider.ts';
 import { readFlaggerIntervalMs } from './steps.ts';
 

@@ -1,14 +1,5 @@
 import type { Ms } from '../../util/units.ts';
 import {
-  buildSelectorSwitchRows,
-  type ConvertedStep,
-  convertHeaderMatchToCohort,
-  convertStepsToConfigRows,
-  FALLBACK_WEIGHT_PERCENT,
-  ONE_MINUTE_MS,
-  SINGLE_COHORT_NOTE,
-} from '../course.ts';
-import {
   getFieldKey,
   getSubfield,
   isFieldSet,
@@ -28,6 +19,15 @@ import {
   buildUnsupportedRow,
   type ConversionRow,
 } from '../row.ts';
+import {
+  buildSelectorSwitchRows,
+  type ConvertedStep,
+  convertHeaderMatchToCohort,
+  convertStepsToConfigRows,
+  FALLBACK_WEIGHT_PERCENT,
+  ONE_MINUTE_MS,
+  SINGLE_COHORT_NOTE,
+} from '../steps.ts';
 
 // Converts a Canary's steps. The scheduling and its defaults follow flagger 1.44.0, pkg/controller/scheduler.go.
 const MIN_INTERVAL_MS: Ms = 10_000;

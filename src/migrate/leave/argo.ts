@@ -44,7 +44,7 @@ import {
   GUARD_STEP_DESCRIPTION,
   quoteForPosixShell,
   type SourceObjectRef,
-} from './order.ts';
+} from './cutover-script.ts';
 import {
   buildCutoverRoutePatches,
   buildRoutePatchCommands,

@@ -38,7 +38,7 @@ import {
   formatLiveValueLookup,
   GUARD_STEP_DESCRIPTION,
   type SourceObjectRef,
-} from './order.ts';
+} from './cutover-script.ts';
 import {
   buildCutoverRoutePatches,
   buildRoutePatchCommands,

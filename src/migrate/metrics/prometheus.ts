@@ -5,7 +5,7 @@ import { formatBacktickList } from '../../config/text/words.ts';
 import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { validateGeneratedConfig } from '../print/check.ts';
-import { mergeRowsIntoConfig } from '../print/settle.ts';
+import { mergeRowsIntoConfig } from '../print/merge-rows.ts';
 import { parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import {
@@ -28,7 +28,7 @@ import {
   type QuerySyntaxNode,
   rewriteQueryForEitherVersion,
   type SourceLabelMatcher,
-} from './arms.ts';
+} from './version-selectors.ts';
 
 export type ThresholdRange = { readonly min?: number; readonly max?: number };
 

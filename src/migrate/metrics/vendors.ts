@@ -11,13 +11,6 @@ import {
   toActionsExpression,
 } from '../row.ts';
 import {
-  CANARY_HASH_PLACEHOLDER,
-  type CanaryIdentifiers,
-  NO_VERSION_LABEL_REASON,
-  READS_STABLE_REASON,
-  STABLE_HASH_PLACEHOLDER,
-} from './arms.ts';
-import {
   buildDryRunConfig,
   type MetricConversion,
   type MetricConversionContext,
@@ -26,6 +19,13 @@ import {
   toRunnerReachableUrl,
   validateConvertedMetric,
 } from './prometheus.ts';
+import {
+  CANARY_HASH_PLACEHOLDER,
+  type CanaryIdentifiers,
+  NO_VERSION_LABEL_REASON,
+  READS_STABLE_REASON,
+  STABLE_HASH_PLACEHOLDER,
+} from './version-selectors.ts';
 
 /** The metrics provider that a Flagger or Argo Rollouts metric queries. */
 export interface SourceProvider {

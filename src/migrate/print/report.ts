@@ -4,7 +4,7 @@ import { SUMMARY_SIZE_LIMIT } from '../../report/document.ts';
 import { toMarkdownCodeBlock, toMarkdownInlineCode } from '../../report/escape.ts';
 import { inlineTextToMarkdown, messageToInlineText } from '../../report/inline.ts';
 import { createSecretFragmentRedactor } from '../../util/redact.ts';
-import { renderCutoverScript } from '../leave/order.ts';
+import { renderCutoverScript } from '../leave/cutover-script.ts';
 import { formatFieldLocation, formatSourceFieldPath } from '../read/field.ts';
 import type { ConversionRow, ConversionStatus } from '../row.ts';
 import type { ConvertedRelease, MigrationResult } from '../translate.ts';

@@ -5,10 +5,10 @@
 
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import type { NotificationOutbox, NotificationTargetContext } from '../../ports/receiver.ts';
+import type { NotificationOutbox, NotificationTargetContext } from '../../ports/notification-target.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import type { ReleaseFacts } from '../../rollout/model/notification.ts';
-import { decodePercentEncoding } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { asRecord, parseJsonObject } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { appendUrlPath } from '../shared/address.ts';

@@ -1,4 +1,4 @@
-import type { NotificationTarget } from '../../ports/receiver.ts';
+import type { NotificationTarget } from '../../ports/notification-target.ts';
 import { getReleaseStartTime, isFinalOrHaltedEvent, type Notification } from '../../rollout/model/notification.ts';
 import type { StepMetric } from '../../rollout/model/rollout.ts';
 import type { VersionRole } from '../../util/units.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { NotificationTarget, NotificationTargetContext, Notify } from '../../ports/receiver.ts';
+import type { NotificationTarget, NotificationTargetContext, Notify } from '../../ports/notification-target.ts';
 import {
   formatDeploymentPath,
   getReleaseStartTime,

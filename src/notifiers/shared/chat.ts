@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { NotificationOutbox, Notify } from '../../ports/receiver.ts';
+import type { NotificationOutbox, Notify } from '../../ports/notification-target.ts';
 import { createTextSpan } from '../../report/notification/blocks.ts';
 import {
   isFinalReleaseEvent,

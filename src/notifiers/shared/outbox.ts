@@ -1,5 +1,5 @@
 import type { Http, HttpResult } from '../../ports/http.ts';
-import type { NotificationOutbox, NotificationTarget, PostOptions } from '../../ports/receiver.ts';
+import type { NotificationOutbox, NotificationTarget, PostOptions } from '../../ports/notification-target.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**

@@ -6,9 +6,9 @@ import { createSecretRedactor } from '../../util/redact.ts';
 import { problem } from '../../util/units.ts';
 import { createAwsLogin } from './aws.ts';
 import { logInToAzure } from './azure.ts';
+import { type CredentialCache, createCredentialCache } from './credential-cache.ts';
 import { type AuthDependencies, type CloudCredentials, HOUR_MS, type LoginResult } from './credentials.ts';
 import { logInToGoogle } from './google.ts';
-import { type CredentialCache, createCredentialCache } from './renewing.ts';
 
 export interface Authenticators {
   readonly logIn: Authenticate;

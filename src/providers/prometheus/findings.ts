@@ -9,8 +9,8 @@ import {
   formatQueryLocation,
   formatSeriesLabels,
   MAX_EXAMPLE_SERIES,
-} from '../../rules/metrics/shown.ts';
-import { findClosestName } from '../../util/nearest.ts';
+} from '../../rules/metrics/message-format.ts';
+import { findClosestName } from '../../util/name-suggestions.ts';
 import type { QueryProblem, RunQuery } from './response.ts';
 
 /** The range over which pre-flight reads raw points. It is long enough for a few scrapes at the usual intervals. */

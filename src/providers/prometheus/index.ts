@@ -1,5 +1,5 @@
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
-import { limitConcurrency } from '../bounded.ts';
+import { limitConcurrency } from '../concurrency-limit.ts';
 import { createPrometheusQueryRunner, type QueryOptions } from './query.ts';
 import { fetchQueryHistory, samplePrometheusQuery } from './sample.ts';
 import { checkPrometheusQueries } from './validate.ts';

@@ -2,7 +2,7 @@ import type { Authenticate } from '../../ports/auth.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
-import { decodePercentEncoding } from '../../util/percent.ts';
+import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { createSecretRedactor } from '../../util/redact.ts';
 import type { Ms } from '../../util/units.ts';
 import { type PrometheusQueryResult, parsePrometheusResponse, type RunQuery } from './response.ts';

@@ -29,8 +29,8 @@ import {
   checkMatcherExcludesSuccesses,
 } from '../../rules/metrics/ineffective-matcher.ts';
 import { checkThresholdAboveLastBucket } from '../../rules/metrics/last-bucket.ts';
+import { formatMetricCodeSpan, formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import { suggestQueryAggregation } from '../../rules/metrics/several-series.ts';
-import { formatMetricCodeSpan, formatQueryLocation } from '../../rules/metrics/shown.ts';
 import type { Ms } from '../../util/units.ts';
 import {
   buildFailedQueryCheck,

@@ -14,7 +14,7 @@ import {
   formatSeriesLabels,
   MAX_EXAMPLE_SERIES,
   MAX_EXAMPLE_SERIES_LENGTH,
-} from '../../rules/metrics/shown.ts';
+} from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { type CounterQuery, listMatchingScrapedSeries, type ScrapedSeries, type SelectorCompiler } from './counters.ts';
 import { MAX_PODS_PER_ROUND, type PodScrape, type ScrapeRound } from './rounds.ts';

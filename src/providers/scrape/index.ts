@@ -13,7 +13,7 @@ import type { Http } from '../../ports/http.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import type { RouterScrapeSpec } from '../../rollout/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
-import { formatQueryLocation } from '../../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';

@@ -9,7 +9,7 @@ import {
   toIsoTimestamp,
   toJsonRequestBody,
   UNQUOTED_FIELD_NAME,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 /**
  * The response format of Azure Monitor Logs (MicrosoftDocs/azure-monitor-docs at 498534b,

@@ -4,7 +4,7 @@ import { getBucketStart } from '../../rollout/model/buckets.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
-import { createPartialResponseError, formatQueryId, keepNameUnescaped, toJsonRequestBody } from './parts.ts';
+import { createPartialResponseError, formatQueryId, keepNameUnescaped, toJsonRequestBody } from './adapter-helpers.ts';
 
 // Computes failures as requests minus responses. A request may be counted in one bucket and its response in the next,
 // so the raw difference also includes requests in flight. That number jumps whenever a version's weight rises.

@@ -7,7 +7,7 @@ import {
   createInvalidQueryError,
   definePodNameSetting,
   keepNameUnescaped,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 /**
  * The response schema follows DataDog/datadog-api-client-typescript at 0702d99,

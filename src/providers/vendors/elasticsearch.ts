@@ -8,7 +8,7 @@ import {
   definePodNameSetting,
   formatQueryId,
   toJsonRequestBody,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 const buildResponseSchema = () =>
   z.object({

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import { ok } from '../../util/units.ts';
-import { createPartialResponseError, toIsoTimestamp } from './parts.ts';
+import { createPartialResponseError, toIsoTimestamp } from './adapter-helpers.ts';
 
 /**
  * The schema of `ListTimeSeriesResponse` in google.monitoring.v3. Its JSON omits empty and zero fields, and encodes

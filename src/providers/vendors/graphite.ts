@@ -2,7 +2,12 @@ import { z } from 'zod';
 import type { CountProvider } from '../../ports/count-provider.ts';
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
-import { createCoarseResolutionError, definePodNameSetting, formatQueryId, parseQueryIndex } from './parts.ts';
+import {
+  createCoarseResolutionError,
+  definePodNameSetting,
+  formatQueryId,
+  parseQueryIndex,
+} from './adapter-helpers.ts';
 
 const buildResponseSchema = () =>
   z.array(z.object({ target: z.string(), datapoints: z.array(z.tuple([z.number().nullable(), z.number()])) }));

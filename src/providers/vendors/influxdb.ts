@@ -3,7 +3,7 @@ import type { CountProvider, ProviderQueryRange } from '../../ports/count-provid
 import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
-import { createInvalidQueryError, createPartialResponseError, definePodNameSetting } from './parts.ts';
+import { createInvalidQueryError, createPartialResponseError, definePodNameSetting } from './adapter-helpers.ts';
 
 const buildResponseSchema = () =>
   z.object({

@@ -8,7 +8,7 @@ import {
   parseQueryIndex,
   toIsoTimestamp,
   UNQUOTED_FIELD_NAME,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 const buildResponseSchema = () =>
   z.object({

@@ -9,7 +9,7 @@ import {
   definePodNameSetting,
   formatQueryId,
   toJsonRequestBody,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 const buildResponseSchema = () => {
   const result = z.looseObject({

@@ -15,7 +15,7 @@ import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
 import { bindProviderQuery, TARGET_GROUP_PLACEHOLDER } from '../../rollout/model/query-language.ts';
 import type { BoundQuery, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
-import { limitConcurrency } from '../bounded.ts';
+import { limitConcurrency } from '../concurrency-limit.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
 import { createProviderSecretRedactor, getProviderBaseUrl } from '../prometheus/query.ts';
 import { createInvalidQueryProblem, type QueryProblem } from '../prometheus/response.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../../ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import { getBucketStart, getLastCompleteBucketEnd } from '../../rollout/model/buckets.ts';
 import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
-import { formatQueryLocation } from '../../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createNoDataSample } from '../samples.ts';

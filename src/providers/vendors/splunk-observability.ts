@@ -9,7 +9,7 @@ import {
   definePodNameSetting,
   formatQueryId,
   parseQueryIndex,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 /**
  * Parses the messages of one type from SignalFlow's server-sent events (signalfx/signalflow-client-python at 7efde83,

@@ -7,7 +7,7 @@ import {
   createPartialResponseError,
   definePodNameSetting,
   keepNameUnescaped,
-} from './parts.ts';
+} from './adapter-helpers.ts';
 
 const buildResponseSchema = () =>
   z.object({

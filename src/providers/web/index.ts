@@ -17,7 +17,7 @@ import {
 import { bindUrlPlaceholders } from '../../rollout/model/endpoint-placeholders.ts';
 import type { BoundQuery, Sample, Series } from '../../rollout/model/sample.ts';
 import type { Spec } from '../../rollout/model/spec.ts';
-import { formatQueryLocation } from '../../rules/metrics/shown.ts';
+import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import { formatDuration } from '../../util/format.ts';
 import { parseJsonPath, readNumbersAtPath, suggestJsonKey } from '../../util/json-path.ts';
 import { asString } from '../../util/shape.ts';

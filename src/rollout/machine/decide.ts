@@ -19,7 +19,7 @@ import {
 } from './phases/in-place.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { describeMissingStableData, isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
-import { findFreshObservation, isTrafficSplitByRouter } from './phases/rule.ts';
+import { findFreshObservation, isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { recordRolloutEvent } from './record.ts';
 import {
   enterPhase,

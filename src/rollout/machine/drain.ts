@@ -1,7 +1,7 @@
 import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
 import type { Ms } from '../../util/units.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { countIdleScrapesForDrain, shouldReadDrainCounters } from './arrivals.ts';
+import { countIdleScrapesForDrain, shouldReadDrainCounters } from './drain-counters.ts';
 
 /**
  * Returns null once the canary is drained, and otherwise a phrase for the pending wait. A metric that counts requests

@@ -11,14 +11,14 @@ import {
   type WriteIntent,
 } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
-import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './arrivals.ts';
 import { getBypassQueryDueTime, getBypassQueryRangeStart, listBypassMetrics } from './bypass-traffic.ts';
 import { getDrainDeadline } from './drain.ts';
+import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';
 import { computeCanaryLoadShare, shouldSendLoad } from './phases/load.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { isTrafficReturnStage } from './phases/promoting.ts';
-import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/rule.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
+import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksRequested } from './phases/workflows.ts';
 import { isPodPollDue, needsFinalPodPoll } from './pods.ts';
 import { SAVE_RETRY_MS } from './record.ts';

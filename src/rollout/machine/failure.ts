@@ -16,8 +16,8 @@ import {
 } from './phases/in-place.ts';
 import { checkLoadFailure } from './phases/load.ts';
 import { isTrafficReturnStage } from './phases/promoting.ts';
-import { findFreshObservation, type StageDefinition } from './phases/rule.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
+import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
 import { findCheckFailureReason } from './phases/workflows.ts';
 import { checkPodAnalysis } from './pods.ts';
 import { findStageDefinition } from './stage.ts';

@@ -4,8 +4,8 @@ import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/compari
 import { isLowTrafficStep, type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
 import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting.ts';
 import { getDirectScrapeInterval } from '../../analysis/direct-scrape.ts';
+import { withLearnedDispersion } from '../../analysis/dispersion-learning.ts';
 import { excludeEarlierCanarySamples } from '../../analysis/earlier-canary.ts';
-import { withLearnedDispersion } from '../../analysis/learning.ts';
 import {
   describeUnusableSample,
   getOtherVersion,
@@ -30,7 +30,7 @@ import { isCountingCohortTraffic } from '../model/cohort.ts';
 import type { MetricState, Observation, Rollout, StageName } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
-import { recordDelayedSamples, withProviderLagWarning } from './lateness.ts';
+import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */
 export const recordMetricSamples = (

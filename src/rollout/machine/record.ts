@@ -13,14 +13,18 @@ import {
   type WriteOutcome,
 } from '../model/rollout.ts';
 import { recordApplicationProgress } from './application.ts';
-import { recordDrainCounters, shouldReadDrainCounters } from './arrivals.ts';
 import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
+import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
 import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
 import { getFullCanaryReplicas } from './phases/in-place.ts';
 import { recordLoadRounds } from './phases/load.ts';
 import { getCurrentStepReplicas } from './phases/progressing.ts';
 import { describeLingeringPodsWarning, needsLastResortRollback } from './phases/rolling-back.ts';
-import { describeWeightVerificationWait, findFreshObservation, isTrafficSplitByRouter } from './phases/rule.ts';
+import {
+  describeWeightVerificationWait,
+  findFreshObservation,
+  isTrafficSplitByRouter,
+} from './phases/stage-definition.ts';
 import { recordCheckOutcome } from './phases/workflows.ts';
 import { recordObservedPods, withPodPollDue } from './pods.ts';
 import { recordScrapeTimes } from './scrapes.ts';

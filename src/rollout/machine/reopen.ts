@@ -8,7 +8,7 @@ import { disableKeepingFailedCanary } from './held-canary.ts';
 import { isFailoverStage } from './phases/failover.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
 import { isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
-import { isTrafficSplitByRouter } from './phases/rule.ts';
+import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
 import { createStageState, enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { restoreAnalysedDigests } from './tag-drift.ts';

@@ -8,12 +8,12 @@ import {
 import type { Ms } from '../../util/units.ts';
 import { isCountingCohortTraffic } from '../model/cohort.ts';
 import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../model/rollout.ts';
-import { shouldReadDrainCounters } from './arrivals.ts';
+import { shouldReadDrainCounters } from './drain-counters.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { getCurrentPlannedStep, progressingStages } from './phases/progressing.ts';
 import { fallbackToCanaryStages, promotingStages } from './phases/promoting.ts';
 import { rollbackStages } from './phases/rolling-back.ts';
-import type { StageDefinition } from './phases/rule.ts';
+import type { StageDefinition } from './phases/stage-definition.ts';
 
 const NO_STAGES: readonly StageDefinition[] = [];
 

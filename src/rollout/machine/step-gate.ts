@@ -11,7 +11,7 @@ import {
   getProviderDataReadyTime,
   hasDataForCurrentWeight,
   isAwaitingDelayedData,
-} from './lateness.ts';
+} from './delayed-providers.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listBaselineWaits } from './switch-gate.ts';
 

@@ -1,8 +1,8 @@
 import type { ObjectCache } from '../../kube/objects/objects.ts';
 import { createMailbox } from '../../util/mailbox.ts';
 import type { Ms } from '../../util/units.ts';
-import { shouldReadDrainCounters } from '../machine/arrivals.ts';
 import { applyRolloutEvent } from '../machine/decide.ts';
+import { shouldReadDrainCounters } from '../machine/drain-counters.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
 import { isJobCheck } from '../model/checks.ts';
 import type { RolloutCommand } from '../model/command.ts';

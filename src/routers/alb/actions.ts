@@ -4,8 +4,8 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import { getIngressSpec, type IngressPathEntry, listIngressPaths } from '../base/ingress.ts';
+import type { Backend, RouteRule, ServiceNames } from '../base/weighted/adapter.ts';
 import { DECODED_POINTER_PREFIX, parseAnnotationObject } from '../base/weighted/annotation.ts';
-import type { Backend, RouteRule, ServiceNames } from '../base/weighted/dialect.ts';
 import {
   type BackendDescription,
   classifyBackendService,

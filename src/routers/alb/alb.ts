@@ -29,8 +29,9 @@ import {
   type PreviewRule,
   type PreviewRulesAdapter,
   toPreviewServiceNames,
-} from '../base/preview/dialect.ts';
+} from '../base/preview/adapter.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
   buildOriginalWeightOperations,
   buildRestoreAnnotationOperations,
@@ -39,7 +40,6 @@ import {
   parseAnnotationList,
   parseAnnotationObject,
 } from '../base/weighted/annotation.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
 import {
   buildInsertAfterOperation,
   buildRemoveBackendOperations,

@@ -1,12 +1,12 @@
 import type { Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { formatNameList } from '../../util/nearest.ts';
+import { formatNameList } from '../../util/name-suggestions.ts';
 import { asCount, asRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { parseAnnotationObject } from '../base/weighted/annotation.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
   ALB_ACTIONS_PREFIX,

@@ -7,8 +7,8 @@ import {
 } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import type { ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { parseAnnotationObject } from '../base/weighted/annotation.ts';
-import type { ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
 import {
   ALB_ACTIONS_PREFIX,

@@ -6,7 +6,7 @@ import { formatObjectRef, type KubeObject, type ObjectRef } from '../../kube/obj
 import { describeCohort } from '../../rollout/model/cohort-text.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
-import { formatNameList } from '../../util/nearest.ts';
+import { formatNameList } from '../../util/name-suggestions.ts';
 
 interface RouteObject {
   readonly ref: ObjectRef;

@@ -15,9 +15,9 @@ import {
   type PreviewRule,
   type PreviewRulesAdapter,
   toPreviewServiceNames,
-} from '../base/preview/dialect.ts';
+} from '../base/preview/adapter.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/dialect.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildBackendIdentityTests,

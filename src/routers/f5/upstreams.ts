@@ -3,7 +3,7 @@ import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import type { BackendRole, RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import type { BackendRole, RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
 

@@ -5,7 +5,7 @@ import type { Verification } from '../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from '../base/findings.ts';
 import { formatControllerMessage, selectWeakestVerification } from '../base/status.ts';
-import type { RouteAdapter, RouteRule, WeightedRoute } from '../base/weighted/dialect.ts';
+import type { RouteAdapter, RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend } from '../base/weighted/rules.ts';
 import { getGatewayProfile, listParentStatuses, listRouteGatewayProfiles } from './profiles.ts';
 

@@ -21,10 +21,10 @@ import {
   OVERLAPPING_RULE_REASON,
   type PreviewRouteAdapter,
   wouldPreviewOverrideMatch,
-} from '../base/preview/dialect.ts';
+} from '../base/preview/adapter.ts';
 import { withPreviewRoutes } from '../base/preview/sibling.ts';
 import { withStickySessions } from '../base/sticky/router.ts';
-import type { RouteAdapter, ServiceNames } from '../base/weighted/dialect.ts';
+import type { RouteAdapter, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,

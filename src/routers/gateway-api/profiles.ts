@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
-import type { RelativeLimits } from '../base/weighted/dialect.ts';
+import type { RelativeLimits } from '../base/weighted/adapter.ts';
 
 /** Describes how one Gateway API implementation behaves where the specification leaves room. */
 export interface GatewayProfile {

@@ -6,10 +6,10 @@ import { getApiGroup } from '../../kube/objects/objects.ts';
 import { hasMatchCohort } from '../../rollout/model/cohort.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
-import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/dialect.ts';
+import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
+import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
 import { type CookieRuleFormat, createCookieRulesAdapter, type SourceRule } from '../base/sticky/cookie-rules.ts';
-import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/dialect.ts';
-import type { RouteAdapter } from '../base/weighted/dialect.ts';
+import type { RouteAdapter } from '../base/weighted/adapter.ts';
 import { GATEWAY_PROFILES, type GatewayProfile, getGatewayProfile, listParentStatuses } from './profiles.ts';
 
 /**

@@ -1,11 +1,11 @@
 import type { Finding } from '../../findings/finding.ts';
 import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../rollout/model/traffic.ts';
-import { formatNameList } from '../../util/nearest.ts';
+import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
   classifyDestinationHost,

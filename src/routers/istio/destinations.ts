@@ -1,6 +1,6 @@
 import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
 import { asArray, asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
-import type { BackendRole, ServiceNames } from '../base/weighted/dialect.ts';
+import type { BackendRole, ServiceNames } from '../base/weighted/adapter.ts';
 import { classifyBackendService } from '../base/weighted/entries.ts';
 
 /**

@@ -18,10 +18,10 @@ import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRec
 import { ok, problem } from '../../util/units.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { type MirrorAdapter, withTrafficMirroring } from '../base/mirror/router.ts';
-import type { PreviewRulesAdapter } from '../base/preview/dialect.ts';
+import type { PreviewRulesAdapter } from '../base/preview/adapter.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { withStickySessions } from '../base/sticky/router.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/dialect.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   buildInsertAfterOperation,

@@ -2,9 +2,9 @@
 // pilot/pkg/networking/core/route/route.go). A DestinationRule's `consistentHash` is not used, because it picks a pod
 // only after the weights have picked a destination (envoyproxy/envoy#8167).
 import { asArray, asRecord, type UnknownRecord } from '../../util/shape.ts';
+import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
 import { type CookieRuleFormat, createCookieRulesAdapter } from '../base/sticky/cookie-rules.ts';
-import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/dialect.ts';
-import type { RouteAdapter } from '../base/weighted/dialect.ts';
+import type { RouteAdapter } from '../base/weighted/adapter.ts';
 import { parseIstioDestination } from './destinations.ts';
 
 const buildStickyRuleName = ({ target }: StickyRoute): string => `canary-rollout-sticky-${target.service}`;

@@ -10,7 +10,7 @@ import {
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
-import type { SiblingRouteAdapter, TargetWithServices, UserRoute } from '../base/sibling/dialect.ts';
+import type { SiblingRouteAdapter, TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';
 import { toRouteChangedWarnings } from '../base/sibling/router.ts';
 import {
   formatHostAndPath,

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asString, isRecord, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import { getIngressSpec } from '../base/ingress.ts';
-import type { RouteLocation, SharedRouteField } from '../base/sibling/dialect.ts';
+import type { RouteLocation, SharedRouteField } from '../base/sibling/adapter.ts';
 import { truncateQuotedText } from '../base/status.ts';
 
 /** User-supplied paths and class names are cut to this many characters, to keep messages readable. */

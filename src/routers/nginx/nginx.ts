@@ -15,7 +15,7 @@ import { toCanonicalJson } from '../../util/shape.ts';
 import { createIngressKind } from '../base/ingress.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { type PreviewFieldsAdapter, withPreviewFields } from '../base/preview/fields.ts';
-import type { RouteFieldValue, SiblingRouteAdapter } from '../base/sibling/dialect.ts';
+import type { RouteFieldValue, SiblingRouteAdapter } from '../base/sibling/adapter.ts';
 import { createSiblingRouter } from '../base/sibling/router.ts';
 import {
   checkNginxIngress,

@@ -12,13 +12,6 @@ import { asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from
 import { ok, problem, type Result } from '../../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
 import { createIngressKind, getIngressSpec, hasIngressClass, listIngressPaths } from '../base/ingress.ts';
-import {
-  buildOriginalWeightOperations,
-  buildRestoreAnnotationOperations,
-  DECODED_POINTER_PREFIX,
-  encodeAnnotationOperations,
-  parseAnnotationObject,
-} from '../base/weighted/annotation.ts';
 import type {
   Backend,
   BackendRole,
@@ -26,7 +19,14 @@ import type {
   RouteRule,
   ServiceNames,
   WeightedRoute,
-} from '../base/weighted/dialect.ts';
+} from '../base/weighted/adapter.ts';
+import {
+  buildOriginalWeightOperations,
+  buildRestoreAnnotationOperations,
+  DECODED_POINTER_PREFIX,
+  encodeAnnotationOperations,
+  parseAnnotationObject,
+} from '../base/weighted/annotation.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
 import { CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';

@@ -1,7 +1,7 @@
 import { buildAddOperation, type PatchOperation } from '../../kube/objects/json-patch.ts';
 import type { Cohort } from '../../rollout/model/traffic.ts';
 import type { Json } from '../../util/units.ts';
-import type { Backend } from '../base/weighted/dialect.ts';
+import type { Backend } from '../base/weighted/adapter.ts';
 
 /**
  * Detects a `Traffic()` predicate, which cannot be combined with weights. Skipper evaluates it separately for each

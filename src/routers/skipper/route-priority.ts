@@ -3,7 +3,7 @@ import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
-import type { RouteRule, WeightedRoute } from '../base/weighted/dialect.ts';
+import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import { countPredicates, stripEskipStringLiterals } from './predicates.ts';
 

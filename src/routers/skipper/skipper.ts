@@ -22,10 +22,10 @@ import {
   type PreviewRule,
   type PreviewRulesAdapter,
   toPreviewServiceNames,
-} from '../base/preview/dialect.ts';
+} from '../base/preview/adapter.ts';
 import { withPreviewRules } from '../base/preview/inline-rules.ts';
 import { withPreviewRoutes } from '../base/preview/sibling.ts';
-import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   type BackendListFormat,

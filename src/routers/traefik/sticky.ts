@@ -14,8 +14,8 @@ import {
   type StickyAdapter,
   type StickyRoute,
   type StickyVersion,
-} from '../base/sticky/dialect.ts';
-import type { Backend, RouteAdapter } from '../base/weighted/dialect.ts';
+} from '../base/sticky/adapter.ts';
+import type { Backend, RouteAdapter } from '../base/weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 
 const STICKY_POINTER = '/spec/weighted/sticky';

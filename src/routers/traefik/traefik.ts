@@ -24,10 +24,10 @@ import {
 import { type Json, ok, problem } from '../../util/units.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from '../base/findings.ts';
 import type { UnsplittableKindAdapter } from '../base/kinds.ts';
-import type { PreviewRouteAdapter } from '../base/preview/dialect.ts';
+import type { PreviewRouteAdapter } from '../base/preview/adapter.ts';
 import { withPreviewRoutes } from '../base/preview/sibling.ts';
 import { withStickySessions } from '../base/sticky/router.ts';
-import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/dialect.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,

@@ -24,7 +24,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
-import { getDeploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 
 /**

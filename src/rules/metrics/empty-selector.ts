@@ -10,7 +10,7 @@ import {
   formatMetricText,
   formatQueryLocation,
   MAX_SHOWN_VALUES,
-} from './shown.ts';
+} from './message-format.ts';
 
 export type SeriesPresence = 'now' | 'past' | 'never' | 'unknown';
 export type LabelTest = Pick<LabelMatcher, 'text' | 'label' | 'matches'>;

@@ -9,7 +9,7 @@ import {
   predictFutureMatch,
   SUCCESS_SPELLINGS,
 } from '../../promql/statuses.ts';
-import { formatLabelValues, formatMetricCodeSpan, formatMetricText } from './shown.ts';
+import { formatLabelValues, formatMetricCodeSpan, formatMetricText } from './message-format.ts';
 
 /**
  * Reports a matcher such as `code!~"5.."` that excludes no failures, because the label is missing or has different

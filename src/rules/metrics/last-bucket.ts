@@ -3,7 +3,7 @@ import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import { findQuantileScaleFactor } from '../../promql/arithmetic.ts';
 import type { LabelledSeries } from '../../promql/selectors.ts';
 import type { BoundQuery } from '../../rollout/model/sample.ts';
-import { formatQueryLocation } from './shown.ts';
+import { formatQueryLocation } from './message-format.ts';
 
 /**
  * Reports a `max` that a quantile can never exceed. For a quantile in the `+Inf` bucket, Prometheus returns the highest

@@ -19,7 +19,6 @@ import type { Target } from '../../rollout/model/plan.ts';
 import type { ConfiguredMetric, CopiedKind } from '../../rollout/model/spec.ts';
 import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
-import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
 import {
   buildPeerPolicyRef,
   buildPolicyCopyRef,
@@ -30,17 +29,18 @@ import {
   listPoliciesToCopy,
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import {
-  getNetworkPolicyDirections,
-  networkPolicySelectsPods,
-} from '../../workloads/deployment/canary/network-policies.ts';
-import {
   buildMetricsServiceCopyRef,
   findStableOnlyMetricsServices,
   isObjectNameTaken,
   listMonitorsToCopy,
   type MetricsService,
   PROMETHEUS_SCRAPE_ANNOTATION,
-} from '../../workloads/deployment/canary/scraped.ts';
+} from '../../workloads/deployment/canary/metrics-services.ts';
+import {
+  getNetworkPolicyDirections,
+  networkPolicySelectsPods,
+} from '../../workloads/deployment/canary/network-policies.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
 import {
   buildOptionalListPermission,

@@ -16,13 +16,13 @@ import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { COPIED_KINDS } from '../../rollout/model/spec.ts';
 import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
-import { getServiceRef } from '../../workloads/deployment/canary/arms.ts';
 import {
   areSamePolicyExceptSelector,
   buildPolicyCopyRef,
   type CoverageTargets,
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { type Coverage, getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
+import { getServiceRef } from '../../workloads/deployment/canary/version-objects.ts';
 
 /**
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable

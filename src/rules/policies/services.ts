@@ -21,8 +21,8 @@ import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
-import { getServiceRef } from '../../workloads/deployment/canary/arms.ts';
 import { listPolicyTargetServices } from '../../workloads/deployment/canary/copied-policies.ts';
+import { getServiceRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asRecordArray, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
 import {

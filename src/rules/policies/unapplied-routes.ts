@@ -16,10 +16,10 @@ import {
 } from '../../kube/objects/objects.ts';
 import { parseServiceHost } from '../../kube/objects/service-host.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { formatNameList } from '../../util/nearest.ts';
+import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
-import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
 import { canRuleHostMatchService, listSubsetsLosingPods } from '../../workloads/deployment/canary/destination-rules.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { getServiceSelector, serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { asRecordArray, toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';

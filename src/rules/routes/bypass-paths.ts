@@ -18,8 +18,8 @@ import {
 import { AUTONEG_KEY_PREFIXES } from '../../kube/objects/tracking.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
 import { getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../workloads/deployment/read/ports.ts';
 import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';

@@ -6,7 +6,11 @@ import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
-import { findVersionDeployment, getDeploymentRef, listVersionPods } from '../../workloads/deployment/canary/arms.ts';
+import {
+  findVersionDeployment,
+  getDeploymentRef,
+  listVersionPods,
+} from '../../workloads/deployment/canary/version-objects.ts';
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
 

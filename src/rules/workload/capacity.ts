@@ -14,7 +14,7 @@ import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
 import { formatResourceAmount } from '../../util/format.ts';
-import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { computePeakDemand, getCanaryPodSpec, type PeakDemand } from '../../workloads/deployment/capacity.ts';
 import type { ResourceAmounts } from '../../workloads/deployment/read/pod-resources.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';

@@ -5,8 +5,8 @@ import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '..
 import { listContainersAndSidecars, listObjectItems } from '../../kube/objects/pods.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
-import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/arms.ts';
 import { buildCanaryPodLabels } from '../../workloads/deployment/canary/copy.ts';
+import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { computePeakDemand, getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { parseKubeLabelSelector, resolveMaxUnavailableAndSurge } from '../../workloads/deployment/read/shape.ts';

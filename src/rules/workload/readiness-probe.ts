@@ -5,8 +5,12 @@ import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { isRecord } from '../../util/shape.ts';
-import { findVersionDeployment, getDeploymentRef, getServiceRef } from '../../workloads/deployment/canary/arms.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
+import {
+  findVersionDeployment,
+  getDeploymentRef,
+  getServiceRef,
+} from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 
 /**

@@ -3,13 +3,13 @@ import { listChangedPaths } from '../../kube/objects/changed-paths.ts';
 import { formatObjectRef, getCachedObject, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { asRecord, type UnknownRecord } from '../../util/shape.ts';
+import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import {
   findCurrentReplicaSet,
   findVersionDeployment,
   listVersionPods,
   listVersionReplicaSets,
-} from '../../workloads/deployment/canary/arms.ts';
-import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
+} from '../../workloads/deployment/canary/version-objects.ts';
 import { getControllerUid } from '../../workloads/deployment/read/discovery.ts';
 import {
   asRecordArray,

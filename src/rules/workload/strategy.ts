@@ -14,7 +14,7 @@ import type { Target } from '../../rollout/model/plan.ts';
 import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asString } from '../../util/shape.ts';
-import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/arms.ts';
+import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
 import { listDeploymentPods } from '../../workloads/deployment/read/discovery.ts';
 import { type Deployment, toSanitizedLine } from '../../workloads/deployment/read/shape.ts';

@@ -13,7 +13,7 @@ import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import { asString } from '../../util/shape.ts';
-import { findVersionDeployment } from '../../workloads/deployment/canary/arms.ts';
+import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
 

@@ -3,8 +3,8 @@ import { getCachedObject, type ObjectCache } from '../../kube/objects/objects.ts
 import { getPodSpec } from '../../kube/objects/pods.ts';
 import type { PeakResources } from '../../rollout/model/outcome.ts';
 import type { Plan, Target } from '../../rollout/model/plan.ts';
-import { findVersionDeployment, listVersionPods } from './canary/arms.ts';
 import { createSamplePod } from './canary/copy.ts';
+import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 import {
   addResourceAmounts,
   computePodResources,

@@ -1,14 +1,14 @@
 import { createObjectRef, DEPLOYMENT, type Permission } from '../../kube/objects/objects.ts';
 import type { Workload } from '../../ports/workload.ts';
+import { createSamplePod } from './canary/copy.ts';
+import { buildMetricsServiceCopies } from './canary/metrics-services.ts';
 import {
   findVersionDeployment,
   getDeploymentRef,
   listVersionPods,
   listVersionReplicaSets,
   listWorkloadReads,
-} from './canary/arms.ts';
-import { createSamplePod } from './canary/copy.ts';
-import { buildMetricsServiceCopies } from './canary/scraped.ts';
+} from './canary/version-objects.ts';
 import { summarizePeakDemand } from './capacity.ts';
 import { listStableServiceNames } from './find-service.ts';
 import { observeStableAndCanary } from './observe.ts';

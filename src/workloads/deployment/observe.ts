@@ -25,7 +25,7 @@ import {
   listCachedEndpointSlices,
   listVersionPods,
   listVersionReplicaSets,
-} from './canary/arms.ts';
+} from './canary/version-objects.ts';
 import { isPodNameGeneratedFrom, listPodNamePrefixes } from './pods.ts';
 import { getControllerUid } from './read/discovery.ts';
 import { describeWorstPodProblem } from './read/pod-problem.ts';

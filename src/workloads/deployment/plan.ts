@@ -23,9 +23,14 @@ import {
   type PlannedRequests,
   planObjectDeletion,
 } from '../requests.ts';
-import { findVersionDeployment, getDeploymentRef, getServiceRef, listVersionReplicaSets } from './canary/arms.ts';
 import { planCreationOfCopies, planRemovalOfCopies } from './canary/copied-resources.ts';
 import { buildCanaryServiceSelector, createCanaryDeployment, createCanaryService } from './canary/copy.ts';
+import {
+  findVersionDeployment,
+  getDeploymentRef,
+  getServiceRef,
+  listVersionReplicaSets,
+} from './canary/version-objects.ts';
 import { readVersionStatus } from './observe.ts';
 import { buildExistingCanarySelector, planExistingCanaryRestore, planExistingCanaryUpdate } from './pair/pair-plan.ts';
 import { planPreviewCreation, planPreviewRemoval } from './preview/pod.ts';

@@ -2,15 +2,15 @@
 import { createListRef, type KubeObject, type ListRef, type ObjectCache, POD } from '../../kube/objects/objects.ts';
 import type { Target } from '../../rollout/model/plan.ts';
 import type { VersionRole } from '../../util/units.ts';
+import { buildCanaryDeploymentSelector } from './canary/copy.ts';
+import { getPodLabelsByVersion } from './canary/coverage.ts';
 import {
   findVersionDeployment,
   isReplicaSetActive,
   listAllCachedPods,
   listVersionPods,
   listVersionReplicaSets,
-} from './canary/arms.ts';
-import { buildCanaryDeploymentSelector } from './canary/copy.ts';
-import { getPodLabelsByVersion } from './canary/coverage.ts';
+} from './canary/version-objects.ts';
 import { getControllerUid } from './read/discovery.ts';
 import {
   listSelectorKeys,

@@ -4,14 +4,14 @@ import type { Target } from '../../rollout/model/plan.ts';
 import type { StageProgress, VersionStatus, WorkloadStage } from '../../rollout/model/rollout.ts';
 import { assertNever, type VersionRole } from '../../util/units.ts';
 import { createPendingProgress, PROGRESS_DONE } from '../requests.ts';
+import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
 import {
   findVersionDeployment,
   getDeploymentRef,
   getServiceRef,
   getVersionServiceName,
   listVersionPods,
-} from './canary/arms.ts';
-import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
+} from './canary/version-objects.ts';
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
 import { getPreviewProgress } from './preview/pod.ts';

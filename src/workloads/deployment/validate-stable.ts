@@ -12,7 +12,7 @@ import {
 } from '../../kube/objects/objects.ts';
 import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../kube/objects/other-workloads.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
-import { formatNameSuggestion } from '../../util/nearest.ts';
+import { formatNameSuggestion } from '../../util/name-suggestions.ts';
 import { type Discovery, listDeploymentPods } from './read/discovery.ts';
 import { arePodsOnlyStarting, describeWorstPodProblem } from './read/pod-problem.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from './read/selectors.ts';

@@ -8,7 +8,7 @@ import {
   createSampleMerger,
   findMetricsEndpointCandidates,
 } from '../../../src/providers/scrape/direct/index.ts';
-import type { CounterSample } from '../../../src/providers/scrape/direct/twins.ts';
+import type { CounterSample } from '../../../src/providers/scrape/direct/series-pairing.ts';
 import type { Series } from '../../../src/rollout/model/sample.ts';
 import { counted, podNamed, podWorld, requestsTotal, signal } from '../pods.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { applyRolloutEvent } from '../../../src/rollout/machine/decide.ts';
-import { findFreshObservation } from '../../../src/rollout/machine/phases/rule.ts';
+import { findFreshObservation } from '../../../src/rollout/machine/phases/stage-definition.ts';
 import type { Effect, Rollout } from '../../../src/rollout/model/rollout.ts';
 import { aPlan } from '../plan.ts';
 import { walk } from '../walk.ts';

@@ -1,7 +1,7 @@
 import { compileSelector } from '../../../promql/selectors.ts';
 import { parseSeriesLabels, type Series } from '../../../rollout/model/sample.ts';
 import type { CounterQuery } from '../counters.ts';
-import { type CounterSample, pairStoredAndScrapedSeries } from './twins.ts';
+import { type CounterSample, pairStoredAndScrapedSeries } from './series-pairing.ts';
 
 /** A counter up to this value may have started after Prometheus's last scrape, so Prometheus need not have it yet. */
 const MAX_NEW_COUNTER_VALUE = 3;

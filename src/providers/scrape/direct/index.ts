@@ -29,7 +29,7 @@ import {
   type ScrapeEndpointSpec,
 } from '../read-pod.ts';
 import { doesScrapeMatchPrometheus, getLastSeriesPoint, listRequestCountSeries } from './agreement.ts';
-import { type CounterSample, isCounterSample, pairStoredAndScrapedSeries } from './twins.ts';
+import { type CounterSample, isCounterSample, pairStoredAndScrapedSeries } from './series-pairing.ts';
 
 const SETUP_TIMEOUT_MS: Ms = 5_000;
 /** The longest time that a Prometheus result waits for the direct scrape of the pods. */

@@ -14,7 +14,7 @@ import {
   findFreshObservation,
   isTrafficSplitByRouter,
   type StageDefinition,
-} from './rule.ts';
+} from './stage-definition.ts';
 
 export const isApplicationRelease = ({ plan }: Rollout): boolean => plan.target.application !== undefined;
 

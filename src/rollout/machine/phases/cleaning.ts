@@ -10,7 +10,7 @@ import {
   isTrafficSplitByRouter,
   type StageDefinition,
   willCanaryBecomeStable,
-} from './rule.ts';
+} from './stage-definition.ts';
 
 const describeRouteRestoreWait = (rollout: Parameters<StageDefinition['applies']>[0]): string | null => {
   const writeWait = describeWriteWait(rollout);

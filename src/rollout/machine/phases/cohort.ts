@@ -2,7 +2,7 @@ import { isCountingCohortTraffic } from '../../model/cohort.ts';
 import { describeCohort } from '../../model/cohort-text.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { toWeightOnlyTraffic } from '../../model/traffic.ts';
-import { defineStage, describeWeightVerificationWait, type StageDefinition } from './rule.ts';
+import { defineStage, describeWeightVerificationWait, type StageDefinition } from './stage-definition.ts';
 
 /**
  * Two scrapes are needed, because the first may still include requests that were in flight when the cohort's route rule

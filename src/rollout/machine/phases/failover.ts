@@ -11,7 +11,7 @@ import {
   describeWeightVerificationWait,
   type StageDefinition,
   willCanaryBecomeStable,
-} from './rule.ts';
+} from './stage-definition.ts';
 
 export type Failover = 'without-canary' | 'without-stable';
 

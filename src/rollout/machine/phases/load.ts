@@ -8,7 +8,7 @@ import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound 
 import type { Plan, PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { defineStage, type StageDefinition } from './rule.ts';
+import { defineStage, type StageDefinition } from './stage-definition.ts';
 
 /** The canary must return at least this many successful responses to generated requests before it can pass. */
 const MIN_SUCCESSFUL_RESPONSES = 20;

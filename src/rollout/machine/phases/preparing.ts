@@ -4,6 +4,7 @@ import type { Rollout } from '../../model/rollout.ts';
 import { toWeightOnlyTraffic } from '../../model/traffic.ts';
 import { prepareApplicationStage } from './application.ts';
 import { loadStage } from './load.ts';
+import { smokeStage } from './smoke.ts';
 import {
   buildDesiredTraffic,
   defineStage,
@@ -17,8 +18,7 @@ import {
   isTrafficSplitByRouter,
   type StageDefinition,
   willCanaryBecomeStable,
-} from './rule.ts';
-import { smokeStage } from './smoke.ts';
+} from './stage-definition.ts';
 import { workflowsStage } from './workflows.ts';
 
 const getInitialCanaryReplicas = (rollout: Parameters<StageDefinition['applies']>[0]): number =>

@@ -14,6 +14,7 @@ import {
 import { endCohortStage } from './cohort.ts';
 import { getFullCanaryReplicas, isStableUpdatedInPlace } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadWait } from './load.ts';
+import { smokeStage } from './smoke.ts';
 import {
   buildDesiredTraffic,
   defineStage,
@@ -23,8 +24,7 @@ import {
   hasCanaryAutoscaler,
   isTrafficSplitByRouter,
   type StageDefinition,
-} from './rule.ts';
-import { smokeStage } from './smoke.ts';
+} from './stage-definition.ts';
 import { describePendingWorkflowCheck } from './workflows.ts';
 
 /** Returns the current step, or the first one if none has started. Every plan has at least one step. */

@@ -27,7 +27,7 @@ import {
   hasCanaryAutoscaler,
   type StageDefinition,
   willCanaryBecomeStable,
-} from './rule.ts';
+} from './stage-definition.ts';
 
 /** True if all traffic moves to the canary before stable is updated. */
 const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);

@@ -15,7 +15,7 @@ import {
   isTrafficSplitByRouter,
   type StageDefinition,
   willCanaryBecomeStable,
-} from './rule.ts';
+} from './stage-definition.ts';
 
 /**
  * After this many rejections of the rollback patch, the canary Service is pointed at stable's pods as a last resort.

@@ -1,5 +1,5 @@
 import type { Rollout } from '../../model/rollout.ts';
-import { defineStage, type StageDefinition } from './rule.ts';
+import { defineStage, type StageDefinition } from './stage-definition.ts';
 
 /** The timeout allows three attempts of the slowest smoke test, plus a few attempts that could not be sent. */
 const SMOKE_STAGE_TIMEOUT_MS = 180_000;

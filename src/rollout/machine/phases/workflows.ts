@@ -10,7 +10,7 @@ import {
 import type { Reason } from '../../model/reason.ts';
 import type { Effect, Rollout } from '../../model/rollout.ts';
 import { isZeroWeightStep } from '../step-gate.ts';
-import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './rule.ts';
+import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './stage-definition.ts';
 
 /**
  * Returns the workflow and Job checks that must pass before the canary gets more users: before its first user, or at

@@ -15,8 +15,8 @@ import type { Cohort } from '../../../rollout/model/traffic.ts';
 import { ok } from '../../../util/units.ts';
 import { buildPreviewUnsupportedFinding } from '../findings.ts';
 import { buildFencingTokenTest, mergeOperationsIntoPatch } from '../patches.ts';
-import type { RouteFieldValue } from '../sibling/dialect.ts';
-import type { FindPublicAddress } from './dialect.ts';
+import type { RouteFieldValue } from '../sibling/adapter.ts';
+import type { FindPublicAddress } from './adapter.ts';
 
 /**
  * Describes the fields on the canary's own route object that send preview requests to the canary. Its functions are

@@ -20,7 +20,7 @@ import {
   buildUnchangedSpecTests,
   mergeOperationsIntoPatch,
 } from '../patches.ts';
-import type { PreviewRule, PreviewRulesAdapter } from './dialect.ts';
+import type { PreviewRule, PreviewRulesAdapter } from './adapter.ts';
 
 interface RouteWithPreviewRules {
   readonly ref: ObjectRef;

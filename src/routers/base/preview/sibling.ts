@@ -41,7 +41,7 @@ import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.
 import type { SiblingPair } from '../sibling/copies.ts';
 import { readUserRoute } from '../sibling/copies.ts';
 import { selectWeakestVerification } from '../status.ts';
-import type { PreviewRouteAdapter } from './dialect.ts';
+import type { PreviewRouteAdapter } from './adapter.ts';
 
 const MAX_NAME_LENGTH = 253;
 

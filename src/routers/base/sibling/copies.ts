@@ -45,7 +45,7 @@ import type {
   SiblingRouteAdapter,
   TargetWithServices,
   UserRoute,
-} from './dialect.ts';
+} from './adapter.ts';
 
 /** One of the user's routes, paired with its copy for the canary. */
 export interface SiblingPair {

@@ -22,6 +22,7 @@ import {
   isClaimedByRollout,
 } from '../findings.ts';
 import { listRouteKindPermissions, matchesGroupAndKind, toRouteRef, type UnsplittableKindAdapter } from '../kinds.ts';
+import type { SiblingRouteAdapter, TargetWithServices } from './adapter.ts';
 import {
   buildCopyRollbackPatch,
   buildSameKindListRef,
@@ -38,7 +39,6 @@ import {
   serializeRouteLocations,
   toTargetWithServices,
 } from './copies.ts';
-import type { SiblingRouteAdapter, TargetWithServices } from './dialect.ts';
 
 /** Downgrades pre-flight errors that appeared during the rollout to warnings. */
 export const toRouteChangedWarnings = (findings: readonly Finding[]): readonly Finding[] =>

@@ -13,10 +13,10 @@ import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { buildCohortCookiePattern } from '../../../rollout/model/cohort-text.ts';
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
-import type { Backend, RouteAdapter, RouteRule } from '../weighted/dialect.ts';
+import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../weighted/entries.ts';
 import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
-import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute, type StickyVersion } from './dialect.ts';
+import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute, type StickyVersion } from './adapter.ts';
 
 /** A rule in the user's route that has stable as a backend. */
 export interface SourceRule {

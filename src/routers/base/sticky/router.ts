@@ -14,7 +14,7 @@ import {
   buildUnchangedSpecTests,
   mergeOperationsIntoPatch,
 } from '../patches.ts';
-import type { StickyAdapter, StickyRoute } from './dialect.ts';
+import type { StickyAdapter, StickyRoute } from './adapter.ts';
 
 /** Returns the key under which a route's original sticky session settings are saved, next to its original weights. */
 const toStickyStateKey = ({ ref }: Pick<StickyRoute, 'ref'>): string => `sticky ${toCacheKey(ref)}`;

@@ -10,7 +10,7 @@ import {
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { isRecord, toCanonicalJson } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
-import type { Backend, OriginalWeight } from './dialect.ts';
+import type { Backend, OriginalWeight } from './adapter.ts';
 
 /** The JSON Pointer prefix for content that was parsed from an annotation, as in `/decoded/forwardConfig`. */
 export const DECODED_POINTER_PREFIX = '/decoded';

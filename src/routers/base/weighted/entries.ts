@@ -9,7 +9,7 @@ import type { ServiceHost } from '../../../kube/objects/service-host.ts';
 import { isRecord, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
-import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './dialect.ts';
+import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './adapter.ts';
 import { parseBackendWeight } from './rules.ts';
 
 /** The role, name and keys of one backend, as determined by a route adapter. */

@@ -17,7 +17,7 @@ import {
   type RuleRecord,
   type ServiceNames,
   type WeightedRoute,
-} from './dialect.ts';
+} from './adapter.ts';
 import { cloneJsonWithChanges } from './entries.ts';
 import {
   classifyOtherBackendWeight,

@@ -13,7 +13,7 @@ import type {
   WeightedRoute,
   WeightLimits,
   Weights,
-} from './dialect.ts';
+} from './adapter.ts';
 import {
   countIncrementsPerWeightUnit,
   getWeightResolution,

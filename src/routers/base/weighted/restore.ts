@@ -8,7 +8,7 @@ import {
   type RuleRecord,
   type ServiceNames,
   type WeightedRoute,
-} from './dialect.ts';
+} from './adapter.ts';
 import {
   buildRemoveCanaryBackendOperations,
   listOtherBackendsToScale,

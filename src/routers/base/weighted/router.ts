@@ -15,7 +15,7 @@ import type { StableService, TrafficRouter } from '../../../ports/traffic-router
 import type { Target } from '../../../rollout/model/plan.ts';
 import { type RouterCapabilities, type Traffic, toWeightOnlyTraffic } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
-import { formatNameList } from '../../../util/nearest.ts';
+import { formatNameList } from '../../../util/name-suggestions.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import {
   buildNoStableBackendFinding,
@@ -33,7 +33,7 @@ import {
   type RouteRule,
   type ServiceNames,
   type WeightedRoute,
-} from './dialect.ts';
+} from './adapter.ts';
 import {
   buildForwardRoutePatch,
   buildRollbackRoutePatch,

@@ -15,7 +15,7 @@ import type {
   ServiceNames,
   WeightedRoute,
   WeightLimits,
-} from './dialect.ts';
+} from './adapter.ts';
 
 export interface RouteReadError {
   readonly rule: 'route-missing' | 'route-unreadable';

@@ -2,8 +2,8 @@ import type { ObjectCache } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { Target } from '../../../rollout/model/plan.ts';
 import { withReleasedTemplate } from '../read/template.ts';
-import { findVersionDeployment } from './arms.ts';
 import { buildCanaryPodLabels } from './copy.ts';
+import { findVersionDeployment } from './version-objects.ts';
 
 /** The labels of stable and of the canary, for either their pods or their Services. */
 export interface LabelsByVersion {

@@ -18,7 +18,7 @@ import {
   type PlannedRequests,
   PROGRESS_DONE,
 } from '../../requests.ts';
-import { findVersionDeployment, getDeploymentRef } from '../canary/arms.ts';
+import { findVersionDeployment, getDeploymentRef } from '../canary/version-objects.ts';
 import { type ContainerEntry, type Deployment, isDeploymentRolledOut } from '../read/shape.ts';
 
 type PatchOperationsResult = Result<readonly PatchOperation[], string>;

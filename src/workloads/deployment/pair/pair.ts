@@ -9,7 +9,7 @@ import { findControllerOwnerRef, type KubeObject } from '../../../kube/objects/o
 import { containersRunImages } from '../../../kube/objects/pair.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import type { ExistingCanary } from '../../../rollout/model/plan.ts';
-import { findClosestName, formatNameList } from '../../../util/nearest.ts';
+import { findClosestName, formatNameList } from '../../../util/name-suggestions.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { type Discovery, isCreatedByThisRollout, isPodBeingDeleted, listDeploymentPods } from '../read/discovery.ts';
 import { buildCanaryServiceName, MAX_LABEL_VALUE_LENGTH } from '../read/labels.ts';

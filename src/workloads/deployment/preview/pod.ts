@@ -23,13 +23,13 @@ import {
   PROGRESS_DONE,
   planObjectDeletion,
 } from '../../requests.ts';
-import { findVersionDeployment, getServiceRef } from '../canary/arms.ts';
 import {
   buildCanaryPodLabels,
   buildCanaryServiceSelector,
   createCanaryDeployment,
   createCanaryService,
 } from '../canary/copy.ts';
+import { findVersionDeployment, getServiceRef } from '../canary/version-objects.ts';
 import { readVersionStatus } from '../observe.ts';
 import { type Discovery, isCreatedByThisRollout } from '../read/discovery.ts';
 import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH, MAX_LABEL_VALUE_LENGTH } from '../read/labels.ts';

@@ -14,7 +14,7 @@ import { withLiveRestartMarkers } from '../../../kube/objects/restarts.ts';
 import { listPathsDifferingFromManifest } from '../../../kube/objects/written-paths.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../ports/workload.ts';
 import type { FilePosition, Manifest } from '../../../rollout/model/spec.ts';
-import { formatNameList } from '../../../util/nearest.ts';
+import { formatNameList } from '../../../util/name-suggestions.ts';
 import { asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { type Discovery, readDiscoveryFromCache } from '../read/discovery.ts';

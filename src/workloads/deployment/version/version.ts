@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
 import type { ContainerImage } from '../../../rollout/model/plan.ts';
 import type { Json } from '../../../util/units.ts';
-import { getReplicaSetRevision } from '../canary/arms.ts';
+import { getReplicaSetRevision } from '../canary/version-objects.ts';
 import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';
 import { type Discovery, listOwnedReplicaSets } from '../read/discovery.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';

@@ -18,7 +18,7 @@ import { readApplicationSpec } from './release/application.ts';
 import { readCanarySize } from './release/canary-size.ts';
 import { readChecksInput } from './release/checks.ts';
 import { readMirrorPercentage, readPreviewAndMatchInputs } from './release/cohort.ts';
-import { readEngineInput } from './release/followed.ts';
+import { readEngineInput } from './release/external-controller.ts';
 import { readImageInput } from './release/images.ts';
 import { readLoadSpec } from './release/load.ts';
 import { readLockInputs, readRolloutPolicy } from './release/policy.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { escapeWorkflowCommands, toLogSafeJson } from '../../src/util/defuse.ts';
+import { escapeWorkflowCommands, toLogSafeJson } from '../../src/util/workflow-commands.ts';
 
 const TEXTS = fc.string({ unit: fc.constantFrom(...'#[:\n \t\\"a'), maxLength: 30 });
 

@@ -1,5 +1,5 @@
 // Lists unsupported routers, and common values of the `route` input that do not name a route.
-import type { UnsupportedRouter } from '../ports/refused-route.ts';
+import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
 
 /**
  * The routers that are rejected, each with an alternative. Their `words` must not overlap with a supported router's

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { describeDrainWait } from '../../../src/rollout/machine/drain.ts';
 import {
   getDrainQueryDueTime,
   recordDrainCounters,
   shouldReadDrainCounters,
-} from '../../../src/rollout/machine/arrivals.ts';
-import { describeDrainWait } from '../../../src/rollout/machine/drain.ts';
+} from '../../../src/rollout/machine/drain-counters.ts';
 import { createInitialRollout } from '../../../src/rollout/machine/start.ts';
 import type { Rollout } from '../../../src/rollout/model/rollout.ts';
 import type { Sample, Series } from '../../../src/rollout/model/sample.ts';

@@ -5,8 +5,8 @@ import type { PreviewCapability } from '../../../ports/traffic-router.ts';
 import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
-import type { UserRoute } from '../sibling/dialect.ts';
-import type { ServiceNames } from '../weighted/dialect.ts';
+import type { UserRoute } from '../sibling/adapter.ts';
+import type { ServiceNames } from '../weighted/adapter.ts';
 
 /** Returns the host and path at which a route exposes the Service, or null if the route has no host. */
 export type FindPublicAddress = PreviewCapability['address'];
