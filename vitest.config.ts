@@ -21,22 +21,24 @@ const SLOW = [
 /** They need a real process: its post step, its signals, its proxy, code that is loaded late. The others have the same text and a clock that jumps. */
 const PROCESSES = ['test/acceptance/{good-release,migrate,proxy}.test.ts', 'test/acceptance/cancel.posix.test.ts'];
 /** The packed CLI as a real process, most of it in a pseudo-terminal. */
-const CLI = 'test/cli/*.posix.test.ts';
+const CLI = 'test/unit/cli/*.posix.test.ts';
 /** The sandbox itself: its world runs on the same clock. Its runner is there for real processes. */
-const SANDBOX = 'test/sandbox/**/!(runner).test.ts';
+const SANDBOX = 'test/sandbox/tests/**/!(runner).test.ts';
+/** The e2e suite `conformance` runs these against its stack. */
+const REAL_COMPONENTS = 'test/e2e/conformance/*.test.ts';
 /** They wait for real shells and servers: in `npm test`, not in `npm run test:unit`. */
 const INTEGRATION = [
-  'test/rollout/watchdog/script.posix.test.ts',
-  'test/providers/*/conformance.test.ts',
-  'test/providers/prometheus/prometheus.test.ts',
+  'test/unit/rollout/watchdog/script.posix.test.ts',
+  'test/unit/providers/*/conformance.test.ts',
+  'test/unit/providers/prometheus/prometheus.test.ts',
 ];
 /** They change or watch what belongs to the whole process: its environment, clock, signals, warnings and proxies. */
 const ALONE = [
-  'test/action/{files,runner}.test.ts',
-  'test/kube/client/credentials.test.ts',
-  'test/kube/kubeconfig/properties.test.ts',
-  'test/adapters/http/**/*.test.ts',
-  'test/stack/pods.test.ts',
+  'test/unit/action/{files,runner}.test.ts',
+  'test/unit/kube/client/credentials.test.ts',
+  'test/unit/kube/kubeconfig/properties.test.ts',
+  'test/unit/system/http/**/*.test.ts',
+  'test/e2e/stack/tests/pods.test.ts',
 ];
 // Windows ends a process at any signal; nothing can be cancelled there.
 const NOT_HERE = process.platform === 'win32' ? ['test/**/*.posix.test.ts'] : [];
@@ -86,7 +88,7 @@ export default defineConfig({
           ...IN_THREADS,
           name: 'units',
           include: ['test/**/*.test.ts'],
-          exclude: [ACCEPTANCE, SANDBOX, CLI, ...INTEGRATION, ...ALONE, ...NOT_HERE],
+          exclude: [ACCEPTANCE, SANDBOX, REAL_COMPONENTS, CLI, ...INTEGRATION, ...ALONE, ...NOT_HERE],
         },
       },
       { test: { ...IN_THREADS, name: 'integration', include: INTEGRATION, exclude: NOT_HERE } },
@@ -127,7 +129,7 @@ export default defineConfig({
           name: 'cli',
           include: [CLI],
           exclude: NOT_HERE,
-          globalSetup: ['test/cli/global-setup.ts'],
+          globalSetup: ['test/unit/cli/global-setup.ts'],
           maxConcurrency: 3,
         },
       },

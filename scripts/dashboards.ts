@@ -1,10 +1,10 @@
 // Writes a dashboard of Grafana for each preset, from the selectors that releases are judged by: `npm run docs`. A test holds them current.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { bindPlaceholders } from '../src/model/placeholders.ts';
 import { buildGrafanaTags } from '../src/notifiers/grafana.ts';
 import type { Preset, PresetVariant } from '../src/ports/preset.ts';
 import { PRESETS } from '../src/providers/presets/index.ts';
-import { bindPlaceholders } from '../src/rollout/model/placeholders.ts';
 import type { VersionRole } from '../src/util/units.ts';
 
 const variable = (name: string): string => `\${${name}}`;
@@ -123,11 +123,11 @@ const dashboardOf = (preset: Preset): object => {
 
 /** Path from the root, and content. */
 export const DASHBOARDS: readonly (readonly [path: string, text: string])[] = PRESETS.map((preset) => [
-  `dashboards/${preset.name}.json`,
+  `examples/dashboards/${preset.name}.json`,
   `${JSON.stringify(dashboardOf(preset), null, 2)}\n`,
 ]);
 
 if (import.meta.main) {
-  mkdirSync(join(import.meta.dirname, '../dashboards'), { recursive: true });
+  mkdirSync(join(import.meta.dirname, '../examples/dashboards'), { recursive: true });
   for (const [path, text] of DASHBOARDS) writeFileSync(join(import.meta.dirname, '..', path), text);
 }

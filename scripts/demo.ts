@@ -2,14 +2,14 @@
 // Cluster, Prometheus, GitHub and users are simulated in this process, and time is virtual.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { Scenario } from '../sandbox/app/scenario.ts';
-import { readExample } from '../sandbox/examples/folder.ts';
-import { COMMIT, withExample } from '../sandbox/examples/play.ts';
-import { pushEvent } from '../sandbox/github/events.ts';
-import { startVirtual } from '../sandbox/virtual/index.ts';
 import { runAction } from '../src/action/program.ts';
 import { startActionProcess } from '../src/action/start.ts';
 import { formatCount, formatDuration } from '../src/util/format.ts';
+import type { Scenario } from '../test/sandbox/app/scenario.ts';
+import { readExample } from '../test/sandbox/examples/folder.ts';
+import { COMMIT, withExample } from '../test/sandbox/examples/play.ts';
+import { pushEvent } from '../test/sandbox/github/events.ts';
+import { startVirtual } from '../test/sandbox/virtual/index.ts';
 
 const REPORTS = join(import.meta.dirname, '../demo-reports');
 

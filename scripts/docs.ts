@@ -2,9 +2,9 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ACTION_OUTPUTS } from '../src/config/inputs/outputs.ts';
+import { REASONS } from '../src/model/reason.ts';
 import { METRICS_PROVIDERS } from '../src/providers/index.ts';
 import { METRICS_VENDORS } from '../src/providers/vendors/index.ts';
-import { REASONS } from '../src/rollout/model/reason.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { minimalRole } from './account.ts';
 import { importGraph } from './import-graph.ts';

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startSandbox } from '../sandbox/index.ts';
-import { shopObjects } from '../sandbox/shop.ts';
+import { startSandbox } from '../test/sandbox/index.ts';
+import { shopObjects } from '../test/sandbox/shop.ts';
 
 const root = join(import.meta.dirname, '..');
 const REPOSITORY = 'acme/checkout';

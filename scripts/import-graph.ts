@@ -6,7 +6,7 @@ import { files, importsOf, textOf } from './sources.ts';
 const SPLIT: readonly string[] = ['rollout', 'kube'];
 
 /** Nearly every module imports these, so arrows to them would show nothing. */
-const SHARED: readonly string[] = ['findings', 'kube/objects', 'ports', 'rollout/model', 'util'];
+const SHARED: readonly string[] = ['findings', 'kube/objects', 'ports', 'model', 'util'];
 
 const moduleOf = (file: string): string => {
   const [, first = '', second = ''] = file.split('/');

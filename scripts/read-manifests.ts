@@ -4,9 +4,9 @@
 //   node scripts/read-manifests.ts [FOLDER]    with FOLDER, the kubectl or Helm in it converts what the reader refuses
 import { tmpdir } from 'node:os';
 import { json } from 'node:stream/consumers';
-import { createLocalTools } from '../src/adapters/tools.ts';
-import { readManifestObjects } from '../src/application/objects/convert.ts';
-import { parseKubeObjects } from '../src/application/objects/documents.ts';
+import { createLocalTools } from '../src/system/tools.ts';
+import { readManifestObjects } from '../src/whole-release/objects/convert.ts';
+import { parseKubeObjects } from '../src/whole-release/objects/documents.ts';
 
 const [toolFolder] = process.argv.slice(2);
 const environment = { PATH: toolFolder, HOME: process.env['HOME'] };

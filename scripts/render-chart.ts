@@ -4,11 +4,11 @@
 //
 //   node scripts/render-chart.ts HELM_FOLDER WORKSPACE NAMESPACE
 import { json } from 'node:stream/consumers';
-import { createLocalTools } from '../src/adapters/tools.ts';
-import { createHelmClient } from '../src/application/helm/client.ts';
-import { parseHelmCommand } from '../src/application/helm/command.ts';
-import { helmFlagTakesValue } from '../src/application/helm/flags.ts';
-import { createSecretMasker } from '../src/application/secrets.ts';
+import { createLocalTools } from '../src/system/tools.ts';
+import { createHelmClient } from '../src/whole-release/helm/client.ts';
+import { parseHelmCommand } from '../src/whole-release/helm/command.ts';
+import { helmFlagTakesValue } from '../src/whole-release/helm/flags.ts';
+import { createSecretMasker } from '../src/whole-release/secrets.ts';
 
 const [helmFolder = '', workspace = '', namespace = ''] = process.argv.slice(2);
 const { kubeconfig, lines, flags } = (await json(process.stdin)) as {

@@ -1,5 +1,5 @@
 // Generates the tables in docs/routers from the router registry and the rows of the e2e suite.
-import { ALL_ROWS, type RouterRow } from '../e2e/suites/routers/rows.ts';
+
 import { getApiGroup, type Permission } from '../src/kube/objects/objects.ts';
 import { mergePermissions } from '../src/kube/objects/rbac.ts';
 import type { TrafficRouter } from '../src/ports/traffic-router.ts';
@@ -12,6 +12,7 @@ import { replicasRouter } from '../src/routers/replicas.ts';
 import { traefikRouter } from '../src/routers/traefik/traefik.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/routers/unsupported.ts';
 import { formatDuration } from '../src/util/format.ts';
+import { ALL_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
 import { code, table } from './tables.ts';
 
 const percent = (basisPoints: number): string => `${basisPoints / 100}%`;

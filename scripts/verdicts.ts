@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The golden file of the analysis: one verdict for each case. */
-const GOLDEN = join(import.meta.dirname, '../test/analysis/verdicts.txt');
+const GOLDEN = join(import.meta.dirname, '../test/unit/analysis/verdicts.txt');
 
 /** Verdict as a reader calls it, and the story whose sentence shows it. */
 const SHOWN: readonly (readonly [verdict: string, story: string])[] = [
@@ -34,7 +34,7 @@ export const verdictRows = (): readonly (readonly [verdict: string, sentence: st
   const all = stories();
   return SHOWN.map(([verdict, story]) => {
     const [sentence] = all.get(story) ?? [];
-    if (sentence === undefined) throw new Error(`test/analysis/verdicts.txt: no story is called "${story}"`);
+    if (sentence === undefined) throw new Error(`test/unit/analysis/verdicts.txt: no story is called "${story}"`);
     return [verdict, sentence];
   });
 };

@@ -1,4 +1,4 @@
-import { startVirtual } from '../sandbox/virtual/index.ts';
+import { startVirtual } from './sandbox/virtual/index.ts';
 // The program loads it late, and while a module is loaded the clock runs away.
 import '../src/action/migrate.ts';
 import { runAction } from '../src/action/program.ts';

@@ -52,9 +52,9 @@ jobs:
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ~/.cache/canary-rollout-stack
-          key: stack-${{ runner.os }}-${{ hashFiles('e2e/stack/build.sh') }}
-      # The runner has cgroup v2, so the cases of e2e/real-node run on kind.
-      - run: e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
+          key: stack-${{ runner.os }}-${{ hashFiles('test/e2e/stack/build.sh') }}
+      # The runner has cgroup v2, so the cases of test/e2e/real-node run on kind.
+      - run: test/e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
       # Root, because the stack lives in a network namespace of its own.
       - run: sudo --preserve-env=PATH,HOME,CANARY_E2E_KUBECONFIG,CANARY_E2E_REGISTRY .ci/run
         env:

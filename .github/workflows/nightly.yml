@@ -26,7 +26,7 @@ jobs:
       - run: npm ci
       - run: FULL=1 npm test
       - run: FULL=1 npm run test:slow
-      - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/rollout/machine/walk.test.ts
+      - run: WALKS=100000 WALK_SEED=$(date +%y%m%d)000000 npx vitest run --project units test/unit/rollout/machine/walk.test.ts
 
   e2e:
     name: e2e, full form
@@ -46,13 +46,13 @@ jobs:
       - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ~/.cache/canary-rollout-stack
-          key: stack-${{ runner.os }}-${{ hashFiles('e2e/stack/build.sh') }}
+          key: stack-${{ runner.os }}-${{ hashFiles('test/e2e/stack/build.sh') }}
       - run: npm ci
       - run: npm run bundle
-      - run: sudo --preserve-env=PATH,HOME e2e/stack/build.sh
+      - run: sudo --preserve-env=PATH,HOME test/e2e/stack/build.sh
       - run: sudo --preserve-env=PATH,HOME npm run e2e -- --full
       - if: always()
-        run: sudo --preserve-env=PATH,HOME npm run page
+        run: sudo --preserve-env=PATH,HOME npx node test/page/run.ts
 
   real-apps:
     name: e2e, real apps on kind
@@ -70,7 +70,7 @@ jobs:
           go-version: "1.26"
           cache: false
       - run: npm ci
-      - run: e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
+      - run: test/e2e/real-node/kind.sh "$RUNNER_TEMP/kind.yaml"
       # Root, because missing Debian packages are installed.
       - run: sudo --preserve-env=PATH,HOME npm run e2e:node -- --kubeconfig "$RUNNER_TEMP/kind.yaml" --registry localhost:5001
 

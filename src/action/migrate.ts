@@ -1,10 +1,10 @@
-import { systemClock } from '../adapters/clock.ts';
-import { runMigrateCommand, toMigrationOutcome } from '../frontend/migrate.ts';
+import { runMigrateCommand, toMigrationOutcome } from '../bootstrap/migrate.ts';
 import { createJobSummaryWriter } from '../github/reporters.ts';
 import { renderMigrationLog, renderMigrationSummary } from '../migrate/print/report.ts';
 import { renderJobSummary } from '../report/comment.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { buildActionOutputs } from '../report/result.ts';
+import { systemClock } from '../system/clock.ts';
 import { printOutcomeAnnotations } from './runner/annotations.ts';
 import { printLine, tryWriteRunnerFile } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';

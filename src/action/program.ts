@@ -1,25 +1,25 @@
-import { systemClock } from '../adapters/clock.ts';
-import { finishInterruptedRun } from '../commands/dispatch.ts';
-import { hasPosition } from '../findings/position.ts';
 import {
   connectToCluster,
   createCommandAdapters,
   createCommandHost,
   createReportingContext,
   type ReportingContext,
-} from '../frontend/compose.ts';
-import { getParsedSpec } from '../frontend/configure.ts';
-import { executeInvocation } from '../frontend/execute.ts';
+} from '../bootstrap/compose.ts';
+import { getParsedSpec } from '../bootstrap/configure.ts';
+import { executeInvocation } from '../bootstrap/execute.ts';
+import { finishInterruptedRun } from '../commands/dispatch.ts';
+import { hasPosition } from '../findings/position.ts';
 import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../github/outbox.ts';
 import { resendUnsentReports } from '../github/resend.ts';
+import type { RunOutcome } from '../model/outcome.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
 import type { SavedRun } from '../ports/host.ts';
 import { renderJobSummary } from '../report/comment.ts';
 import { formatCommitStatusDescription } from '../report/headline.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { buildActionOutputs, getOutcomeExitCode } from '../report/result.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
-import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
 import type { JobResult } from '../rollout/reconciler/run-to-end.ts';
+import { systemClock } from '../system/clock.ts';
 import { getErrorMessage } from '../util/format.ts';
 import { printOutcomeAnnotations } from './runner/annotations.ts';
 import { printLine, tryWriteRunnerFile } from './runner/log.ts';

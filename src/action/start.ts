@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
+import type { InvocationInputs } from '../bootstrap/invocation.ts';
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { listInputSecrets, selectSecretsForSubstringMasking } from '../config/secrets/secrets.ts';
-import type { InvocationInputs } from '../frontend/invocation.ts';
 import { type RunContext, readRunContext } from '../github/context.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { createSecretFragmentRedactor } from '../util/redact.ts';

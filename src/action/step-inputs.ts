@@ -1,4 +1,8 @@
 // Reads the inputs of a GitHub workflow step. The CLI does not use this file.
+
+import { getParsedSpec, loadConfiguration, loadConfigurationForMode } from '../bootstrap/configure.ts';
+import { readWorkspaceFile } from '../bootstrap/files/workspace-file.ts';
+import type { Invocation } from '../bootstrap/invocation.ts';
 import { INPUTS } from '../config/inputs/inputs.ts';
 import { formatIgnoredInputsWarning, isCertainlyStepInput, listStepInputKeys } from '../config/inputs/undeclared.ts';
 import { parseInputText } from '../config/normalise-inputs.ts';
@@ -8,9 +12,6 @@ import { toPlainData } from '../config/text/tree.ts';
 import { isListedInAllowInput } from '../findings/allow.ts';
 import { createFinding } from '../findings/finding.ts';
 import { formatFindingWithPosition } from '../findings/position.ts';
-import { getParsedSpec, loadConfiguration, loadConfigurationForMode } from '../frontend/configure.ts';
-import { readWorkspaceFile } from '../frontend/files/workspace-file.ts';
-import type { Invocation } from '../frontend/invocation.ts';
 import { readActionInputs } from './runner/toolkit.ts';
 import type { ActionProcess } from './start.ts';
 

@@ -2,8 +2,7 @@
 // alignment an incident that hits both versions would show in one of them first. Each reading of the version under test
 // (the subject) is therefore paired with the other version's counts (the reference) over the same time range.
 
-import { isClientError } from '../promql/statuses.ts';
-import type { OpenReading } from '../rollout/model/metric.ts';
+import type { OpenReading } from '../model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -12,7 +11,8 @@ import {
   type RouteCounts,
   type ScrapeReading,
   toRouteCountKey,
-} from '../rollout/model/readings.ts';
+} from '../model/readings.ts';
+import { isClientError } from '../promql/statuses.ts';
 import type { Ms } from '../util/units.ts';
 
 type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;

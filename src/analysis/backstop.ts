@@ -1,7 +1,7 @@
 // The backstop rolls back obvious failures without relying on any estimate. It uses only the counts of both versions
 // during this rollout, so neither the burst size nor the tolerance can weaken it.
 
-import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../rollout/model/metric.ts';
+import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../model/metric.ts';
 
 /** The canary's error rate must exceed stable's by this much. Smaller differences are left to the evidence score. */
 const MIN_ERROR_RATE_DIFFERENCE = 0.1;

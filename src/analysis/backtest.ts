@@ -1,7 +1,7 @@
-import type { Backtest, BacktestRemedy } from '../rollout/model/forecast.ts';
-import type { Evidence } from '../rollout/model/metric.ts';
-import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { RequestCounts } from '../rollout/model/rollout.ts';
+import type { Backtest, BacktestRemedy } from '../model/forecast.ts';
+import type { Evidence } from '../model/metric.ts';
+import type { Calibration, PlannedAnalysis } from '../model/plan.ts';
+import type { RequestCounts } from '../model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { findObviousFailure } from './backstop.ts';
 import { addRequestCounts, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from './evidence.ts';

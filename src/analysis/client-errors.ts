@@ -1,8 +1,8 @@
 // Detects a version that returns 3xx or 4xx where stable succeeds. A bot with a sticky session on the canary looks the
 // same at first, so more client errors alone are not enough. A bad version also loses successes, and its errors grow
 // with the weight. A bot only adds requests, at its own rate.
-import { getHttpStatusClass, isClientError } from '../promql/statuses.ts';
-import type { StepResponses } from '../rollout/model/metric.ts';
+
+import type { StepResponses } from '../model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -12,7 +12,8 @@ import {
   type RouteCounts,
   sumMatchingRouteCounts,
   sumOverRoutes,
-} from '../rollout/model/readings.ts';
+} from '../model/readings.ts';
+import { getHttpStatusClass, isClientError } from '../promql/statuses.ts';
 import { computePoissonLogLikelihoodRatio, scorePoissonShortfall } from './poisson.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 

@@ -1,7 +1,7 @@
-import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
-import type { ComparisonState, OpenReading, RecentReadings, WarmUp } from '../rollout/model/metric.ts';
-import type { ScrapeReading } from '../rollout/model/readings.ts';
-import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
+import type { ComparisonState, OpenReading, RecentReadings, WarmUp } from '../model/metric.ts';
+import type { ScrapeReading } from '../model/readings.ts';
+import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import { alignReadingsByTime, type ReadingPair } from './alignment.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';

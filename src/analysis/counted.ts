@@ -1,8 +1,8 @@
-import { getNextBucketBoundary, type TimeBuckets } from '../rollout/model/buckets.ts';
-import { addRouteCounts, type ScrapeReading } from '../rollout/model/readings.ts';
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
-import type { Sample } from '../rollout/model/sample.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+import { getNextBucketBoundary, type TimeBuckets } from '../model/buckets.ts';
+import { addRouteCounts, type ScrapeReading } from '../model/readings.ts';
+import type { MetricState, Rollout } from '../model/rollout.ts';
+import type { Sample } from '../model/sample.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from './baseline.ts';
 import { compareVersionReadings, type ScrapedReadings, withoutProvisionalEvidence } from './comparing.ts';

@@ -1,4 +1,3 @@
-import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import {
   FAILED_KEY,
   LATENCY_SUM_KEY,
@@ -6,16 +5,11 @@ import {
   type ScrapeReading,
   toLatencyBoundCountKey,
   toRouteCountKey,
-} from '../rollout/model/readings.ts';
-import type {
-  MetricState,
-  RequestCounts,
-  Rollout,
-  SuspectedCounterReset,
-  VersionStatus,
-} from '../rollout/model/rollout.ts';
-import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
-import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+} from '../model/readings.ts';
+import type { MetricState, RequestCounts, Rollout, SuspectedCounterReset, VersionStatus } from '../model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
+import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { addRequestCounts } from './evidence.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';

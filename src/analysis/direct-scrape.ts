@@ -1,5 +1,5 @@
-import type { ScrapeReading } from '../rollout/model/readings.ts';
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import type { ScrapeReading } from '../model/readings.ts';
+import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 
 /** The interval at which pods are scraped directly, in addition to the metrics provider's scrapes. */

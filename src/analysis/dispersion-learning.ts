@@ -1,5 +1,5 @@
-import type { Evidence, EvidenceStream } from '../rollout/model/metric.ts';
-import type { Calibration } from '../rollout/model/plan.ts';
+import type { Evidence, EvidenceStream } from '../model/metric.ts';
+import type { Calibration } from '../model/plan.ts';
 import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 
 /** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
@@ -40,7 +40,7 @@ export const findEvidenceWithoutBurstAllowance = (
   const isSevere =
     ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
   // Failures that a single burst explains do not hold the weight. At 10 requests/s, that would hold 4 of 100 good
-  // releases (bench/judgement, G5).
+  // releases (test/bench/judgement, G5).
   return clumps !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
     ? rescaleEvidence(evidence, clumps.phi / calibration.phi)
     : null;

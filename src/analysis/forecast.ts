@@ -6,10 +6,10 @@ import type {
   MetricPowerAnalysis,
   RegressionFactor,
   TotalFailureCost,
-} from '../rollout/model/forecast.ts';
-import type { Evidence } from '../rollout/model/metric.ts';
-import type { Calibration, Plan, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { Sample } from '../rollout/model/sample.ts';
+} from '../model/forecast.ts';
+import type { Evidence } from '../model/metric.ts';
+import type { Calibration, Plan, PlannedAnalysis } from '../model/plan.ts';
+import type { Sample } from '../model/sample.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
 import { type MetricHistory, runBacktest } from './backtest.ts';
 import { DIRECT_SCRAPE_INTERVAL_MS } from './direct-scrape.ts';

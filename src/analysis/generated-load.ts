@@ -1,6 +1,6 @@
 // Requests from `load` are not user traffic, so they are subtracted from the counters of the pods that served them.
-import { isHttpStatusOrZero } from '../promql/statuses.ts';
-import type { GeneratedRequest } from '../rollout/model/load.ts';
+
+import type { GeneratedRequest } from '../model/load.ts';
 import {
   FAILED_KEY,
   listCountedRoutes,
@@ -8,9 +8,10 @@ import {
   REQUESTS_KEY,
   type ScrapeReading,
   toRouteCountKey,
-} from '../rollout/model/readings.ts';
-import type { Series } from '../rollout/model/sample.ts';
-import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+} from '../model/readings.ts';
+import type { Series } from '../model/sample.ts';
+import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';

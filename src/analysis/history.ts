@@ -1,4 +1,4 @@
-import type { Sample, Series } from '../rollout/model/sample.ts';
+import type { Sample, Series } from '../model/sample.ts';
 import type { Ms } from '../util/units.ts';
 
 /** One pod's requests and failures between two scrapes of stable's history. */

@@ -1,7 +1,7 @@
 // Finds incidents in stable's history. An incident does not show how failures usually arrive, and it would dominate any
 // variance estimate that includes it.
 
-import type { RequestCounts } from '../rollout/model/metric.ts';
+import type { RequestCounts } from '../model/metric.ts';
 import type { Ms } from '../util/units.ts';
 import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from './evidence.ts';
 import type { PodInterval } from './history.ts';

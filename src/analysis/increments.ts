@@ -1,4 +1,4 @@
-import type { Series } from '../rollout/model/sample.ts';
+import type { Series } from '../model/sample.ts';
 import type { Ms } from '../util/units.ts';
 
 /** The increase of one counter between two consecutive points. */

@@ -1,6 +1,6 @@
 // A latency profile compares the version under test with the latency that the reference version would have had for the
 // same routes at the same time.
-import type { LatencyProfiles } from '../rollout/model/metric.ts';
+import type { LatencyProfiles } from '../model/metric.ts';
 import {
   addRouteCounts,
   getRouteCount,
@@ -14,7 +14,7 @@ import {
   sumOverRoutes,
   toLatencyBoundCountKey,
   toRouteCountKey,
-} from '../rollout/model/readings.ts';
+} from '../model/readings.ts';
 import type { Ms } from '../util/units.ts';
 import type { ReadingPair } from './alignment.ts';
 

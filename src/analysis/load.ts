@@ -10,9 +10,9 @@ import {
   type PlannedLoad,
   type PlannedRequest,
   type RequestState,
-} from '../rollout/model/load.ts';
-import type { Evidence, RequestCounts } from '../rollout/model/metric.ts';
-import type { PlannedAnalysis } from '../rollout/model/plan.ts';
+} from '../model/load.ts';
+import type { Evidence, RequestCounts } from '../model/metric.ts';
+import type { PlannedAnalysis } from '../model/plan.ts';
 import { formatCount, formatDuration, formatNumber } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import {

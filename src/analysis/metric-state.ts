@@ -1,7 +1,7 @@
-import type { PendingShareCounts } from '../rollout/model/metric.ts';
-import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
-import type { Sample } from '../rollout/model/sample.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
+import type { PendingShareCounts } from '../model/metric.ts';
+import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
+import type { Sample } from '../model/sample.ts';
+import type { MetricSpec } from '../model/spec.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { NO_EVIDENCE } from './evidence.ts';
 import { getMetricCalibration } from './verdict.ts';

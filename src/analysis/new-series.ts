@@ -2,10 +2,10 @@
 // its canary. A router's series is named after the Service, and the pods of an earlier canary with the same image have
 // the same name prefix.
 
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
-import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
-import type { Signals } from '../rollout/model/signals.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+import type { MetricState, Rollout } from '../model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
+import type { Signals } from '../model/signals.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { Ms } from '../util/units.ts';
 import type { CountingOptions } from './counting.ts';
 

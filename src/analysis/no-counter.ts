@@ -1,6 +1,6 @@
 // Detects series that are not counters, or that mix the counters of several workers.
 import { createFinding, type Finding } from '../findings/finding.ts';
-import type { Sample, Series } from '../rollout/model/sample.ts';
+import type { Sample, Series } from '../model/sample.ts';
 
 /** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
 const MAX_PROMETHEUS_REPLICAS = 3;

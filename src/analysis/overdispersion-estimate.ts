@@ -1,4 +1,4 @@
-import type { DispersionSums, RequestCounts } from '../rollout/model/metric.ts';
+import type { DispersionSums, RequestCounts } from '../model/metric.ts';
 import type { Ms } from '../util/units.ts';
 import type { PodInterval } from './history.ts';
 import { withoutIncidents } from './incidents.ts';

@@ -1,6 +1,6 @@
 // Estimates how bursty failures are while the rollout's steps run.
-import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../rollout/model/metric.ts';
-import type { Calibration } from '../rollout/model/plan.ts';
+import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../model/metric.ts';
+import type { Calibration } from '../model/plan.ts';
 import type { Ms } from '../util/units.ts';
 import { addRequestCounts } from './evidence.ts';
 import { addGroupToDispersionSums, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';

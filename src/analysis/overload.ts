@@ -2,9 +2,9 @@
 // are therefore also compared with stable's baseline from before the rollout. An unrelated incident looks the same, but
 // is temporary.
 
-import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
-import type { MetricState, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
-import { isSignalEnabled } from '../rollout/model/signals.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
+import type { MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
+import { isSignalEnabled } from '../model/signals.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { sumReadings } from './counting.ts';
 import { addRequestCounts, computeFailureRatio, computeKlDivergence } from './evidence.ts';

@@ -1,5 +1,5 @@
-import type { Target } from '../rollout/model/plan.ts';
-import type { Sample, Series } from '../rollout/model/sample.ts';
+import type { Target } from '../model/plan.ts';
+import type { Sample, Series } from '../model/sample.ts';
 
 /**
  * A selector such as `pod=~"web.*"` also matches the pods of `web-canary`. If their failures were counted for stable

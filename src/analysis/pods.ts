@@ -1,6 +1,6 @@
-import type { PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { PodHealth } from '../rollout/model/pod-health.ts';
-import type { PodFailureCounts, PodsState, TrackedPod } from '../rollout/model/pods-state.ts';
+import type { PlannedAnalysis } from '../model/plan.ts';
+import type { PodHealth } from '../model/pod-health.ts';
+import type { PodFailureCounts, PodsState, TrackedPod } from '../model/pods-state.ts';
 import { formatCount } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';

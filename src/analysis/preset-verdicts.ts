@@ -1,6 +1,5 @@
 // Evaluates the signals that a preset checks in addition to comparing error rate and latency.
 
-import { isClientError } from '../promql/statuses.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -10,9 +9,10 @@ import {
   type RouteCounts,
   sumMatchingRouteCounts,
   sumOverRoutes,
-} from '../rollout/model/readings.ts';
-import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
-import { isSignalEnabled, type PresetFailureCause, type Signals } from '../rollout/model/signals.ts';
+} from '../model/readings.ts';
+import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../model/rollout.ts';
+import { isSignalEnabled, type PresetFailureCause, type Signals } from '../model/signals.ts';
+import { isClientError } from '../promql/statuses.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio } from '../util/format.ts';
 import { usesStableBaseline } from './baseline.ts';
 import { findClientErrorRegression } from './client-errors.ts';

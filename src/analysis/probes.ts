@@ -1,14 +1,15 @@
 // Health probes, metrics scrapes and the action's smoke tests are not user traffic. If no route label separates them
 // from users, their expected number is subtracted. The kubelet probes each pod at a fixed period, whatever the weight.
-import { getHttpStatusClass, isHttpStatusOrZero } from '../promql/statuses.ts';
+
 import {
   FAILED_KEY,
   parseRouteCountKey,
   REQUESTS_KEY,
   type ScrapeReading,
   toRouteCountKey,
-} from '../rollout/model/readings.ts';
-import { isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+} from '../model/readings.ts';
+import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { getHttpStatusClass, isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';

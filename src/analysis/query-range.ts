@@ -1,6 +1,9 @@
 // Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary,
 // stable before its update, or an incident from before the canary existed.
 
+import type { Rollout } from '../model/rollout.ts';
+import type { Sample, ShortenedQuery } from '../model/sample.ts';
+import { hasRelativeThreshold, type MeasuredSpec } from '../model/spec.ts';
 import { type Expression, parsePromql } from '../promql/expression.ts';
 import {
   comparesDifferentRanges,
@@ -10,9 +13,6 @@ import {
   listVersionRangeSelectors,
   type RangeSelector,
 } from '../promql/ranges.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Sample, ShortenedQuery } from '../rollout/model/sample.ts';
-import { hasRelativeThreshold, type MeasuredSpec } from '../rollout/model/spec.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import { getVersionUnderTest } from './metric-state.ts';
 

@@ -1,7 +1,8 @@
 // Computes how long a weight must be held before a query can measure it.
+
+import type { Plan } from '../model/plan.ts';
+import type { MetricSpec } from '../model/spec.ts';
 import { classifyQueryLookback } from '../promql/ranges.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
 import { computeMinHoldForProviderDelay } from './providers/planned-buckets.ts';
 

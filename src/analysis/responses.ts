@@ -1,8 +1,8 @@
 // Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
 
-import type { Evidence, StepResponses } from '../rollout/model/metric.ts';
-import { addRouteCounts, type RouteCounts } from '../rollout/model/readings.ts';
-import type { RequestCounts, Rollout } from '../rollout/model/rollout.ts';
+import type { Evidence, StepResponses } from '../model/metric.ts';
+import { addRouteCounts, type RouteCounts } from '../model/readings.ts';
+import type { RequestCounts, Rollout } from '../model/rollout.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import type { ReadingPair } from './alignment.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';

@@ -1,6 +1,6 @@
 // Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
-import type { LatencyProfiles } from '../rollout/model/metric.ts';
+import type { LatencyProfiles } from '../model/metric.ts';
 import {
   getRouteCount,
   LATENCY_SUM_KEY,
@@ -10,8 +10,8 @@ import {
   type RouteCounts,
   sumOverRoutes,
   toLatencyBoundCountKey,
-} from '../rollout/model/readings.ts';
-import type { LatencySpec } from '../rollout/model/spec.ts';
+} from '../model/readings.ts';
+import type { LatencySpec } from '../model/spec.ts';
 import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceKey, VARIANCE_KEYS } from './latency-profiles.ts';
 import { scorePoissonExcess } from './poisson.ts';
 

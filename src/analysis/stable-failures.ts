@@ -1,7 +1,7 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
-import type { RequestCounts } from '../rollout/model/metric.ts';
-import type { Sample, Series } from '../rollout/model/sample.ts';
+import type { RequestCounts } from '../model/metric.ts';
+import type { Sample, Series } from '../model/sample.ts';
 import { formatCount, formatRate } from '../util/format.ts';
 
 /** With fewer requests, a short incident on stable would look like a wrong selector. */

@@ -1,8 +1,8 @@
 // Counts the requests that each version served in each step, over exactly the same time range.
-import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
-import type { StepTraffic, TrafficCounts } from '../rollout/model/metric.ts';
-import type { ScrapeReading } from '../rollout/model/readings.ts';
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
+import type { StepTraffic, TrafficCounts } from '../model/metric.ts';
+import type { ScrapeReading } from '../model/readings.ts';
+import type { MetricState, Rollout } from '../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import type { EvidenceSpec } from './verdict.ts';
 

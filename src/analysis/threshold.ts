@@ -1,8 +1,8 @@
+import { findPlaceholders } from '../model/placeholders.ts';
+import type { MetricVerdict, Rollout } from '../model/rollout.ts';
+import type { MeasuredSpec } from '../model/spec.ts';
 import { listExpressionSelectors, parsePromql } from '../promql/expression.ts';
 import { classifyQueryLookback } from '../promql/ranges.ts';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
-import type { MetricVerdict, Rollout } from '../rollout/model/rollout.ts';
-import type { MeasuredSpec } from '../rollout/model/spec.ts';
 import { formatNumber } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { getMinRateWindowMs } from './query-windows.ts';

@@ -1,7 +1,7 @@
 // Warns about a plan whose canary cannot get enough requests for the analysis.
 import { createFinding, type Finding } from '../findings/finding.ts';
-import type { Sample } from '../rollout/model/sample.ts';
-import type { Spec } from '../rollout/model/spec.ts';
+import type { Sample } from '../model/sample.ts';
+import type { Spec } from '../model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { listPodIntervals } from './history.ts';

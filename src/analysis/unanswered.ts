@@ -1,9 +1,9 @@
 // Detects requests that the canary never responds to. An app counts a request when it ends, so a hanging version shows
 // no failures, only fewer requests than its weight sends it. Traffic that bypasses the route has the same effect, but
 // develops differently over the steps.
-import type { StepTraffic, TrafficCounts } from '../rollout/model/metric.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import type { Signals } from '../rollout/model/signals.ts';
+import type { StepTraffic, TrafficCounts } from '../model/metric.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Signals } from '../model/signals.ts';
 import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 
 /** At least this many requests must have been expected before their absence is meaningful. */

@@ -1,13 +1,13 @@
 // The `failures` selector may name a metric that is not exported, or miss a status. The 5xx responses in `requests`
 // then still reveal a broken canary.
 
+import type { UncountedErrors } from '../model/metric.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
+import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../model/rollout.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
+import type { CountedSpec, MetricSpec } from '../model/spec.ts';
 import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../promql/expression.ts';
 import { classifyStatusMatcher, isServerError } from '../promql/statuses.ts';
-import type { UncountedErrors } from '../rollout/model/metric.ts';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
-import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../rollout/model/rollout.ts';
-import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
-import type { CountedSpec, MetricSpec } from '../rollout/model/spec.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
 import { getVersionUnderTest, type SampleLookup } from './metric-state.ts';

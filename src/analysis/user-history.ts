@@ -1,6 +1,6 @@
 // Infers from stable's history which probes the app counts, and removes them from that history.
-import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
-import { type CountedProbe, isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
+import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
+import { type CountedProbe, isSignalEnabled, type Signals } from '../model/signals.ts';
 import type { Ms } from '../util/units.ts';
 import { listPodIntervals, type PodInterval } from './history.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from './new-series.ts';

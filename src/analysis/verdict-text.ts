@@ -1,7 +1,7 @@
-import type { Evidence, EvidenceStart } from '../rollout/model/metric.ts';
-import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../rollout/model/rollout.ts';
-import type { CountedSpec, LatencySpec, MetricSpec } from '../rollout/model/spec.ts';
+import type { Evidence, EvidenceStart } from '../model/metric.ts';
+import type { Calibration, PlannedAnalysis } from '../model/plan.ts';
+import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../model/rollout.ts';
+import type { CountedSpec, LatencySpec, MetricSpec } from '../model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { VersionRole } from '../util/units.ts';
 import { withLearnedDispersion } from './dispersion-learning.ts';

@@ -1,6 +1,6 @@
-import type { Evidence } from '../rollout/model/metric.ts';
-import type { Calibration, PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { EvidenceStream, MetricVerdict } from '../rollout/model/rollout.ts';
+import type { Evidence } from '../model/metric.ts';
+import type { Calibration, PlannedAnalysis } from '../model/plan.ts';
+import type { EvidenceStream, MetricVerdict } from '../model/rollout.ts';
 import { findObviousFailure } from './backstop.ts';
 import { findEvidenceWithoutBurstAllowance } from './dispersion-learning.ts';
 import {

@@ -1,5 +1,5 @@
+import type { RunOutcome } from '../model/outcome.ts';
 import { getOutcomeExitCode, getOutcomeReason, getOutcomeStatus } from '../report/result.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
 
 /** The CLI's exit codes, which are documented in docs/reference/cli.md. */
 export const EXIT_CODES = { ok: 0, rolledBack: 1, rejected: 2, needsAttention: 3, interrupted: 130 } as const;

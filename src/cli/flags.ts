@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { Option } from 'commander';
+import { decodeUserFile } from '../bootstrap/files/workspace-file.ts';
 import type { InputDefinition } from '../config/inputs/input-definition.ts';
 import { INPUT_GROUPS, INPUTS } from '../config/inputs/inputs.ts';
-import { decodeUserFile } from '../frontend/files/workspace-file.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 

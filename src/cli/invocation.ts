@@ -1,14 +1,14 @@
 // Builds the `Invocation` (inputs, context, log and cluster connection) for a CLI command.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { FrontEndLog, Invocation } from '../bootstrap/invocation.ts';
 import { DEFAULT_CONFIG_PATHS } from '../config/text/path.ts';
-import type { FrontEndLog, Invocation } from '../frontend/invocation.ts';
 import { type RunContext, readRunContext } from '../github/context.ts';
 import { createClusterClient } from '../kube/client/cluster.ts';
+import type { JournalEntry } from '../model/journal.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { formatJournalEntryLines } from '../report/console.ts';
 import { toSafeLinkUrl } from '../report/escape.ts';
-import type { JournalEntry } from '../rollout/model/journal.ts';
 import type { FlagInputs, ParsedOptions } from './flags.ts';
 import type { Terminal, TerminalStyle } from './terminal.ts';
 import { rewordMessageForCli } from './wording.ts';

@@ -1,6 +1,7 @@
 // Keeps the live view on the screen while this process runs a rollout.
-import { systemClock } from '../adapters/clock.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+
+import type { Rollout } from '../model/rollout.ts';
+import { systemClock } from '../system/clock.ts';
 import type { CliContext } from './subcommand.ts';
 import { renderRolloutView } from './view.ts';
 import { rewordMessageForCli } from './wording.ts';

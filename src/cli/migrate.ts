@@ -1,4 +1,4 @@
-import { runMigrateCommand, toMigrationOutcome } from '../frontend/migrate.ts';
+import { runMigrateCommand, toMigrationOutcome } from '../bootstrap/migrate.ts';
 import { renderMigrationLog } from '../migrate/print/report.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { getCliExitCode } from './exit-codes.ts';

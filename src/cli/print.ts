@@ -1,17 +1,17 @@
 // Prints a run's outcome, either as the report in plain text or as the `result` output in JSON.
 
-import { systemClock } from '../adapters/clock.ts';
+import type { ReportingContext } from '../bootstrap/compose.ts';
 import { findInputDefinition } from '../config/inputs/inputs.ts';
 import type { Finding } from '../findings/finding.ts';
-import type { ReportingContext } from '../frontend/compose.ts';
 import { createJobSummaryWriter } from '../github/reporters.ts';
+import type { RunOutcome } from '../model/outcome.ts';
 import { buildReportDocument, type ReportOptions, renderJobSummary } from '../report/comment.ts';
 import { renderReportDocument, SUMMARY_SIZE_LIMIT } from '../report/document.ts';
 import { inlineTextToPlain } from '../report/inline.ts';
 import { markdownToPlainText } from '../report/plain-text.ts';
 import { buildResultOutput, type ResultJson } from '../report/result.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
 import type { JobResult } from '../rollout/reconciler/run-to-end.ts';
+import { systemClock } from '../system/clock.ts';
 import { toLogSafeJson } from '../util/workflow-commands.ts';
 import type { CliContext } from './subcommand.ts';
 import { rewordMessageForCli } from './wording.ts';

@@ -1,7 +1,7 @@
 // Runs the CLI subcommands that can change a rollout.
 import { confirm } from '@clack/prompts';
-import type { RunIds } from '../frontend/compose.ts';
-import { executeInvocation, generateRunIds } from '../frontend/execute.ts';
+import type { RunIds } from '../bootstrap/compose.ts';
+import { executeInvocation, generateRunIds } from '../bootstrap/execute.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../report/result.ts';
 import { EXIT_CODES, getCliExitCode } from './exit-codes.ts';
 import { withInputValues } from './invocation.ts';

@@ -1,11 +1,11 @@
 // The `status` subcommand shows the open rollouts, either once or continuously with `--watch`.
 
-import { systemClock } from '../adapters/clock.ts';
-import { type ExecutionResult, executeInvocation, generateRunIds } from '../frontend/execute.ts';
+import { type ExecutionResult, executeInvocation, generateRunIds } from '../bootstrap/execute.ts';
+import type { RolloutEntry } from '../model/outcome.ts';
 import { formatClockTime } from '../report/numbers.ts';
 import { getOutcomeReason } from '../report/result.ts';
 import { describeAllMetrics } from '../rollout/machine/describe-metrics.ts';
-import type { RolloutEntry } from '../rollout/model/outcome.ts';
+import { systemClock } from '../system/clock.ts';
 import type { Ms } from '../util/units.ts';
 import { toLogSafeJson } from '../util/workflow-commands.ts';
 import { EXIT_CODES, getCliExitCode } from './exit-codes.ts';

@@ -1,5 +1,5 @@
 import type { Option } from 'commander';
-import type { Invocation } from '../frontend/invocation.ts';
+import type { Invocation } from '../bootstrap/invocation.ts';
 import type { Terminal } from './terminal.ts';
 
 /** The inputs, options and terminal that a subcommand runs with. */

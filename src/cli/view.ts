@@ -1,5 +1,7 @@
 // Renders the live view of one rollout.
 
+import type { RolloutEntry } from '../model/outcome.ts';
+import type { Rollout, StepMetric, StepRecord } from '../model/rollout.ts';
 import { toSafeSingleLine } from '../report/escape.ts';
 import { buildReportHeadline } from '../report/headline.ts';
 import { inlineTextToPlain } from '../report/inline.ts';
@@ -10,8 +12,6 @@ import { formatLatencyQuantile } from '../report/responses.ts';
 import { renderRolloutSubjectLine } from '../report/sections.ts';
 import { formatCohortOrMirrorSuffix, getLatestStepRecord, getNewVersionTrafficShare } from '../report/subject.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
-import type { RolloutEntry } from '../rollout/model/outcome.ts';
-import type { Rollout, StepMetric, StepRecord } from '../rollout/model/rollout.ts';
 import { formatNumber, formatRate, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import type { Colorize, TerminalStyle } from './terminal.ts';

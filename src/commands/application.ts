@@ -1,16 +1,6 @@
 // Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests: the steps before the pre-flight
 // checks, and releases that need no canary.
 
-import type { Application } from '../application/application.ts';
-import { applyWithoutCanary } from '../application/direct.ts';
-import { buildCreateObjectRequest } from '../application/objects/apply.ts';
-import { listWorkloadImages } from '../application/objects/workloads.ts';
-import { addApplicationToPreflight, buildCanarySpec, overlayPlannedObjects } from '../application/plan/canary.ts';
-import { type ApplicationPlan, planApplication, toPlanWithoutCanary } from '../application/plan/plan.ts';
-import type { PlanningContext } from '../application/plan/planning.ts';
-import { buildCreateBeforeCanaryTask } from '../application/tasks/early-objects.ts';
-import { repairFieldManagers } from '../application/tasks/hand-over.ts';
-import { createApiTimeoutSignal, type TaskContext } from '../application/tasks/task.ts';
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';
 import { hasMovingTag } from '../kube/objects/image-name.ts';
@@ -23,17 +13,27 @@ import {
   type ObjectRef,
 } from '../kube/objects/objects.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
+import { describeApplicationChanges } from '../model/application.ts';
+import type { FirstRelease } from '../model/outcome.ts';
+import type { Reason } from '../model/reason.ts';
+import { buildRejectionFromFindings } from '../model/rejection.ts';
+import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import type { PreflightResult } from '../preflight/preflight.ts';
-import { describeApplicationChanges } from '../rollout/model/application.ts';
-import type { FirstRelease } from '../rollout/model/outcome.ts';
-import type { Reason } from '../rollout/model/reason.ts';
-import { buildRejectionFromFindings } from '../rollout/model/rejection.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import type { Application } from '../whole-release/application.ts';
+import { applyWithoutCanary } from '../whole-release/direct.ts';
+import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
+import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
+import { addApplicationToPreflight, buildCanarySpec, overlayPlannedObjects } from '../whole-release/plan/canary.ts';
+import { type ApplicationPlan, planApplication, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
+import type { PlanningContext } from '../whole-release/plan/planning.ts';
+import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
+import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
+import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 

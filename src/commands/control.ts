@@ -1,19 +1,13 @@
 import { describeMissingProviderInputs } from '../analysis/providers/planned-buckets.ts';
-import type { CommandSender } from '../ports/host.ts';
-import type { ListOpenRollouts, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
-import { findCommandRejection, formatCommandRejection } from '../rollout/machine/commands.ts';
-import { findUntilGateProblem } from '../rollout/machine/gates.ts';
-import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
-import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
 import {
   buildStepCommandId,
   type CommandName,
   type RolloutCommand,
   wasCommandSentByEarlierAttempt,
-} from '../rollout/model/command.ts';
-import type { ReleaseSubject, RolloutEntry } from '../rollout/model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+} from '../model/command.ts';
+import type { ReleaseSubject, RolloutEntry } from '../model/outcome.ts';
+import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import type { Rollout } from '../model/rollout.ts';
 import {
   classifyRunOrder,
   describeWorkflowRun,
@@ -21,8 +15,14 @@ import {
   isSameWorkflowRun,
   isWorkflowRerun,
   type RunAttempt,
-} from '../rollout/model/run-order.ts';
-import type { ControlSpec } from '../rollout/model/spec.ts';
+} from '../model/run-order.ts';
+import type { ControlSpec } from '../model/spec.ts';
+import type { CommandSender } from '../ports/host.ts';
+import type { ListOpenRollouts, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
+import { findCommandRejection, formatCommandRejection } from '../rollout/machine/commands.ts';
+import { findUntilGateProblem } from '../rollout/machine/gates.ts';
+import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
+import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { findMissingJobManifest } from '../rollout/reconciler/jobs.ts';
 import { readLastRelease } from '../rollout/reconciler/last-release.ts';

@@ -1,21 +1,21 @@
 // The entry points for the front ends. Each dispatches to the built-in reconciler, or to the external controller
 // (Flagger or Argo Rollouts) that owns the workload.
 
-import { createApplicationDriver } from '../application/driver.ts';
 import { NO_METRICS_WARNING_TEXT } from '../config/release/external-controller.ts';
-import { finishControllerRelease, sendCommandToController } from '../external/commands.ts';
-import type { FollowContext } from '../external/context.ts';
-import { withControllerReleases } from '../external/overview.ts';
-import { findManagingController, withControllerPermissionHints } from '../external/owner.ts';
-import { runControllerRelease } from '../external/release.ts';
+import { finishControllerRelease, sendCommandToController } from '../controllers/commands.ts';
+import type { FollowContext } from '../controllers/context.ts';
+import { withControllerReleases } from '../controllers/overview.ts';
+import { findManagingController, withControllerPermissionHints } from '../controllers/owner.ts';
+import { runControllerRelease } from '../controllers/release.ts';
 import { isListedInAllowInput } from '../findings/allow.ts';
+import { buildInvalidConfigRejection } from '../model/rejection.ts';
+import type { ControlSpec } from '../model/spec.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { CommandSender, Host, SavedRun } from '../ports/host.ts';
-import { buildInvalidConfigRejection } from '../rollout/model/rejection.ts';
-import type { ControlSpec } from '../rollout/model/spec.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import type { Ms } from '../util/units.ts';
+import { createApplicationDriver } from '../whole-release/driver.ts';
 import { loadApplication } from './application.ts';
 import { type ControlInput, runStatusCommand, sendRolloutCommand } from './control.ts';
 import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } from './moving-tag.ts';

@@ -17,10 +17,10 @@ import {
   POD,
 } from '../kube/objects/objects.ts';
 import { getPodSpec, listContainerStatuses } from '../kube/objects/pods.ts';
+import type { ReleaseSubject } from '../model/outcome.ts';
+import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
 import { runPreflight } from '../preflight/preflight.ts';
 import { type DigestPullContext, resolveDigestByPulling } from '../preflight/pull-digest.ts';
-import type { ReleaseSubject } from '../rollout/model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import { releaseLock, runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';

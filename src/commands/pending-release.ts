@@ -1,26 +1,27 @@
 // A Helm release with a pending revision cannot even be rendered, so the pending revision is recovered before anything
 // else.
-import type { Application } from '../application/application.ts';
-import type { HelmClient } from '../application/helm/client.ts';
-import { type HelmRevision, isRevisionPending } from '../application/helm/history.ts';
-import {
-  isRevisionStartedByThisAction,
-  type RevisionRecovery,
-  recoverPendingRevision,
-} from '../application/helm/recover.ts';
-import { buildPendingRevisionFinding } from '../application/plan/chart.ts';
-import { createApiTimeoutSignal } from '../application/tasks/task.ts';
+
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
+import type { ReleaseSubject } from '../model/outcome.ts';
+import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
-import type { ReleaseSubject } from '../rollout/model/outcome.ts';
-import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { releaseLock, renewLeaseUntilAborted } from '../rollout/reconciler/lease.ts';
 import { sleepIgnoringCancellation } from '../rollout/reconciler/retry.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
+import type { Application } from '../whole-release/application.ts';
+import type { HelmClient } from '../whole-release/helm/client.ts';
+import { type HelmRevision, isRevisionPending } from '../whole-release/helm/history.ts';
+import {
+  isRevisionStartedByThisAction,
+  type RevisionRecovery,
+  recoverPendingRevision,
+} from '../whole-release/helm/recover.ts';
+import { buildPendingRevisionFinding } from '../whole-release/plan/chart.ts';
+import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 import { buildLockHeldRejection } from './recovery.ts';
 import { listOtherDeployments, type TurnInput, waitForRelatedRollouts } from './turns.ts';
 

@@ -1,13 +1,13 @@
 // Collects the RBAC permissions for a release, including those for the other objects in `helm`, `apply` and
 // `followers`.
 
-import type { Application } from '../application/application.ts';
-import { listApplicationPermissions } from '../application/plan/permissions.ts';
+import { buildRejectionFromFindings } from '../model/rejection.ts';
 import type { NeededPermissions } from '../preflight/needed-permissions.ts';
 import { discoverReleasePermissions, type PreflightInput } from '../preflight/preflight.ts';
 import { withMergedRoleAdvice } from '../preflight/role-advice.ts';
-import { buildRejectionFromFindings } from '../rollout/model/rejection.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import type { Application } from '../whole-release/application.ts';
+import { listApplicationPermissions } from '../whole-release/plan/permissions.ts';
 
 export type PermissionsInput = PreflightInput & { readonly files: Application };
 

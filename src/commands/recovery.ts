@@ -1,26 +1,20 @@
-import { hasSameReleaseDigest } from '../application/source.ts';
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { hashManifestTemplate, listRequestedImages } from '../kube/objects/manifest.ts';
+import type { RolloutCommand } from '../model/command.ts';
+import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
+import type { RunInfo } from '../model/plan.ts';
+import type { Reason } from '../model/reason.ts';
+import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import type { Rollout } from '../model/rollout.ts';
+import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun, type RunAttempt } from '../model/run-order.ts';
+import type { Spec } from '../model/spec.ts';
 import type { SavedRollout, StateStore } from '../ports/state-store.ts';
 import { canUndoPromotion, isAtUserDeployStep } from '../rollout/machine/commands.ts';
 import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
 import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
-import type { RolloutCommand } from '../rollout/model/command.ts';
-import type { ReleaseSubject, RunOutcome } from '../rollout/model/outcome.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import type { Reason } from '../rollout/model/reason.ts';
-import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import {
-  isLaterAttemptOfStep,
-  isSameWorkflowRun,
-  isWorkflowRerun,
-  type RunAttempt,
-} from '../rollout/model/run-order.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { isRollbackRelease } from '../rollout/reconciler/last-release.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../rollout/reconciler/progress-log.ts';
@@ -34,6 +28,7 @@ import {
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { checkWorkflowRunOrder } from '../rules/run-order.ts';
 import type { Ms } from '../util/units.ts';
+import { hasSameReleaseDigest } from '../whole-release/source.ts';
 import { isRevertToStableVersion } from './revert.ts';
 
 // These checks stop a release based on the order of workflow runs: a push that a newer one has superseded, or a re-run

@@ -1,4 +1,3 @@
-import type { Application } from '../application/application.ts';
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { type Finding, formatWarningText } from '../findings/finding.ts';
 import { toSavedFindings } from '../findings/saved.ts';
@@ -6,6 +5,12 @@ import type { LastRelease } from '../kube/objects/last-release.ts';
 import { listRequestedImages } from '../kube/objects/manifest.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import type { ReleaseSubject } from '../model/outcome.ts';
+import type { RunInfo } from '../model/plan.ts';
+import type { Reason } from '../model/reason.ts';
+import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { Spec } from '../model/spec.ts';
 import type { StateStore } from '../ports/state-store.ts';
 import { buildFirstReleasePlan } from '../preflight/first-release.ts';
 import { withCheckJobs } from '../preflight/jobs.ts';
@@ -16,12 +21,6 @@ import { withWorkflowChecks } from '../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../preflight/workload-request.ts';
 import { isTerminalPhase } from '../rollout/machine/stage.ts';
 import { createInitialRollout } from '../rollout/machine/start.ts';
-import type { ReleaseSubject } from '../rollout/model/outcome.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import type { Reason } from '../rollout/model/reason.ts';
-import { buildRejection, buildRejectionFromFindings } from '../rollout/model/rejection.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import { createReconcileContext, type JobDependencies } from '../rollout/reconciler/context.ts';
 import {
   type PreparedFirstRelease,
@@ -38,6 +37,7 @@ import {
 } from '../rollout/reconciler/takeover.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Ms } from '../util/units.ts';
+import type { Application } from '../whole-release/application.ts';
 import { findOtherDeployments, runApplicationPreflight, runReleaseWithoutCanary } from './application.ts';
 import {
   buildLockHeldRejection,

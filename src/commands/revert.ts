@@ -1,10 +1,11 @@
 // Detects a release of the version that stable already runs, while the rollout of another version is waiting for its
 // deploy step.
+
+import type { RunInfo } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { Spec } from '../model/spec.ts';
 import { buildWorkloadRequest, completeManifestByDryRun } from '../preflight/workload-request.ts';
 import { isStableDeployedByUser } from '../rollout/machine/phases/in-place.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 

@@ -1,12 +1,12 @@
+import type { RolloutEntry } from '../model/outcome.ts';
+import type { Reason } from '../model/reason.ts';
+import type { Rollout, VersionStatus } from '../model/rollout.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { canUndoPromotion, findCommandRejection } from '../rollout/machine/commands.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
 import { findNeededFailover } from '../rollout/machine/phases/failover.ts';
 import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
-import type { RolloutEntry } from '../rollout/model/outcome.ts';
-import type { Reason } from '../rollout/model/reason.ts';
-import type { Rollout, VersionStatus } from '../rollout/model/rollout.ts';
 import { findWorkloadAdapter } from '../rollout/reconciler/context.ts';
 import { type JobResult, runRolloutToEnd, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import {

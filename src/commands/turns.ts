@@ -1,9 +1,7 @@
 // Serialises runs for the same Helm release or manifest folder, even if they name different Deployments. Each run also
 // writes the other's Deployment, so it waits while that Deployment is locked. Both check again after taking their own
 // lock, and back off if they collide.
-import { getObjectAnnotation } from '../application/objects/apply.ts';
-import { RELEASE_RECORD_ANNOTATION } from '../application/objects/record.ts';
-import { createApiTimeoutSignal } from '../application/tasks/task.ts';
+
 import {
   createObjectRef,
   DEPLOYMENT,
@@ -13,14 +11,17 @@ import {
   toCacheKey,
 } from '../kube/objects/objects.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import type { Spec } from '../model/spec.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../rollout/reconciler/progress-log.ts';
 import { mapInBatches } from '../util/batches.ts';
 import { asRecord } from '../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
+import { getObjectAnnotation } from '../whole-release/objects/apply.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../whole-release/objects/record.ts';
+import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 
 export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {
   readonly spec: Pick<Spec, 'deployment' | 'lockWaitMs' | 'timeoutMs'>;

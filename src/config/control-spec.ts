@@ -1,5 +1,5 @@
 import type { Position } from '../findings/finding.ts';
-import type { ControlSpec, Until } from '../rollout/model/spec.ts';
+import type { ControlSpec, Until } from '../model/spec.ts';
 import { isNamespaceWideCommand } from './inputs/commands.ts';
 import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';

@@ -1,6 +1,6 @@
 // Parses each input on its own. Checks that involve several inputs are in release-spec.ts and control-spec.ts.
 
-import type { ProviderSpec } from '../rollout/model/providers-spec.ts';
+import type { ProviderSpec } from '../model/providers-spec.ts';
 import {
   type ClusterOptionsSpec,
   COPIED_KINDS,
@@ -10,7 +10,7 @@ import {
   type RouteChoice,
   type Spec,
   type StepSpec,
-} from '../rollout/model/spec.ts';
+} from '../model/spec.ts';
 import { readAnalysisSpec } from './metrics/analysis.ts';
 import { readMetricList } from './metrics/metrics.ts';
 import { movePodsPresetToAnalysis } from './metrics/pods-preset.ts';

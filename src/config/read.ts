@@ -2,7 +2,7 @@ import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { type ConfigFinding, createConfigFinding, downgradeToWarning, getInputPosition } from '../findings/position.ts';
 import type { FindConversions } from '../kube/manifests/read.ts';
-import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
 import { affectsCommandTarget, affectsStatusPage, buildControlSpec, targetsAllNamespaces } from './control-spec.ts';
 import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';

@@ -1,7 +1,7 @@
 // Builds the spec for a release, and rejects inputs that conflict with each other or with the kind of release.
 
 import { getInputPosition } from '../findings/position.ts';
-import type { ImageChange, RouteChoice, Spec } from '../rollout/model/spec.ts';
+import type { ImageChange, RouteChoice, Spec } from '../model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { relativiseMetricUrls } from './endpoints/web.ts';
 import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from './metrics/metrics.ts';

@@ -1,5 +1,5 @@
-import { CLUSTER_NAME_RULE, isClusterName } from '../rollout/model/cluster-name.ts';
-import type { NotifierSettings } from '../rollout/model/notification.ts';
+import { CLUSTER_NAME_RULE, isClusterName } from '../model/cluster-name.ts';
+import type { NotifierSettings } from '../model/notification.ts';
 import { type FleetSettings, readFleetSettings } from './fleet/settings.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
 import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';

@@ -1,5 +1,5 @@
-import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
-import type { PresetFailureCause } from '../rollout/model/signals.ts';
+import type { Reason, ReasonCode } from '../model/reason.ts';
+import type { PresetFailureCause } from '../model/signals.ts';
 import { type AdviceParts, splitAdvice } from '../util/advice.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,4 +1,4 @@
-import type { ReasonCode } from '../rollout/model/reason.ts';
+import type { ReasonCode } from '../model/reason.ts';
 import { splitAdvice } from '../util/advice.ts';
 import { RULE_CATALOG, type RuleId } from './catalog/index.ts';
 import type { FindingDefinition, Severity } from './catalog/rule.ts';

@@ -1,5 +1,5 @@
+import type { Reason } from '../model/reason.ts';
 import { toSafeSingleLine } from '../report/escape.ts';
-import type { Reason } from '../rollout/model/reason.ts';
 import { type VerifiedComment, verifyCommentCommand } from './chatops.ts';
 import type { GitHubClient } from './client.ts';
 import type { RunContext } from './context.ts';

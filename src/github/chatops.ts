@@ -1,7 +1,7 @@
+import { ROLLOUT_COMMANDS } from '../model/command.ts';
+import type { Reason, ReasonCode } from '../model/reason.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { toSafeSingleLine } from '../report/escape.ts';
-import { ROLLOUT_COMMANDS } from '../rollout/model/command.ts';
-import type { Reason, ReasonCode } from '../rollout/model/reason.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
 import { describeGitHubProblem } from './client.ts';

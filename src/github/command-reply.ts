@@ -1,3 +1,5 @@
+import type { RunOutcome } from '../model/outcome.ts';
+import type { Phase } from '../model/rollout.ts';
 import { renderPullRequestComment } from '../report/comment.ts';
 import {
   type InlineText,
@@ -8,8 +10,6 @@ import {
   joinInlineText,
   messageToInlineText,
 } from '../report/inline.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
-import type { Phase } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
 import { createGitHubErrorTracker } from './client.ts';

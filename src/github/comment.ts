@@ -1,9 +1,9 @@
+import type { RunOutcome } from '../model/outcome.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { type ReportOptions, renderPullRequestComment } from '../report/comment.ts';
 import { escapeCommentMarkerText } from '../report/escape.ts';
 import type { OtherClusterReport } from '../report/other-cluster.ts';
 import type { ReportSubject } from '../report/subject.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
 import { asArray } from '../util/shape.ts';
 import { type Ms, ok, type Result } from '../util/units.ts';
 import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';

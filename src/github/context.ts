@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
+import type { RunInfo } from '../model/plan.ts';
+import { pickRunAttempt, type RunAttempt, type RunOrder } from '../model/run-order.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { getActionSourceUrl } from '../report/docs-links.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import { pickRunAttempt, type RunAttempt, type RunOrder } from '../rollout/model/run-order.ts';
 import type { GitHubClient } from './client.ts';
 import { type CommentEvent, parseCommentEvent } from './comment-event.ts';
 import { classifyEventSender, type EventSender } from './event-trust.ts';

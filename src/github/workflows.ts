@@ -1,6 +1,6 @@
+import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../model/checks.ts';
 import type { EnvironmentVariables } from '../ports/host.ts';
 import type { WorkflowLookupResult, WorkflowRunRequest, Workflows } from '../ports/workflows.ts';
-import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
 import { asArray } from '../util/shape.ts';
 import type { Result } from '../util/units.ts';
 import {

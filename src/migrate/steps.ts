@@ -1,6 +1,6 @@
 // Builds the step configuration of a converted release.
 import { formatDurationInput } from '../config/text/durations.ts';
-import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../rollout/model/cohort-text.ts';
+import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../model/cohort-text.ts';
 import type { Ms } from '../util/units.ts';
 import { readFieldText, type SourceField } from './read/field.ts';
 import {

@@ -1,7 +1,7 @@
 /** Sends CloudEvents 1.0 over HTTP in structured mode. The whole event is in the body, so any webhook can read it. */
 
+import { formatDeploymentPath, type Notification, type ReleaseEvent } from '../model/notification.ts';
 import type { NotificationTarget } from '../ports/notification-target.ts';
-import { formatDeploymentPath, type Notification, type ReleaseEvent } from '../rollout/model/notification.ts';
 
 const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
   specversion: '1.0',

@@ -4,14 +4,14 @@
  * https://grafana.com/docs/grafana/v13.4/developer-resources/api-reference/http-api/api-legacy/annotations/
  */
 
-import type { NotificationTarget } from '../ports/notification-target.ts';
 import {
   getReleaseStartTime,
   isFinalReleaseEvent,
   type Notification,
   type ReleaseEvent,
   type ReleaseFacts,
-} from '../rollout/model/notification.ts';
+} from '../model/notification.ts';
+import type { NotificationTarget } from '../ports/notification-target.ts';
 import { parseJsonObject } from '../util/shape.ts';
 import { appendUrlPath } from './shared/address.ts';
 import { escapeHtmlText } from './shared/html.ts';

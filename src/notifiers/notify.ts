@@ -1,3 +1,5 @@
+import type { RunInfo } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Http } from '../ports/http.ts';
 import type { NotificationTarget, NotificationTargetContext, Notifier } from '../ports/notification-target.ts';
@@ -7,8 +9,6 @@ import { buildReleaseNotification } from '../report/notification/notification.ts
 import { createReleaseTimeline, listCurrentActivities } from '../report/notification/timeline.ts';
 import { findReportedRollout, type ReportSubject } from '../report/subject.ts';
 import { isTerminalPhase } from '../rollout/machine/stage.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import type { Ms } from '../util/units.ts';
 import { NOTIFICATION_TARGETS } from './index.ts';

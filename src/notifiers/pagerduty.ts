@@ -3,14 +3,14 @@
  * https://github.com/PagerDuty/developer-docs
  */
 
-import type { NotificationTarget } from '../ports/notification-target.ts';
-import { truncateWithEllipsis } from '../report/escape.ts';
 import {
   formatDeploymentPath,
   isFinalOrHaltedEvent,
   type ReleaseEvent,
   type ReleaseFacts,
-} from '../rollout/model/notification.ts';
+} from '../model/notification.ts';
+import type { NotificationTarget } from '../ports/notification-target.ts';
+import { truncateWithEllipsis } from '../report/escape.ts';
 
 const MAX_SUMMARY_LENGTH = 1_024;
 

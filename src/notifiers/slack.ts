@@ -3,9 +3,9 @@
  * follow @slack/types 3.2.0, block-kit/block-elements.d.ts.
  */
 
+import { type NotificationBlock, type TextSpan, toPlainTextLine } from '../model/notification.ts';
 import type { NotificationOutbox, NotificationTarget } from '../ports/notification-target.ts';
 import { createTextSpan } from '../report/notification/blocks.ts';
-import { type NotificationBlock, type TextSpan, toPlainTextLine } from '../rollout/model/notification.ts';
 import { asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
 import { appendUrlPath } from './shared/address.ts';
 import {

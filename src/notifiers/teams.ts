@@ -3,14 +3,14 @@
  * KB: https://learn.microsoft.com/en-us/connectors/teams/
  */
 
-import type { NotificationOutbox, NotificationTarget } from '../ports/notification-target.ts';
-import { createTextSpan } from '../report/notification/blocks.ts';
 import {
   type NotificationBlock,
   type NotificationLine,
   type TextSpan,
   toPlainTextLine,
-} from '../rollout/model/notification.ts';
+} from '../model/notification.ts';
+import type { NotificationOutbox, NotificationTarget } from '../ports/notification-target.ts';
+import { createTextSpan } from '../report/notification/blocks.ts';
 import { parseJsonObject } from '../util/shape.ts';
 import { buildPayloadWithinSize, type ChatMessage, createChatNotifier, mergeAdjacentTextSpans } from './shared/chat.ts';
 

@@ -1,5 +1,5 @@
-import type { ApplicationStep } from '../rollout/model/application.ts';
-import type { Rollout, WriteOutcome } from '../rollout/model/rollout.ts';
+import type { ApplicationStep } from '../model/application.ts';
+import type { Rollout, WriteOutcome } from '../model/rollout.ts';
 import type { EnvironmentVariables } from './host.ts';
 
 export type ProgramResult =

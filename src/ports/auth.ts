@@ -1,4 +1,4 @@
-import type { AuthSpec } from '../rollout/model/auth-spec.ts';
+import type { AuthSpec } from '../model/auth-spec.ts';
 import type { Ms } from '../util/units.ts';
 import type { Http } from './http.ts';
 

@@ -1,4 +1,4 @@
-import type { ProviderKind, ProviderQuery, ProviderSettings } from '../rollout/model/provider-kind.ts';
+import type { ProviderKind, ProviderQuery, ProviderSettings } from '../model/provider-kind.ts';
 import type { Ms, Result } from '../util/units.ts';
 
 /**

@@ -9,9 +9,9 @@ import type {
   ResourceKind,
   WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { CommandName } from '../rollout/model/command.ts';
-import type { ControllerStep, ExternalReleaseStatus } from '../rollout/model/external.ts';
-import type { FollowedRevision } from '../rollout/model/external-note.ts';
+import type { CommandName } from '../model/command.ts';
+import type { ControllerStep, ExternalReleaseStatus } from '../model/external.ts';
+import type { FollowedRevision } from '../model/external-note.ts';
 import type { Ms, Result, VersionRole } from '../util/units.ts';
 
 /** A Flagger Canary or Argo Rollout, together with the related objects that were read after it. */

@@ -1,8 +1,8 @@
 // The interfaces that the commands need from a front end, which is either the GitHub Action or the CLI.
-import type { JournalEntry } from '../rollout/model/journal.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import type { ControlSpec, Spec } from '../rollout/model/spec.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { RunInfo } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
 import type { Notifier } from './notification-target.ts';
 import type { LockHolder } from './state-store.ts';
 

@@ -1,5 +1,5 @@
-import type { LoadResponse, PlannedLoad, UnsentLoadRequest } from '../rollout/model/load.ts';
-import type { Cohort } from '../rollout/model/traffic.ts';
+import type { LoadResponse, PlannedLoad, UnsentLoadRequest } from '../model/load.ts';
+import type { Cohort } from '../model/traffic.ts';
 
 export type LoadTarget =
   | { readonly kind: 'pod'; readonly namespace: string; readonly name: string; readonly port: number }

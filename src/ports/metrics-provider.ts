@@ -1,6 +1,6 @@
 import type { Finding } from '../findings/finding.ts';
-import type { DirectScrape } from '../rollout/model/plan.ts';
-import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
+import type { DirectScrape } from '../model/plan.ts';
+import type { BoundQuery, Sample } from '../model/sample.ts';
 import type { Ms } from '../util/units.ts';
 import type { CredentialExpiry } from './auth.ts';
 

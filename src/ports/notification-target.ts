@@ -1,5 +1,5 @@
-import type { Notification, NotifierSettings, TimelineSpan } from '../rollout/model/notification.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Notification, NotifierSettings, TimelineSpan } from '../model/notification.ts';
+import type { Rollout } from '../model/rollout.ts';
 import type { HttpOptions } from './http.ts';
 import type { StateStore } from './state-store.ts';
 

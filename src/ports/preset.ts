@@ -1,5 +1,5 @@
 import type { KubeObject } from '../kube/objects/objects.ts';
-import type { Target } from '../rollout/model/plan.ts';
+import type { Target } from '../model/plan.ts';
 
 /**
  * Describes the well-known counters and histograms of a router or a metrics convention. A preset is only data, which

@@ -1,6 +1,6 @@
-import type { JournalEntry } from '../rollout/model/journal.ts';
-import type { PodNote, RunOutcome } from '../rollout/model/outcome.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { PodNote, RunOutcome } from '../model/outcome.ts';
+import type { Rollout } from '../model/rollout.ts';
 
 export type { PodNote };
 

@@ -1,5 +1,5 @@
-import type { RolloutCommand } from '../rollout/model/command.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import type { RolloutCommand } from '../model/command.ts';
+import type { Rollout } from '../model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import type { CallProblem, CallResult } from './cluster.ts';
 

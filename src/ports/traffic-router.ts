@@ -9,8 +9,8 @@ import type {
   ResourceKind,
   WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { RouterCapabilities, Traffic, Verification } from '../rollout/model/traffic.ts';
+import type { Target } from '../model/plan.ts';
+import type { RouterCapabilities, Traffic, Verification } from '../model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';
 
 /**

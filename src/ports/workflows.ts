@@ -1,4 +1,4 @@
-import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../rollout/model/checks.ts';
+import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../model/checks.ts';
 
 /** A request for one run of a GitHub workflow, at one point in a rollout. */
 export interface WorkflowRunRequest {

@@ -9,11 +9,11 @@ import type {
   ReadRef,
   WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { PeakResources } from '../rollout/model/outcome.ts';
-import type { CopiedResource, Plan, Target, UnroutedTarget } from '../rollout/model/plan.ts';
-import type { StageProgress, VersionStatus, WorkloadStage } from '../rollout/model/rollout.ts';
-import type { CopiedKind, ImageChange, Manifest } from '../rollout/model/spec.ts';
-import type { Cohort } from '../rollout/model/traffic.ts';
+import type { PeakResources } from '../model/outcome.ts';
+import type { CopiedResource, Plan, Target, UnroutedTarget } from '../model/plan.ts';
+import type { StageProgress, VersionStatus, WorkloadStage } from '../model/rollout.ts';
+import type { CopiedKind, ImageChange, Manifest } from '../model/spec.ts';
+import type { Cohort } from '../model/traffic.ts';
 import type { Json, Result, VersionRole } from '../util/units.ts';
 
 /**

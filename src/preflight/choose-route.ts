@@ -13,13 +13,13 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import type { ServiceHost } from '../kube/objects/service-host.ts';
+import type { Target, UnroutedTarget } from '../model/plan.ts';
+import type { RouteChoice, Spec } from '../model/spec.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { TrafficPathKind } from '../ports/rule.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
 import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
-import type { RouteChoice, Spec } from '../rollout/model/spec.ts';
 import type { RouteSupport } from '../rollout/reconciler/context.ts';
 import { EMPTY_CACHE, mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { findClosestName, formatNameList } from '../util/name-suggestions.ts';

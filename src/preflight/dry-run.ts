@@ -12,14 +12,14 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../kube/objects/objects.ts';
+import type { Plan, Target } from '../model/plan.ts';
+import type { WorkloadStage } from '../model/rollout.ts';
+import { toWeightOnlyTraffic } from '../model/traffic.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { Plan, Target } from '../rollout/model/plan.ts';
-import type { WorkloadStage } from '../rollout/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../rollout/model/traffic.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
 import { buildClaimRequest, withoutFencingTokenTests } from '../rollout/reconciler/fencing.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { listRouterCreatedRefs, selectDryRunnableRequests } from '../rollout/reconciler/router-objects.ts';

@@ -5,7 +5,7 @@ import { truncateNameWithHash } from '../kube/objects/fencing-tokens.ts';
 import { getImageRepository } from '../kube/objects/image-name.ts';
 import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, POD } from '../kube/objects/objects.ts';
 import { formatRolesPerNamespace } from '../kube/objects/rbac.ts';
-import type { FirstRelease, ReleaseSubject } from '../rollout/model/outcome.ts';
+import type { FirstRelease, ReleaseSubject } from '../model/outcome.ts';
 import type { PreparedFirstRelease } from '../rollout/reconciler/first-release.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { asRecord } from '../util/shape.ts';

@@ -15,13 +15,13 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import { parseServiceHost, type ServiceHost } from '../kube/objects/service-host.ts';
+import type { Target, UnroutedTarget } from '../model/plan.ts';
+import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../model/pod-share.ts';
+import type { Spec } from '../model/spec.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
-import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../rollout/model/pod-share.ts';
-import type { Spec } from '../rollout/model/spec.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { withRoutes } from './choose-route.ts';

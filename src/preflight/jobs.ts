@@ -12,9 +12,9 @@ import {
   SERVICE,
   type WriteRequest,
 } from '../kube/objects/objects.ts';
+import type { JobCheck, PlannedWorkflow } from '../model/checks.ts';
+import type { Spec } from '../model/spec.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { JobCheck, PlannedWorkflow } from '../rollout/model/checks.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import { buildJobPlaceholderValues } from '../rollout/reconciler/jobs.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { asRecord, type UnknownRecord } from '../util/shape.ts';

@@ -5,9 +5,6 @@ import { createFinding, type Finding } from '../findings/finding.ts';
 import { withRollbackRisk } from '../findings/rollback-risk.ts';
 import { isReadyConditionTrue } from '../kube/objects/conditions.ts';
 import type { ObjectCache, Permission } from '../kube/objects/objects.ts';
-import type { Cluster } from '../ports/cluster.ts';
-import type { LoadSender } from '../ports/load-sender.ts';
-import type { Workload } from '../ports/workload.ts';
 import {
   formatLoadRequest,
   isSafeHttpMethod,
@@ -17,9 +14,12 @@ import {
   type PlannedLoad,
   type PlannedRequest,
   type UnsentLoadRequest,
-} from '../rollout/model/load.ts';
-import type { Plan, Target } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
+} from '../model/load.ts';
+import type { Plan, Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { LoadSender } from '../ports/load-sender.ts';
+import type { Workload } from '../ports/workload.ts';
 import { findLoadTarget } from '../rollout/reconciler/load.ts';
 import { findDefaultHttpPort, withDefaultPort } from './smoke.ts';
 

@@ -18,12 +18,12 @@ import {
   toConditionalPermission,
 } from '../kube/objects/rbac.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import type { Target } from '../model/plan.ts';
+import type { CopiedKind, Spec } from '../model/spec.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { CopiedKind, Spec } from '../rollout/model/spec.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { chooseRouteForWorkload, findRouterForChoice, withInferredService, withRoutes } from './choose-route.ts';
 import type { RouteSelection } from './find-route.ts';

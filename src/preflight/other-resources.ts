@@ -4,8 +4,8 @@ import { getManifestPodTemplate } from '../kube/objects/manifest.ts';
 import { createObjectRef } from '../kube/objects/objects.ts';
 import { listRequiredConfigReferences } from '../kube/objects/references.ts';
 import { listPathsDifferingFromManifest } from '../kube/objects/written-paths.ts';
+import type { Manifest, ManifestObject } from '../model/spec.ts';
 import type { Cluster } from '../ports/cluster.ts';
-import type { Manifest, ManifestObject } from '../rollout/model/spec.ts';
 
 const MAX_COMPARED_OBJECTS = 50;
 const MAX_NAMED_OBJECTS = 10;

@@ -18,6 +18,10 @@ import {
 } from '../kube/objects/objects.ts';
 import { getSelfHealWaitMs, listRouteOwners } from '../kube/objects/owner.ts';
 import { BASE_PERMISSIONS } from '../kube/objects/rbac.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { Plan, RunInfo, Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { RouterCapabilities } from '../model/traffic.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
@@ -27,10 +31,6 @@ import type { GranularityLimit, TrafficRouter } from '../ports/traffic-router.ts
 import type { Watchdog } from '../ports/watchdog.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { buildRolloutPlan, roundToRouterWeight } from '../rollout/machine/make-plan.ts';
-import type { JournalEntry } from '../rollout/model/journal.ts';
-import type { Plan, RunInfo, Target } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
-import type { RouterCapabilities } from '../rollout/model/traffic.ts';
 import type { JobDependencies, RouteSupport } from '../rollout/reconciler/context.ts';
 import type { PreparedFirstRelease } from '../rollout/reconciler/first-release.ts';
 import { listPollRefs, mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';

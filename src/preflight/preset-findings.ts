@@ -1,8 +1,8 @@
 import type { RuleId } from '../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { toSentence } from '../findings/sentence.ts';
+import type { MetricSpec, PresetSpec } from '../model/spec.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
-import type { MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 
 export interface ResolvedPresets {
   /**

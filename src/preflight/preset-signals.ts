@@ -7,9 +7,9 @@ import { areRouteLabelsPaths, detectRouteLabels, isProbeRoute, readRouteFromLabe
 import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../analysis/user-history.ts';
 import type { EvidenceSpec } from '../analysis/verdict.ts';
 import type { PodProbe } from '../kube/objects/pod-probes.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
+import { type CountedProbe, isSignalEnabled, type Signals } from '../model/signals.ts';
 import { isStatusCodeOrClass, isStatusLabel } from '../promql/statuses.ts';
-import { parseSeriesLabels, type Sample, type Series } from '../rollout/model/sample.ts';
-import { type CountedProbe, isSignalEnabled, type Signals } from '../rollout/model/signals.ts';
 import type { Ms } from '../util/units.ts';
 
 /**

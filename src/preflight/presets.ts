@@ -1,11 +1,11 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
+import type { Target } from '../model/plan.ts';
+import type { BoundQuery, Series } from '../model/sample.ts';
+import type { ConfiguredMetric, CountedSpec, LatencySpec, MetricSpec, PresetSpec } from '../model/spec.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
 import { getHttpStatusClass, HTTP_ERROR_PATTERN, isStatusLabel } from '../promql/statuses.ts';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { BoundQuery, Series } from '../rollout/model/sample.ts';
-import type { ConfiguredMetric, CountedSpec, LatencySpec, MetricSpec, PresetSpec } from '../rollout/model/spec.ts';
 import type { Ms } from '../util/units.ts';
 import {
   AUTO_PRESET,

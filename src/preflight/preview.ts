@@ -1,11 +1,11 @@
 // Validates `preview`, `match`, `mirror` and `sticky` against the router.
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
+import { describeCohort, SHELL_SAFE_ADDRESS_PATTERN } from '../model/cohort-text.ts';
+import type { Target, UnroutedTarget } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { Cohort } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { describeCohort, SHELL_SAFE_ADDRESS_PATTERN } from '../rollout/model/cohort-text.ts';
-import type { Target, UnroutedTarget } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
-import type { Cohort } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { withStickyCookie } from './sticky.ts';
 

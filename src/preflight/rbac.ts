@@ -15,10 +15,10 @@ import {
   splitPermissionsIntoTiers,
   toConditionalPermission,
 } from '../kube/objects/rbac.ts';
+import type { Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
 import type { AccessReviewRequest, Cluster } from '../ports/cluster.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { findClosestName } from '../util/name-suggestions.ts';
 import { asRecord, asString } from '../util/shape.ts';

@@ -12,10 +12,10 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../kube/objects/quantity.ts';
+import type { CopiedResource, Target } from '../model/plan.ts';
+import { COPIED_KINDS, type CopiedKind, type Spec } from '../model/spec.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
-import type { CopiedResource, Target } from '../rollout/model/plan.ts';
-import { COPIED_KINDS, type CopiedKind, type Spec } from '../rollout/model/spec.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { DRY_RUN_TOKEN } from './dry-run.ts';

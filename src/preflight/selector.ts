@@ -9,9 +9,9 @@ import {
   POD,
 } from '../kube/objects/objects.ts';
 import { getServiceSelector, type Labels, matchesLabelSelector } from '../kube/objects/selecting.ts';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
+import type { Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { getPodLabelsByVersion } from '../workloads/deployment/canary/coverage.ts';
 import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/version-objects.ts';

@@ -12,12 +12,12 @@ import {
   type Permission,
   SERVICE,
 } from '../kube/objects/objects.ts';
+import type { SmokeCheck } from '../model/checks.ts';
+import type { Plan, PlannedCheck, Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Workload } from '../ports/workload.ts';
-import type { SmokeCheck } from '../rollout/model/checks.ts';
-import type { Plan, PlannedCheck, Target } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import { runSmokeTests } from '../rollout/reconciler/smoke.ts';
 
 const POD_PROXY_PERMISSION: Permission = {

@@ -2,8 +2,8 @@ import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { hasMovingTag } from '../kube/objects/image-name.ts';
 import { listRequestedImages } from '../kube/objects/manifest.ts';
-import type { ReleaseSubject, RunOutcome } from '../rollout/model/outcome.ts';
-import type { Spec } from '../rollout/model/spec.ts';
+import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
+import type { Spec } from '../model/spec.ts';
 
 /**
  * Warns about a mutable tag. Kubernetes compares images by name, so a new build pushed under the same tag triggers no

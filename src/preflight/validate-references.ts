@@ -10,8 +10,8 @@ import {
   SECRET,
 } from '../kube/objects/objects.ts';
 import { type ConfigReference, listRequiredConfigReferences } from '../kube/objects/references.ts';
+import type { Manifest, ManifestObject, Spec } from '../model/spec.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
-import type { Manifest, ManifestObject, Spec } from '../rollout/model/spec.ts';
 import { checkPodStartProblems } from '../rules/cluster/manifest-pods.ts';
 import { asArray, asRecord } from '../util/shape.ts';
 import type { Json } from '../util/units.ts';

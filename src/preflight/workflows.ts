@@ -1,14 +1,9 @@
 // Validates the workflows in `checks`.
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
+import { type PlannedWorkflow, WORKFLOW_INPUT_NAMES, type WorkflowCheck, type WorkflowFile } from '../model/checks.ts';
+import type { Spec } from '../model/spec.ts';
 import type { WorkflowLookupResult, Workflows } from '../ports/workflows.ts';
-import {
-  type PlannedWorkflow,
-  WORKFLOW_INPUT_NAMES,
-  type WorkflowCheck,
-  type WorkflowFile,
-} from '../rollout/model/checks.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import { findClosestName, formatNameList } from '../util/name-suggestions.ts';
 import type { PreflightResult } from './preflight.ts';
 

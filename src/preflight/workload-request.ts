@@ -1,11 +1,11 @@
 import { type Finding, hasErrors } from '../findings/finding.ts';
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
 import { formatObjectRef, type ObjectCache, type WriteRequest } from '../kube/objects/objects.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
+import type { RunInfo } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../ports/workload.ts';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
-import type { RunInfo } from '../rollout/model/plan.ts';
-import type { Spec } from '../rollout/model/spec.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import type { Json } from '../util/units.ts';
 

@@ -1,7 +1,7 @@
 // Parses a PromQL query into a normalised expression tree. Parentheses, comments, quote style, keyword case and number
 // notation are dropped.
 
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
 import { parsePromqlDuration } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
 import { compileLabelMatcher, type LabelMatcher } from './matcher.ts';

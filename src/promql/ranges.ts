@@ -1,5 +1,5 @@
 // Determines how far back a PromQL query reads, and how its value depends on the length of that range.
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
 import { parsePromqlDuration } from '../util/promql-duration.ts';
 import type { Ms } from '../util/units.ts';
 import { evaluateConstantExpression, findFilteredOperand, toLinearForm } from './arithmetic.ts';

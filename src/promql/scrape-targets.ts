@@ -1,4 +1,4 @@
-import { findPlaceholders, isPlaceholder } from '../rollout/model/placeholders.ts';
+import { findPlaceholders, isPlaceholder } from '../model/placeholders.ts';
 import {
   hasVersionPlaceholder,
   isFunctionCall,

@@ -1,7 +1,7 @@
 // Parses a PromQL query into a syntax tree. No other file calls the parser.
 import type { SyntaxNode } from '@lezer/common';
 import { parser } from '@prometheus-io/lezer-promql';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
 
 export type { SyntaxNode };
 

@@ -1,7 +1,7 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
+import type { BoundQuery, Sample } from '../model/sample.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-provider.ts';
-import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
 import { formatQueryLocation } from '../rules/metrics/message-format.ts';
 import type { Ms } from '../util/units.ts';
 import type { MetricDiscovery } from './scrape/check.ts';

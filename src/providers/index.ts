@@ -1,12 +1,12 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { Permission } from '../kube/objects/objects.ts';
 import { buildServiceProxyPermission } from '../kube/objects/rbac.ts';
+import type { PrometheusSpec, SourcesSpec } from '../model/providers-spec.ts';
 import type { Authenticate } from '../ports/auth.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Http } from '../ports/http.ts';
 import type { MetricsProvider } from '../ports/metrics-provider.ts';
-import type { PrometheusSpec, SourcesSpec } from '../rollout/model/providers-spec.ts';
 import { combineMetricsProviders } from './combined.ts';
 import { createPrometheusProvider } from './prometheus/index.ts';
 import { withMissingLabelDetection } from './prometheus/lost-labels.ts';

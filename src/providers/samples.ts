@@ -1,5 +1,5 @@
 // Builds the samples that report missing data or an error instead of a measurement.
-import type { BoundQuery, Sample } from '../rollout/model/sample.ts';
+import type { BoundQuery, Sample } from '../model/sample.ts';
 
 type SampleKey = Pick<BoundQuery, 'metric' | 'arm'>;
 type ErrorSample = Extract<Sample, { kind: 'error' }>;

@@ -1,5 +1,5 @@
 // Reports on the other resources that a whole-application release changes in addition to the Deployment.
-import { describeApplicationChanges, type PlannedApplication } from '../rollout/model/application.ts';
+import { describeApplicationChanges, type PlannedApplication } from '../model/application.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
 

@@ -1,5 +1,5 @@
-import type { RecordedCommand } from '../rollout/model/command.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import type { RecordedCommand } from '../model/command.ts';
+import type { Rollout } from '../model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';

@@ -1,5 +1,5 @@
 import { markdownTable } from 'markdown-table';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { COMMENT_SIZE_LIMIT } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {

@@ -1,11 +1,11 @@
 // Builds the `kubectl` commands and control hints that reports show.
 import { COMMAND_ANNOTATION } from '../kube/objects/command-annotation.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import type { CommandName } from '../model/command.ts';
+import type { Target } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { findCommandRejection } from '../rollout/machine/commands.ts';
 import { reopenSavedRollout } from '../rollout/machine/reopen.ts';
-import type { CommandName } from '../rollout/model/command.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 

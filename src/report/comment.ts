@@ -1,16 +1,17 @@
 // Assembles the pull request comment and the job summary.
 
 import { getNextStepForReason } from '../findings/advice-by-reason.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { PodNote } from '../model/outcome.ts';
+import type { PodDiagnostics } from '../model/pod-diagnostics.ts';
+import type { ReasonCode } from '../model/reason.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
-import type { JournalEntry } from '../rollout/model/journal.ts';
-import type { PodNote } from '../rollout/model/outcome.ts';
-import type { PodDiagnostics } from '../rollout/model/pod-diagnostics.ts';
-import type { ReasonCode } from '../rollout/model/reason.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
 import type { Ms } from '../util/units.ts';
 import { buildApplicationChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
+import { buildControllerAnalysisSection, buildControllerReleaseSections } from './controllers/sections.ts';
 import {
   buildAnalysisDetailsSection,
   buildEventLogSection,
@@ -27,7 +28,6 @@ import {
   SUMMARY_SIZE_LIMIT,
 } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { buildControllerAnalysisSection, buildControllerReleaseSections } from './external/sections.ts';
 import { renderHaltedRolloutAdvice, renderLastObservedState, renderPausedAutoscalerNote } from './halted.ts';
 import { renderHeadlineMarkdown } from './headline.ts';
 import {

@@ -5,12 +5,12 @@ import { type EvidenceSpec, getMetricCalibration } from '../analysis/verdict.ts'
 import { withRuleId } from '../findings/finding.ts';
 import { formatObjectRef } from '../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../kube/objects/preview-objects.ts';
-import type { JournalEntry } from '../rollout/model/journal.ts';
-import type { PodNote } from '../rollout/model/outcome.ts';
-import type { PlannedAnalysis } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { PodNote } from '../model/outcome.ts';
+import type { PlannedAnalysis } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { MetricSpec } from '../model/spec.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../util/format.ts';
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';

@@ -1,18 +1,12 @@
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
+import type { CommandName } from '../model/command.ts';
+import type { ContainerImage, ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../model/plan.ts';
+import type { Rollout, VersionStatus } from '../model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
 import { isApplicationReleaseIncomplete } from '../rollout/machine/phases/application.ts';
 import { isStableDeployedByUser } from '../rollout/machine/phases/in-place.ts';
 import { isStableUnableToTakeTraffic } from '../rollout/machine/transitions.ts';
-import type { CommandName } from '../rollout/model/command.ts';
-import type {
-  ContainerImage,
-  ExistingCanary,
-  PinnedAutoscaler,
-  RevisionStrategy,
-  Target,
-} from '../rollout/model/plan.ts';
-import type { Rollout, VersionStatus } from '../rollout/model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../rollout/model/serving.ts';
 import { formatTime, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type Json } from '../util/units.ts';
 import { INCOMPLETE_RELEASE_ADVICE } from './application.ts';

@@ -2,9 +2,9 @@
 
 import { findDelayedErrorCountProvider } from '../analysis/providers/planned-buckets.ts';
 import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
+import { REQUESTS_KEY, type RouteCounts, sumMatchingRouteCounts, sumOverRoutes } from '../model/readings.ts';
+import type { MetricState, Rollout } from '../model/rollout.ts';
 import { isClientAbortStatus, isClientError } from '../promql/statuses.ts';
-import { REQUESTS_KEY, type RouteCounts, sumMatchingRouteCounts, sumOverRoutes } from '../rollout/model/readings.ts';
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
 import { formatCount } from '../util/format.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 

@@ -1,23 +1,23 @@
 import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasPosition } from '../findings/position.ts';
 import { getRollbackRisk } from '../findings/rollback-risk.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
+import type { FirstRelease, PlanDetails, RunOutcome } from '../model/outcome.ts';
+import type { Plan } from '../model/plan.ts';
+import { PODS_METRIC_NAME } from '../model/pod-health.ts';
+import type { Reason } from '../model/reason.ts';
+import type { Rollout, StageName, StepMetric, Wait } from '../model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
+import type { PresetFailureCause } from '../model/signals.ts';
+import type { MetricSpec } from '../model/spec.ts';
 import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { findCanaryStartError } from '../rollout/machine/describe-pods.ts';
 import { isHelmHandoverStage } from '../rollout/machine/phases/application.ts';
 import { isFallbackToCanaryStage } from '../rollout/machine/phases/promoting.ts';
-import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
-import type { FirstRelease, PlanDetails, RunOutcome } from '../rollout/model/outcome.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import { PODS_METRIC_NAME } from '../rollout/model/pod-health.ts';
-import type { Reason } from '../rollout/model/reason.ts';
-import type { Rollout, StageName, StepMetric, Wait } from '../rollout/model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../rollout/model/serving.ts';
-import type { PresetFailureCause } from '../rollout/model/signals.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
+import { describeControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
-import { describeControllerStatus } from './external/describe.ts';
 import {
   type InlineText,
   inlineCode,

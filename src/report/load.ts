@@ -1,11 +1,11 @@
 // Describes the generated requests of `load` in the plan, the report and the `result` output.
 import { sumLoadCounts } from '../analysis/load.ts';
 import { formatFailureRates } from '../analysis/verdict-text.ts';
+import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../model/load.ts';
+import type { RequestCounts } from '../model/metric.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { getLoadStageDurationMs, hasLoadStage, shouldStopLoadBeforeUsers } from '../rollout/machine/phases/load.ts';
-import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../rollout/model/load.ts';
-import type { RequestCounts } from '../rollout/model/metric.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
 import { formatDuration } from '../util/format.ts';
 import type { VersionRole } from '../util/units.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInlineText } from './inline.ts';

@@ -1,6 +1,6 @@
 // Report text for an outage in which stable has no ready pod, on a router that then cannot reach either version.
-import type { Rollout } from '../rollout/model/rollout.ts';
-import { describeStableRequirement, findUnmetStableRequirement } from '../rollout/model/serving.ts';
+import type { Rollout } from '../model/rollout.ts';
+import { describeStableRequirement, findUnmetStableRequirement } from '../model/serving.ts';
 import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
 
 /**

@@ -2,13 +2,13 @@
 
 import { markdownTable } from 'markdown-table';
 import { withRuleId } from '../findings/finding.ts';
+import type { RolloutEntry, RunOutcome } from '../model/outcome.ts';
+import type { Rollout, Wait } from '../model/rollout.ts';
 import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
-import type { RolloutEntry, RunOutcome } from '../rollout/model/outcome.ts';
-import type { Rollout, Wait } from '../rollout/model/rollout.ts';
 import { formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
+import { describeControllerStatus } from './controllers/describe.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { describeControllerStatus } from './external/describe.ts';
 import {
   buildWorkflowRunLink,
   EMPTY_INLINE_TEXT,

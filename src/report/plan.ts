@@ -6,9 +6,6 @@ import {
   getMaxBucketWaitPerStep,
 } from '../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../analysis/query-windows.ts';
-import { roundOffFloatError } from '../promql/arithmetic.ts';
-import { formatPlanAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
-import { isStableUpdatedInPlace } from '../rollout/machine/phases/in-place.ts';
 import type {
   Backtest,
   BacktestRemedy,
@@ -19,14 +16,17 @@ import type {
   MetricPowerAnalysis,
   RegressionFactor,
   TotalFailureCost,
-} from '../rollout/model/forecast.ts';
-import type { PeakResources, PlanDetails } from '../rollout/model/outcome.ts';
-import { getStaticPlaceholderValues } from '../rollout/model/placeholder-names.ts';
-import { findPlaceholders } from '../rollout/model/placeholders.ts';
-import type { Plan, Target } from '../rollout/model/plan.ts';
-import { findStableTrafficCause } from '../rollout/model/serving.ts';
-import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../rollout/model/spec.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
+} from '../model/forecast.ts';
+import type { PeakResources, PlanDetails } from '../model/outcome.ts';
+import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
+import { findPlaceholders } from '../model/placeholders.ts';
+import type { Plan, Target } from '../model/plan.ts';
+import { findStableTrafficCause } from '../model/serving.ts';
+import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/spec.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
+import { roundOffFloatError } from '../promql/arithmetic.ts';
+import { formatPlanAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
+import { isStableUpdatedInPlace } from '../rollout/machine/phases/in-place.ts';
 import {
   formatCount,
   formatDuration,
@@ -37,9 +37,9 @@ import {
 } from '../util/format.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { buildApplicationChangesSection } from './application.ts';
+import { describeControllerRole } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
-import { describeControllerRole } from './external/sections.ts';
 import {
   boldText,
   type InlineText,

@@ -1,8 +1,8 @@
 import { describePodFailures, findPodHealthRollbackReason } from '../analysis/pods.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../rollout/model/pod-diagnostics.ts';
-import { PODS_METRIC_NAME } from '../rollout/model/pod-health.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import type { Plan } from '../model/plan.ts';
+import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../model/pod-diagnostics.ts';
+import { PODS_METRIC_NAME } from '../model/pod-health.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { formatCount, formatResourceAmount, formatWeight } from '../util/format.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';

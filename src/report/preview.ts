@@ -1,7 +1,7 @@
-import { formatCohortCurlOption } from '../rollout/model/cohort-text.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
-import type { Cohort } from '../rollout/model/traffic.ts';
+import { formatCohortCurlOption } from '../model/cohort-text.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { Cohort } from '../model/traffic.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown } from './inline.ts';
 
 const describeCohortMatcher = ({ kind, name, value }: Cohort): InlineText =>

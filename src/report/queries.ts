@@ -1,9 +1,10 @@
 // Renders a metric's queries so that they can be pasted into Prometheus.
+
+import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
+import { bindPlaceholders } from '../model/placeholders.ts';
+import type { Target } from '../model/plan.ts';
+import type { MetricSpec } from '../model/spec.ts';
 import { buildRangeQuery } from '../promql/selectors.ts';
-import { getStaticPlaceholderValues } from '../rollout/model/placeholder-names.ts';
-import { bindPlaceholders } from '../rollout/model/placeholders.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
 import type { VersionRole } from '../util/units.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 

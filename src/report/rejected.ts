@@ -3,7 +3,7 @@ import { getFindingAdvice } from '../findings/advice-by-reason.ts';
 import type { Finding } from '../findings/finding.ts';
 import { withRuleId } from '../findings/finding.ts';
 import { type ConfigFinding, hasPosition } from '../findings/position.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
+import type { RunOutcome } from '../model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';

@@ -1,7 +1,6 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
 import { findReportableSlowdown, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../analysis/slowdown.ts';
 import { countServedAndExpectedRequests } from '../analysis/unanswered.ts';
-import { isClientAbortStatus, isClientError, isHttpStatusOrZero } from '../promql/statuses.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -15,9 +14,10 @@ import {
   sumMatchingRouteCounts,
   sumOverRoutes,
   toLatencyBoundCountKey,
-} from '../rollout/model/readings.ts';
-import type { MetricState, Rollout } from '../rollout/model/rollout.ts';
-import type { LatencySpec } from '../rollout/model/spec.ts';
+} from '../model/readings.ts';
+import type { MetricState, Rollout } from '../model/rollout.ts';
+import type { LatencySpec } from '../model/spec.ts';
+import { isClientAbortStatus, isClientError, isHttpStatusOrZero } from '../promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../util/format.ts';
 import type { VersionRole } from '../util/units.ts';
 import { buildReportSection, type ReportSection } from './document.ts';

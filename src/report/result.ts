@@ -1,9 +1,9 @@
 import { type Finding, withRuleId } from '../findings/finding.ts';
+import type { Forecast, MetricForecast, MetricPowerAnalysis, RegressionFactor } from '../model/forecast.ts';
+import type { FirstRelease, ReleaseStatus, RunOutcome } from '../model/outcome.ts';
+import { REASONS, type Reason } from '../model/reason.ts';
+import type { Rollout, StepRecord } from '../model/rollout.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
-import type { Forecast, MetricForecast, MetricPowerAnalysis, RegressionFactor } from '../rollout/model/forecast.ts';
-import type { FirstRelease, ReleaseStatus, RunOutcome } from '../rollout/model/outcome.ts';
-import { REASONS, type Reason } from '../rollout/model/reason.ts';
-import type { Rollout, StepRecord } from '../rollout/model/rollout.ts';
 import { assertNever } from '../util/units.ts';
 import { computeCanaryHarm } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';

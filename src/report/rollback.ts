@@ -2,8 +2,8 @@
 // the next step.
 
 import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from '../findings/advice-by-reason.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
 import { formatTime } from '../util/format.ts';
 import { describeUserImpact } from './harm.ts';
 import {

@@ -2,11 +2,11 @@
 
 import { formatFailureRates } from '../analysis/verdict-text.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
+import { isCountingCohortTraffic } from '../model/cohort.ts';
+import type { ContainerImage } from '../model/plan.ts';
+import type { Rollout, UnanalysedPeriod, Wait } from '../model/rollout.ts';
+import { findReadyStableRequirement } from '../model/serving.ts';
 import { isAwaitingApproval } from '../rollout/machine/waiting.ts';
-import { isCountingCohortTraffic } from '../rollout/model/cohort.ts';
-import type { ContainerImage } from '../rollout/model/plan.ts';
-import type { Rollout, UnanalysedPeriod, Wait } from '../rollout/model/rollout.ts';
-import { findReadyStableRequirement } from '../rollout/model/serving.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../util/format.ts';
 import type { Ms } from '../util/units.ts';
 import { describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';

@@ -1,12 +1,12 @@
 // Derives the names, versions and traffic share of the release that a report describes.
 import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
+import type { RunOutcome } from '../model/outcome.ts';
+import type { ContainerImage, Plan, PlannedStep, Target } from '../model/plan.ts';
+import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
+import type { MetricSpec } from '../model/spec.ts';
+import type { VerificationLevel } from '../model/traffic.ts';
 import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
-import type { RunOutcome } from '../rollout/model/outcome.ts';
-import type { ContainerImage, Plan, PlannedStep, Target } from '../rollout/model/plan.ts';
-import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
-import type { VerificationLevel } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { type InlineText, inlineCode, inlineText } from './inline.ts';

@@ -1,8 +1,8 @@
 import { markdownTable } from 'markdown-table';
+import type { PlannedStep } from '../model/plan.ts';
+import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
+import type { MetricSpec } from '../model/spec.ts';
 import { hasStepPassedWithoutData } from '../rollout/machine/steps.ts';
-import type { PlannedStep } from '../rollout/model/plan.ts';
-import type { Rollout, StepMetric, StepRecord, Wait } from '../rollout/model/rollout.ts';
-import type { MetricSpec } from '../rollout/model/spec.ts';
 import { formatRatio, formatWeight } from '../util/format.ts';
 import { formatCommandActor } from './audit.ts';
 import { truncateWithEllipsis } from './escape.ts';

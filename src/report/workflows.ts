@@ -1,8 +1,8 @@
 import { markdownTable } from 'markdown-table';
 import { buildCheckJobRef } from '../kube/objects/check-job.ts';
-import { describeCheckKind, isJobCheck, type RequestedCheck } from '../rollout/model/checks.ts';
-import type { Plan } from '../rollout/model/plan.ts';
-import type { Rollout } from '../rollout/model/rollout.ts';
+import { describeCheckKind, isJobCheck, type RequestedCheck } from '../model/checks.ts';
+import type { Plan } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import {

@@ -10,9 +10,9 @@ import {
   toCacheKey,
 } from '../kube/objects/objects.ts';
 import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
+import type { Target } from '../model/plan.ts';
+import type { Cohort, Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import type { Cohort, Verification } from '../rollout/model/traffic.ts';
 import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';

@@ -10,8 +10,8 @@ import {
   type ObjectRef,
   type ResourceKind,
 } from '../kube/objects/objects.ts';
+import type { Target } from '../model/plan.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Target } from '../rollout/model/plan.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { problem } from '../util/units.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';

@@ -1,8 +1,8 @@
 import type { Finding } from '../findings/finding.ts';
 import { findStatusCondition } from '../kube/objects/conditions.ts';
 import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
+import type { Verification } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import type { Verification } from '../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';

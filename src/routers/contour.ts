@@ -2,10 +2,10 @@ import type { Finding } from '../findings/finding.ts';
 import { findStatusCondition } from '../kube/objects/conditions.ts';
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../kube/objects/json-patch.ts';
 import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
+import { findCohortService } from '../model/cohort.ts';
+import { buildCohortCookiePattern } from '../model/cohort-text.ts';
+import type { Cohort, Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { findCohortService } from '../rollout/model/cohort.ts';
-import { buildCohortCookiePattern } from '../rollout/model/cohort-text.ts';
-import type { Cohort, Verification } from '../rollout/model/traffic.ts';
 import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
@@ -134,7 +134,7 @@ const wouldPreviewOverrideRoute = (
  */
 const previewRules: PreviewRulesAdapter = {
   // Envoy may receive a route before the cluster that it references, and returns 503 in the meantime
-  // (e2e/stack/README.md).
+  // (test/e2e/stack/README.md).
   isCreatedDisabled: true,
   open: (object, service, targetService, cohort) => {
     const routes = listHttpProxyRoutes(object);

@@ -6,9 +6,9 @@ import {
   type PatchOperation,
 } from '../kube/objects/json-patch.ts';
 import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
+import { buildCohortCookiePattern } from '../model/cohort-text.ts';
+import type { Cohort, Verification } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { buildCohortCookiePattern } from '../rollout/model/cohort-text.ts';
-import type { Cohort, Verification } from '../rollout/model/traffic.ts';
 import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';

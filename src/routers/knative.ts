@@ -30,9 +30,9 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../kube/objects/objects.ts';
+import type { Target } from '../model/plan.ts';
+import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import { toWeightOnlyTraffic, type Verification } from '../rollout/model/traffic.ts';
 import { formatWeight } from '../util/format.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';

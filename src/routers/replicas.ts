@@ -23,11 +23,11 @@ import {
   toCacheKey,
 } from '../kube/objects/objects.ts';
 import { isExistingCanaryUnchanged } from '../kube/objects/pair.ts';
+import type { Target } from '../model/plan.ts';
+import { computePodShare, countCanaryPodsForWeight } from '../model/pod-share.ts';
+import { type Traffic, toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
+import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import { computePodShare, countCanaryPodsForWeight } from '../rollout/model/pod-share.ts';
-import { type Traffic, toWeightOnlyTraffic, type Verification } from '../rollout/model/traffic.ts';
-import { getWorkloadKind } from '../rollout/model/workload-kind.ts';
 import { formatWeight } from '../util/format.ts';
 import { asCount, asRecord } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';

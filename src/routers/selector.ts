@@ -29,9 +29,9 @@ import {
   type WriteRequest,
 } from '../kube/objects/objects.ts';
 import { getServiceSelector, type Labels } from '../kube/objects/selecting.ts';
+import type { Target } from '../model/plan.ts';
+import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import type { Target } from '../rollout/model/plan.ts';
-import { toWeightOnlyTraffic, type Verification } from '../rollout/model/traffic.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import { ALL_TRAFFIC, ok, problem, type Result, type VersionRole } from '../util/units.ts';
 import { checkRouteMetadata, createRouteFinding } from './base/findings.ts';

@@ -1,5 +1,5 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { classifyRunOrder, describeWorkflowRun, type RunAttempt } from '../rollout/model/run-order.ts';
+import { classifyRunOrder, describeWorkflowRun, type RunAttempt } from '../model/run-order.ts';
 
 /**
  * Returns an error for an older push that arrives late, and a warning for an older run that a person re-ran. `newerRun`

@@ -16,7 +16,7 @@ import {
   type ObjectRef,
   type WriteRequest,
 } from '../kube/objects/objects.ts';
-import type { StageProgress } from '../rollout/model/rollout.ts';
+import type { StageProgress } from '../model/rollout.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import type { ContainerEntry, Deployment } from './deployment/read/shape.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { halt, LONG, NEXT, onCanary, only, PLAN, pass, runOf, SHOP } from './lifecycle.ts';
 import { HOLDING } from './log-lines.ts';
 import { expectClean, GOOD, inShop, type Release, type Shop, STABLE } from './shop.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectClean, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 

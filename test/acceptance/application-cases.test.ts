@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { MAIL_KEY } from '../../sandbox/application.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { MAIL_KEY } from '../sandbox/application.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { BAD, expectUntouched, GOOD, STABLE } from './shop.ts';
 import { expectStatus, give } from './steering.ts';

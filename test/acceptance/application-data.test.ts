@@ -1,8 +1,8 @@
 // Whole releases that must not lose data. The e2e suite `whole` has the worst of them with the real Helm.
 import { describe, expect, test } from 'vitest';
-import { NEW_DATA } from '../../sandbox/application.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { NEW_DATA } from '../sandbox/application.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { BAD, GOOD } from './shop.ts';
 import { expectStatus, give, stateOf } from './steering.ts';

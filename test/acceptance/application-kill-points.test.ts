@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../../sandbox/cluster/requests.ts';
 import { diagonal } from '../many.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
 import { GOOD } from './shop.ts';
 import { entriesOf, give, stateOf, weightsOf } from './steering.ts';
 import { expectNothingLeft, FORMS, type Form, inWholeShop, type Whole } from './whole.ts';

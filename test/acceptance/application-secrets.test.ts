@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { installApplication, NEW_DATA } from '../../sandbox/application.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { installApplication, NEW_DATA } from '../sandbox/application.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { expectUntouched, GOOD, HEAD, inShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_APPROVAL, AWAITING_HUBOT_OR_MONA, REFUSED_ANONYMOUS } from './log-lines.ts';
 import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
 import { annotate, as, begin, expectStatus, give, imageOfStable, spoilCanary, stateOf, weightsOf } from './steering.ts';

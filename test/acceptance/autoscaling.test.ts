@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_100 } from './log-lines.ts';
 import { BAD, canaryWeight, expectClean, GOOD, inShop, type Shop, STABLE } from './shop.ts';
 import { annotate, begin, expectStatus, imageOfStable } from './steering.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, expectRejected, GOOD, inShop, specOf } from './shop.ts';

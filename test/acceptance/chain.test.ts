@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { workflowRunEvent } from '../../sandbox/github/events.ts';
+import { workflowRunEvent } from '../sandbox/github/events.ts';
 import { HOLDING } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, HEAD, inShop, when } from './shop.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { commentEvent, pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
-import type { Comment } from '../../sandbox/github/index.ts';
-import type { RunOptions } from '../../sandbox/runner/index.ts';
+import { commentEvent, pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import type { Comment } from '../sandbox/github/index.ts';
+import type { RunOptions } from '../sandbox/runner/index.ts';
 import { HOLDING } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, GOOD, HEAD, inShop, STABLE, when } from './shop.ts';

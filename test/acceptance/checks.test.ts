@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
 import { canaryWeight, expectClean, GOOD, inShop, type Release, type Shop, STABLE, specOf } from './shop.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createClouds, jwtOf, oidcVariables, PROVIDER, ROLE } from '../../sandbox/clouds.ts';
+import { createClouds, jwtOf, oidcVariables, PROVIDER, ROLE } from '../sandbox/clouds.ts';
 import { expectFinding } from './findings.ts';
 import { serve } from './serve.ts';
 import { BAD, expectRejected, inShop, type Shop } from './shop.ts';

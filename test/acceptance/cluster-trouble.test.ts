@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { expectRejected, expectUntouched, GOOD, inShop } from './shop.ts';

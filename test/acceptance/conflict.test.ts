@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Json, KubeObject } from '../../sandbox/cluster/objects.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { HOLDING, SETTING_WEIGHT_20, SETTING_WEIGHT_50 } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE, specOf, weightsIn, when } from './shop.ts';

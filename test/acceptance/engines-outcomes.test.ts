@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { change, templateIn } from '../../sandbox/engines/player.ts';
+import { change, templateIn } from '../sandbox/engines/player.ts';
 import { type Followed, pass, under } from './followed.ts';
 import { BAD, GOOD, STABLE } from './shop.ts';
 import { expectStatus } from './steering.ts';

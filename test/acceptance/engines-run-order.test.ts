@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { change, imageIn } from '../../sandbox/engines/player.ts';
-import { pushEvent } from '../../sandbox/github/events.ts';
+import { change, imageIn } from '../sandbox/engines/player.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
 import { expectOver, pass, under } from './followed.ts';
 import { BAD, GOOD } from './shop.ts';
 import { expectStatus } from './steering.ts';

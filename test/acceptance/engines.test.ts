@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { change } from '../../sandbox/engines/player.ts';
-import { commentEvent, pullRequestEvent } from '../../sandbox/github/events.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { change } from '../sandbox/engines/player.ts';
+import { commentEvent, pullRequestEvent } from '../sandbox/github/events.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectOver, OTHER_HEAD, pass, under } from './followed.ts';
 import { FOLLOWING } from './log-lines.ts';
 import { BAD, GOOD, STABLE } from './shop.ts';

@@ -1,17 +1,17 @@
-// examples/helm and examples/apply, as written. Helm is a mock: e2e/real-node/shapes.ts has the real one.
+// examples/helm and examples/apply, as written. Helm is a mock: test/e2e/real-node/shapes.ts has the real one.
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { SCENARIOS } from '../../sandbox/app/scenarios.ts';
-import { runJobs } from '../../sandbox/application.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { type Example, readExample } from '../../sandbox/examples/folder.ts';
-import { COMMIT, NEW_IMAGE, withExample } from '../../sandbox/examples/play.ts';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import { mockHelm } from '../../sandbox/helm.ts';
-import { provideProgram } from '../../sandbox/virtual/programs.ts';
+import { SCENARIOS } from '../sandbox/app/scenarios.ts';
+import { runJobs } from '../sandbox/application.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { type Example, readExample } from '../sandbox/examples/folder.ts';
+import { COMMIT, NEW_IMAGE, withExample } from '../sandbox/examples/play.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import { mockHelm } from '../sandbox/helm.ts';
+import { provideProgram } from '../sandbox/virtual/programs.ts';
 import type { Result } from './shop.ts';
 import { imageIn } from './whole.ts';
 

@@ -1,12 +1,12 @@
 // Every folder of examples/, as written. A new folder is played by the first three tests without a change here.
 import { describe, expect, test } from 'vitest';
-import type { Scenario } from '../../sandbox/app/scenario.ts';
-import { SCENARIOS } from '../../sandbox/app/scenarios.ts';
-import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
-import { allExamples, readExample } from '../../sandbox/examples/folder.ts';
-import type { StepRun } from '../../sandbox/examples/jobs.ts';
-import { COMMIT, NEW_IMAGE, type Playing, PULL, withExample } from '../../sandbox/examples/play.ts';
-import { commentEvent, pushEvent } from '../../sandbox/github/events.ts';
+import type { Scenario } from '../sandbox/app/scenario.ts';
+import { SCENARIOS } from '../sandbox/app/scenarios.ts';
+import { type PodTemplate, viewSpec } from '../sandbox/cluster/objects.ts';
+import { allExamples, readExample } from '../sandbox/examples/folder.ts';
+import type { StepRun } from '../sandbox/examples/jobs.ts';
+import { COMMIT, NEW_IMAGE, type Playing, PULL, withExample } from '../sandbox/examples/play.ts';
+import { commentEvent, pushEvent } from '../sandbox/github/events.ts';
 import type { Result } from './shop.ts';
 
 const OLD_IMAGE = 'ghcr.io/acme/checkout:1.4.1';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { CASES, nameOf, runCase, wrongIn } from '../../e2e/faults/cases.ts';
-import { openSandboxWorld } from '../../e2e/faults/sandbox-world.ts';
-import { scheduleOf, scheduleText } from '../../e2e/faults/schedule.ts';
-import { dossierOf, problemsOf, runTrial } from '../../e2e/faults/trial.ts';
+import { CASES, nameOf, runCase, wrongIn } from '../e2e/faults/cases.ts';
+import { openSandboxWorld } from '../e2e/faults/sandbox-world.ts';
+import { scheduleOf, scheduleText } from '../e2e/faults/schedule.ts';
+import { dossierOf, problemsOf, runTrial } from '../e2e/faults/trial.ts';
 
 /** Chosen for what they bring together in little time; `npm run e2e -- schedules --full` draws hundreds. */
 const SEEDS = ['1', '11', '34', '53'];

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import type { GitHubFault } from '../../sandbox/github/index.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import type { GitHubFault } from '../sandbox/github/index.ts';
 import { HOLDING, RETRYING } from './log-lines.ts';
 import { HEAD, inShop, type Release, type Shop } from './shop.ts';
 import { begin } from './steering.ts';

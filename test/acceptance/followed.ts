@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
-import type { Cluster } from '../../sandbox/cluster/index.ts';
-import { playArgo } from '../../sandbox/engines/argo.ts';
-import { playFlagger } from '../../sandbox/engines/flagger.ts';
-import { change, type Player, templateIn } from '../../sandbox/engines/player.ts';
-import { pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
-import type { RunOptions } from '../../sandbox/runner/index.ts';
+import type { Cluster } from '../sandbox/cluster/index.ts';
+import { playArgo } from '../sandbox/engines/argo.ts';
+import { playFlagger } from '../sandbox/engines/flagger.ts';
+import { change, type Player, templateIn } from '../sandbox/engines/player.ts';
+import { pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import type { RunOptions } from '../sandbox/runner/index.ts';
 import { CONTROLLER_AT_WEIGHT_20 } from './log-lines.ts';
 import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 import { begin, type Running } from './steering.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 

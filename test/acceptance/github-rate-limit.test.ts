@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { commentEvent, pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
-import type { GitHubRequest, PlayedRun } from '../../sandbox/github/index.ts';
+import { commentEvent, pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import type { GitHubRequest, PlayedRun } from '../sandbox/github/index.ts';
 import { FIRST_WORKFLOW_RUNNING, HOLDING, SECOND_WORKFLOW_RUNNING } from './log-lines.ts';
 import { expectClean, HEAD, inShop, type Release, type Shop, type ShopOptions } from './shop.ts';
 import { begin, type Running, spoilCanary, weightsOf } from './steering.ts';

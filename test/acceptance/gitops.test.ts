@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, expectRejected, GOOD, inShop, outsideFences, STABLE, specOf } from './shop.ts';

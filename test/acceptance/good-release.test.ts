@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, GOOD, HEAD, of, openShop, operationsOf, STABLE, specOf, weightsIn } from './shop.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
 import type { Release } from './shop.ts';
 import { BAD, HEAD, inShop, outsideFences } from './shop.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { scratchFolder } from '../../sandbox/scratch.ts';
+import { scratchFolder } from '../sandbox/scratch.ts';
 import { HOLDING } from './log-lines.ts';
 import { expectRejected, GOOD, inShop, type Release } from './shop.ts';
 import { begin } from './steering.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectUnharmed, INPUTS, imageIn, inKsvc, isReady, serviceIn, specIn } from './ksvc.ts';
 import { HOLDING } from './log-lines.ts';
 import { BAD, GOOD, type Shop, STABLE, when } from './shop.ts';

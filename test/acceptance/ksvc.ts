@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { LAST_RELEASE } from '../../sandbox/last-release.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { LAST_RELEASE } from '../sandbox/last-release.ts';
 import type { Inputs, Shop, ShopOptions } from './shop.ts';
 import { expectClean, openShop, STABLE } from './shop.ts';
 

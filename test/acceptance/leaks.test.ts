@@ -1,9 +1,9 @@
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { anyCredential, anyMangle, leakFinder, mangled } from '../config/leaks.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { anyCredential, anyMangle, leakFinder, mangled } from '../unit/config/leaks.ts';
 import { HEAD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 
 const SEED = 20_261_218;

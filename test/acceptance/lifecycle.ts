@@ -1,8 +1,8 @@
 // What the tests of a release's life share: workflow runs with numbers, and what happens to pods.
-import { change } from '../../sandbox/engines/player.ts';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import type { RunOptions } from '../../sandbox/runner/index.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { change } from '../sandbox/engines/player.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import type { RunOptions } from '../sandbox/runner/index.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { begin, weightsOf } from './steering.ts';
 

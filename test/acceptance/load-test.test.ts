@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { blocksOn, inputsIn, type Job } from '../../sandbox/runner/workflow.ts';
+import { blocksOn, inputsIn, type Job } from '../sandbox/runner/workflow.ts';
 import { HOLDING } from './log-lines.ts';
 import { BAD, expectClean, GOOD, type Inputs, inShop, type Shop, STABLE } from './shop.ts';
 import { begin, expectStatus, imageOfStable } from './steering.ts';

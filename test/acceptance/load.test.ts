@@ -1,10 +1,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { rightsIn } from '../../e2e/harness/roles.ts';
-import { type AppOptions, type Served, serveApp } from '../../sandbox/pod-app.ts';
-import { blocksOn } from '../../sandbox/runner/workflow.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { startServer } from '../adapters/http/server.ts';
+import { rightsIn } from '../e2e/harness/roles.ts';
+import { type AppOptions, type Served, serveApp } from '../sandbox/pod-app.ts';
+import { blocksOn } from '../sandbox/runner/workflow.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { startServer } from '../unit/system/http/server.ts';
 import { expectFinding, rulesIn } from './findings.ts';
 import { LONG, pass } from './lifecycle.ts';
 import { HOLDING } from './log-lines.ts';

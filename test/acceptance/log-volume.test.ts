@@ -1,6 +1,6 @@
 // SHOW_LOG=1 prints the logs.
 import { expect, test } from 'vitest';
-import { createLineReader } from '../../sandbox/runner/commands.ts';
+import { createLineReader } from '../sandbox/runner/commands.ts';
 import { type Inputs, openShop } from './shop.ts';
 
 const SCRAPE_MS = 15_000;

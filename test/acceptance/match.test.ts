@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_0, COHORT_OVER, SETTING_WEIGHT_20 } from './log-lines.ts';
 import { expectClean, expectRejected, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
 import { expectUntouched, HEAD, type Inputs, openShop, type Release, type Shop } from './shop.ts';
 
 let shop: Shop;
@@ -15,7 +15,10 @@ const ROLLOUT = {
 const migrate = (inputs: Inputs): Promise<Release> =>
   shop.release(
     { command: 'migrate', deployment: '', namespace: '', comment: 'auto', 'commit-status': 'auto', ...inputs },
-    { workspace: resolve(import.meta.dirname, '../migrate'), event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+    {
+      workspace: resolve(import.meta.dirname, '../unit/migrate'),
+      event: pullRequestEvent({ number: 7, headSha: HEAD }),
+    },
   );
 
 const withRight = (resources: readonly string[]): string =>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { configOf, fromObjects, ofArgo, ROUTED, rollout } from '../migrate/translated.ts';
+import { configOf, fromObjects, ofArgo, ROUTED, rollout } from '../unit/migrate/translated.ts';
 import { inShop } from './shop.ts';
 
 const printed = (query: string, successCondition: string): string => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_0 } from './log-lines.ts';
 import { BAD, expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { Scenario } from '../../sandbox/app/scenario.ts';
-import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
-import { readExample } from '../../sandbox/examples/folder.ts';
-import { type Playing, withExample } from '../../sandbox/examples/play.ts';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import { scratchFolder } from '../../sandbox/scratch.ts';
+import type { Scenario } from '../sandbox/app/scenario.ts';
+import { type PodTemplate, viewSpec } from '../sandbox/cluster/objects.ts';
+import { readExample } from '../sandbox/examples/folder.ts';
+import { type Playing, withExample } from '../sandbox/examples/play.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import { scratchFolder } from '../sandbox/scratch.ts';
 
 const example = readExample('monorepo');
 const GOOD: Scenario = { name: 'good', expect: 'promoted', rps: 10 };

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { expectFinding, rulesIn } from './findings.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, expectUntouched, GOOD, inShop, of, STABLE } from './shop.ts';

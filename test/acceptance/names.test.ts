@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectClean, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, HEAD, inShop, outsideFences, weightsIn } from './shop.ts';
 

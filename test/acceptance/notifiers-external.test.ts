@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { eventsOf, type Receivers, slackOf, startReceivers } from '../../sandbox/receivers.ts';
+import { eventsOf, type Receivers, slackOf, startReceivers } from '../sandbox/receivers.ts';
 import { expectOver, type Followed, pass, under } from './followed.ts';
 import { BAD, GOOD } from './shop.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { eventsOf, FAILURES, fail, KEYS, type Receivers, slackOf, startReceivers } from '../../sandbox/receivers.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { eventsOf, FAILURES, fail, KEYS, type Receivers, slackOf, startReceivers } from '../sandbox/receivers.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING } from './log-lines.ts';
 import {
   BAD,

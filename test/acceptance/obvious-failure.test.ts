@@ -1,14 +1,14 @@
 // Whole releases with the quick start's inputs at 12 requests/s, after an incident on stable or right after another release.
 import { describe, expect, test } from 'vitest';
-import { afterIncident, INCIDENTS } from '../../sandbox/app/incidents.ts';
-import { type Played, play, withApp } from '../../sandbox/app/release.ts';
-import type { Scenario } from '../../sandbox/app/scenario.ts';
+import { afterIncident, INCIDENTS } from '../sandbox/app/incidents.ts';
+import { type Played, play, withApp } from '../sandbox/app/release.ts';
+import type { Scenario } from '../sandbox/app/scenario.ts';
 
 const parseResult = ({ run }: Played) => JSON.parse(run.outputs['result'] ?? 'null');
 
 const sleep = (seconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 
-// Odd seeds are scraped every 15s. With 30s, one scrape alone has 18 requests, and bench/judgement/app/incidents.ts measures the rest.
+// Odd seeds are scraped every 15s. With 30s, one scrape alone has 18 requests, and test/bench/judgement/app/incidents.ts measures the rest.
 describe('after an incident on stable', () => {
   test.each([
     ['50% for 2m', 'traefik', 2],

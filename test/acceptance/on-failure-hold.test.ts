@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_50 } from './log-lines.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, type Shop, STABLE } from './shop.ts';

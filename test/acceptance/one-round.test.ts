@@ -1,10 +1,10 @@
 // One rejection prints every missing RBAC permission: after applying it, the release is promoted.
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { isAllowed, type Rule } from '../../sandbox/cluster/access.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { grantedRules, readExample } from '../../sandbox/examples/folder.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { isAllowed, type Rule } from '../sandbox/cluster/access.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { grantedRules, readExample } from '../sandbox/examples/folder.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { expectUntouched, GOOD, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 import { WATCHDOG } from './watchdog-account.ts';
 import { FORMS, inWholeShop } from './whole.ts';

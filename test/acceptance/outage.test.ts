@@ -1,9 +1,9 @@
 // Advice causes no outage, and a report never says that users are served while they are not.
 import { describe, expect, test } from 'vitest';
-import { installApplication, type WholeApp } from '../../sandbox/application.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { change } from '../../sandbox/engines/player.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { installApplication, type WholeApp } from '../sandbox/application.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { change } from '../sandbox/engines/player.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { evict, LONG, only, pass } from './lifecycle.ts';
 import { HOLDING } from './log-lines.ts';

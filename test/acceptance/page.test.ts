@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import { documented, inputsIn } from '../../sandbox/runner/workflow.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import { documented, inputsIn } from '../sandbox/runner/workflow.ts';
 import { under } from './followed.ts';
 import { BAD, GOOD, HEAD, type Inputs, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';

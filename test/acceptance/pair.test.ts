@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING } from './log-lines.ts';
 import type { Inputs, Shop, ShopOptions } from './shop.ts';

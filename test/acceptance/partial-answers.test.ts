@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { BAD, expectRejected, inShop, type Shop } from './shop.ts';
 
 const DOWN = 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pullRequestEvent } from '../../sandbox/github/events.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { pullRequestEvent } from '../sandbox/github/events.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectUntouched, GOOD, HEAD, openShop, STABLE, specOf } from './shop.ts';
 

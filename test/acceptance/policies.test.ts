@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING_50_S } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of } from './shop.ts';

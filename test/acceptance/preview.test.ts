@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_50, AWAITING_APPROVAL, STEPS_PASSED } from './log-lines.ts';
 import { expectClean, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable, stateOf, weightsOf } from './steering.ts';

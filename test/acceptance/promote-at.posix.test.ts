@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_STABLE } from './log-lines.ts';
 import { expectClean, GOOD, inShop } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { change } from '../../sandbox/engines/player.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { change } from '../sandbox/engines/player.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { evict, halt, LONG, onCanary, only, PLAN, pass, podsOf, runOf, SHOP } from './lifecycle.ts';
 import { HOLDING } from './log-lines.ts';
 import { expectClean, GOOD, inShop, type Shop, STABLE } from './shop.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { DROPS, HANGS } from '../../sandbox/app/scenario.ts';
-import type { Hit } from '../../sandbox/stores/counting.ts';
-import { startStandIn } from '../../sandbox/stores/index.ts';
-import { ALB_UNANSWERED, AWS_KEYS, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
+import { DROPS, HANGS } from '../sandbox/app/scenario.ts';
+import type { Hit } from '../sandbox/stores/counting.ts';
+import { startStandIn } from '../sandbox/stores/index.ts';
+import { ALB_UNANSWERED, AWS_KEYS, storeInputs, usageOf } from '../sandbox/stores/usages.ts';
 import { BAD, type Inputs, inShop } from './shop.ts';
 
 const LATE_MS = 180_000;

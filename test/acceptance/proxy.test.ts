@@ -3,7 +3,7 @@ import { createServer, get } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { connect } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop } from './shop.ts';
 import { inShop } from './shop.ts';
 

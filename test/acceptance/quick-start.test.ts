@@ -1,7 +1,7 @@
 // The README's quick start, with the Role of docs/account.yaml, on a healthy application.
 import { expect, test } from 'vitest';
-import { type Played, withApp } from '../../sandbox/app/release.ts';
-import type { Exporter, Scenario } from '../../sandbox/app/scenario.ts';
+import { type Played, withApp } from '../sandbox/app/release.ts';
+import type { Exporter, Scenario } from '../sandbox/app/scenario.ts';
 import type { Result } from './shop.ts';
 
 const healthy = (exporter: Exporter): Scenario => ({ name: 'quick start', expect: 'promoted', exporter });

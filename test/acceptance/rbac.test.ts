@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { optionalIn, type Right, rightsIn } from '../../e2e/harness/roles.ts';
-import type { Rule } from '../../sandbox/cluster/access.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { optionalIn, type Right, rightsIn } from '../e2e/harness/roles.ts';
+import type { Rule } from '../sandbox/cluster/access.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectRejected, expectUntouched, inShop } from './shop.ts';

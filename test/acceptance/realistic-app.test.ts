@@ -1,9 +1,9 @@
 // Whole releases of the realistic application with the quick start's inputs. `npm run bench:releases` plays every scenario with
 // ten seeds.
 import { describe, expect, test } from 'vitest';
-import { type Played, play, withApp } from '../../sandbox/app/release.ts';
-import type { Scenario } from '../../sandbox/app/scenario.ts';
-import { SCENARIOS, VARIANTS } from '../../sandbox/app/scenarios.ts';
+import { type Played, play, withApp } from '../sandbox/app/release.ts';
+import type { Scenario } from '../sandbox/app/scenario.ts';
+import { SCENARIOS, VARIANTS } from '../sandbox/app/scenarios.ts';
 
 const scenarioOf = (name: string, more: Partial<Scenario> = {}): Scenario => {
   const found = [...SCENARIOS, ...VARIANTS].find((one) => one.name === name);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { imageIdOf } from '../../sandbox/cluster/behaviour.ts';
-import type { GitHubFault } from '../../sandbox/github/index.ts';
 import { everySecond } from '../many.ts';
+import { imageIdOf } from '../sandbox/cluster/behaviour.ts';
+import type { GitHubFault } from '../sandbox/github/index.ts';
 import { inKsvc, INPUTS as KSVC } from './ksvc.ts';
 import { GOOD, inShop, type Shop, STABLE } from './shop.ts';
 import { expectStatus, give } from './steering.ts';

@@ -1,9 +1,9 @@
 // What bbafa646 left of whole releases, opened by today's version.
 import { expect, test } from 'vitest';
-import { installApplication, type Via, type WholeApp } from '../../sandbox/application.ts';
-import { tagOf } from '../../sandbox/cluster/behaviour.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
 import { readSnapshot, restoreSnapshot } from '../released/snapshot.ts';
+import { installApplication, type Via, type WholeApp } from '../sandbox/application.ts';
+import { tagOf } from '../sandbox/cluster/behaviour.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { GOOD, inShop, openShop, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 import { expectNothingLeft, imageIn, settingsOf } from './whole.ts';

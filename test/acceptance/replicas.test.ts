@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import type { Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
 import { as } from './steering.ts';

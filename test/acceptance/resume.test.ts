@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_LOCK, HOLDING, HOLDING_50_S } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, of, STABLE, weightsIn } from './shop.ts';

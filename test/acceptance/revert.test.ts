@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { LONG, NEXT, only, pass } from './lifecycle.ts';
 import { expectClean, GOOD, type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
 import { begin, deploy, expectStatus, imageOfStable, lastVersions } from './steering.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';

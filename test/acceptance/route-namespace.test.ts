@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of } from './shop.ts';

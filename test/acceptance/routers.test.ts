@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { RouterCase, Split } from '../../e2e/suites/routers/case.ts';
-import { CASES } from '../../e2e/suites/routers/cases/index.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import type { RouterCase, Split } from '../e2e/suites/routers/case.ts';
+import { CASES } from '../e2e/suites/routers/cases/index.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';

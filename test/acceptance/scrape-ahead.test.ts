@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { HOLDING } from './log-lines.ts';
 import { BAD, type Inputs, inShop, type Release, type Shop, when } from './shop.ts';
 import { expectStatus, give } from './steering.ts';

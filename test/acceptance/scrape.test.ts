@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { BAD, expectClean, expectRejected, expectUntouched, GOOD, type Inputs, inShop, type Shop } from './shop.ts';
 

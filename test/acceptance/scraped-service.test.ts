@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Cluster } from '../../sandbox/cluster/index.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import type { Cluster } from '../sandbox/cluster/index.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { HOLDING_50_S } from './log-lines.ts';
 import type { Inputs, Release, Shop } from './shop.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { everySecond } from '../many.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_100 } from './log-lines.ts';
 import { behindService, SELECTOR, selectorOf } from './selector-shop.ts';
 import { GOOD, type Release, type Shop, STABLE } from './shop.ts';

@@ -1,6 +1,6 @@
 // A shop without a router, for `route: selector`.
 import { expect } from 'vitest';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { expectClean, type Inputs, inShop, type Shop, type ShopOptions } from './shop.ts';
 
 export const SELECTOR: Inputs = { route: 'selector', weights: '', interval: '5s', 'keep-stable': '20s' };

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { Cluster } from '../../sandbox/cluster/index.ts';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import type { Cluster } from '../sandbox/cluster/index.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { expectFinding, rulesIn } from './findings.ts';
 import { pass } from './lifecycle.ts';
 import { AT_WEIGHT_0, AT_WEIGHT_100 } from './log-lines.ts';

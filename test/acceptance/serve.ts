@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
-import type { CloudAnswer, CloudRequest } from '../../sandbox/clouds.ts';
-import { startServer } from '../adapters/http/server.ts';
+import type { CloudAnswer, CloudRequest } from '../sandbox/clouds.ts';
+import { startServer } from '../unit/system/http/server.ts';
 
 /** The origin of a server that answers so until the test ends. */
 export const serve = async (answer: (request: CloudRequest) => CloudAnswer | Promise<CloudAnswer>): Promise<string> => {

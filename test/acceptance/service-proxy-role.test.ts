@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { EVERYTHING, isAllowed, type Rule } from '../../sandbox/cluster/access.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { EVERYTHING, isAllowed, type Rule } from '../sandbox/cluster/access.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectRejected, inShop, type Release, type Shop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { RelabelRule } from '../../sandbox/prometheus/relabel.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import type { RelabelRule } from '../sandbox/prometheus/relabel.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AT_WEIGHT_25 } from './log-lines.ts';
 import { inShop, type Shop } from './shop.ts';
 import { begin, expectStatus } from './steering.ts';

@@ -1,14 +1,14 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import type { Sandbox, SandboxOptions } from '../../sandbox/index.ts';
-import { startSandbox } from '../../sandbox/index.ts';
-import { LAST_RELEASE } from '../../sandbox/last-release.ts';
-import { type RunOptions, type RunResult, runAction } from '../../sandbox/runner/index.ts';
-import type { ShopOptions as AppOptions } from '../../sandbox/shop.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
+import type { Sandbox, SandboxOptions } from '../sandbox/index.ts';
+import { startSandbox } from '../sandbox/index.ts';
+import { LAST_RELEASE } from '../sandbox/last-release.ts';
+import { type RunOptions, type RunResult, runAction } from '../sandbox/runner/index.ts';
+import type { ShopOptions as AppOptions } from '../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 
 /** What users run. The variable names another build of it, for quick turns while something is being written. */
 const BUNDLE = resolve(import.meta.dirname, '../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');

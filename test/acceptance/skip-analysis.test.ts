@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { expectFinding } from './findings.ts';
 import { canaryWeight, expectClean, GOOD, inShop, type Shop, STABLE, writesSince } from './shop.ts';
 import { expectStatus, imageOfStable, lastVersions } from './steering.ts';

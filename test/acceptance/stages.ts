@@ -1,4 +1,4 @@
-import type { Call } from '../../sandbox/cluster/requests.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
 import type { Shop } from './shop.ts';
 import { stateOf } from './steering.ts';
 

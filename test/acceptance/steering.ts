@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import type { RunOptions } from '../../sandbox/runner/index.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import type { RunOptions } from '../sandbox/runner/index.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 
 export const LOCK = 'canary-rollout-checkout';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
-import { versionsByClient } from '../../sandbox/traffic-report.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
+import { versionsByClient } from '../sandbox/traffic-report.ts';
 import { expectFinding } from './findings.ts';
 import { AT_WEIGHT_50, HOLDING } from './log-lines.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, type Shop, STABLE, specOf } from './shop.ts';

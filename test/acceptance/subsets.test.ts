@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { BAD, expectClean, expectRejected, inShop, type Shop } from './shop.ts';
 
 const ISTIO = 'networking.istio.io/v1';

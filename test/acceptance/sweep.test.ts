@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import { AWAITING_STABLE, HOLDING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, expectUntouched, GOOD, inShop, STABLE, specOf } from './shop.ts';

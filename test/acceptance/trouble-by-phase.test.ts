@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../../sandbox/cluster/requests.ts';
-import type { ClusterFault } from '../../sandbox/cluster/server.ts';
-import type { PrometheusFault } from '../../sandbox/prometheus/index.ts';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { diagonal } from '../many.ts';
+import type { Call } from '../sandbox/cluster/requests.ts';
+import type { ClusterFault } from '../sandbox/cluster/server.ts';
+import type { PrometheusFault } from '../sandbox/prometheus/index.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
 import { expectStatus, imageOfStable, stateOf } from './steering.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { HOLDING } from './log-lines.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { BAD, expectClean, GOOD, HEAD, inShop, STABLE } from './shop.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import type { Shop, ShopOptions } from './shop.ts';
 import { BAD, expectClean, expectRejected, GOOD, inShop, of, operationsOf, STABLE } from './shop.ts';
 import { deploy, expectStatus, give, imageOfStable, stateOf } from './steering.ts';

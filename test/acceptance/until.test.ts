@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERRORS_METRIC } from '../../sandbox/shop.ts';
+import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { RETRY_AFTER_MS, type StandIn, startStandIn } from '../../sandbox/stores/index.ts';
-import { AWS_KEYS, STORE_KEY, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
+import { RETRY_AFTER_MS, type StandIn, startStandIn } from '../sandbox/stores/index.ts';
+import { AWS_KEYS, STORE_KEY, storeInputs, usageOf } from '../sandbox/stores/usages.ts';
 import { expectFinding } from './findings.ts';
 import { BAD, expectRejected, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 

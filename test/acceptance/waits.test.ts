@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from 'vitest';
-import { release, WAYS } from '../../bench/waits/release.ts';
+import { release, WAYS } from '../bench/waits/release.ts';
 import { virtual } from '../virtual-world.ts';
 
 /**
- * Of each, 5 s are the time in which the sandbox's gateway settles; `npm run bench:waits -- --stages` tells the rest. Where
+ * Of each, 5 s are the time in which the sandbox's gateway settles; `npx node test/bench/waits.ts --stages` tells the rest. Where
  * scrapes are quick it depends on when the store finds the new pods: `laterMs` is a moment at which it does so soon, as it does
  * some 200 ms before and after.
  */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import { documented, playWorkflow } from '../../sandbox/runner/workflow.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import { documented, playWorkflow } from '../sandbox/runner/workflow.ts';
 import { HOLDING } from './log-lines.ts';
 import { expectClean, expectUntouched, GOOD, HEAD, type Inputs, inShop, type Shop, STABLE } from './shop.ts';
 import { begin, expectStatus, give, imageOfStable } from './steering.ts';

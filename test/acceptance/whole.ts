@@ -1,11 +1,11 @@
 // A shop that is released as a whole application.
 import { expect } from 'vitest';
-import { installApplication, KEPT_ANNOTATIONS, MAIL_KEY, type Via, type WholeApp } from '../../sandbox/application.ts';
-import { tagOf } from '../../sandbox/cluster/behaviour.ts';
-import { type KubeObject, viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
-import { HELM_RECORD } from '../../sandbox/helm.ts';
-import type { RunOptions } from '../../sandbox/runner/index.ts';
-import { shopObjects } from '../../sandbox/shop.ts';
+import { installApplication, KEPT_ANNOTATIONS, MAIL_KEY, type Via, type WholeApp } from '../sandbox/application.ts';
+import { tagOf } from '../sandbox/cluster/behaviour.ts';
+import { type KubeObject, viewSpec, type WorkloadSpec } from '../sandbox/cluster/objects.ts';
+import { HELM_RECORD } from '../sandbox/helm.ts';
+import type { RunOptions } from '../sandbox/runner/index.ts';
+import { shopObjects } from '../sandbox/shop.ts';
 import { type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
 
 /** `helm-route`: the chart has the route too. */

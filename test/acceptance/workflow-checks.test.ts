@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { pullRequestEvent, pushEvent } from '../../sandbox/github/events.ts';
-import type { PlayedRun, PlayedWorkflow } from '../../sandbox/github/index.ts';
+import { pullRequestEvent, pushEvent } from '../sandbox/github/events.ts';
+import type { PlayedRun, PlayedWorkflow } from '../sandbox/github/index.ts';
 import { HOLDING, SECOND_SMOKE_TEST_RUNNING } from './log-lines.ts';
 import { expectClean, expectRejected, HEAD, inShop, type Release, type Shop, type ShopOptions } from './shop.ts';
 import { begin, give, lastWord, spoilCanary, weightsOf } from './steering.ts';

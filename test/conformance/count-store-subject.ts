@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import type { Hit } from '../../sandbox/stores/counting.ts';
-import { answerOf, bindingOf, type Call, type Reply, type Trouble } from '../../sandbox/stores/index.ts';
-import { AWS_KEYS, storeInputs, usageOf } from '../../sandbox/stores/usages.ts';
 import { type ConfigResult, parseConfigToSpec } from '../../src/config/read.ts';
 import type { Finding } from '../../src/findings/finding.ts';
 import { createListRef, POD } from '../../src/kube/objects/objects.ts';
+import type { BoundQuery, Sample } from '../../src/model/sample.ts';
+import type { Spec } from '../../src/model/spec.ts';
 import type { Http, HttpOptions } from '../../src/ports/http.ts';
 import { createAuthenticators } from '../../src/providers/auth/index.ts';
 import { createMetricsProvider, type MetricsProviderOptions } from '../../src/providers/index.ts';
 import { METRICS_VENDORS } from '../../src/providers/vendors/index.ts';
-import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
-import type { Spec } from '../../src/rollout/model/spec.ts';
+import type { Hit } from '../sandbox/stores/counting.ts';
+import { answerOf, bindingOf, type Call, type Reply, type Trouble } from '../sandbox/stores/index.ts';
+import { AWS_KEYS, storeInputs, usageOf } from '../sandbox/stores/usages.ts';
 
 export const STABLE = 'checkout-7d9f8-b2c4d';
 export const CANARY = 'checkout-canary-5c6b7-x8z9w';

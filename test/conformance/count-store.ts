@@ -1,9 +1,9 @@
 // What every store of buckets must do. Without a test runner: stand-ins, recorded answers and real stores go through it.
 import assert from 'node:assert/strict';
-import type { Hit } from '../../sandbox/stores/counting.ts';
-import { RETRY_AFTER_MS, type Trouble } from '../../sandbox/stores/index.ts';
-import { STORE_KEY } from '../../sandbox/stores/usages.ts';
-import type { Sample } from '../../src/rollout/model/sample.ts';
+import type { Sample } from '../../src/model/sample.ts';
+import type { Hit } from '../sandbox/stores/counting.ts';
+import { RETRY_AFTER_MS, type Trouble } from '../sandbox/stores/index.ts';
+import { STORE_KEY } from '../sandbox/stores/usages.ts';
 import { CANARY, type Opened, STABLE } from './count-store-subject.ts';
 
 const hits = (

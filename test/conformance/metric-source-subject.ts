@@ -1,7 +1,7 @@
 import { createListRef, POD } from '../../src/kube/objects/objects.ts';
+import type { MetricEndpoint } from '../../src/model/endpoint.ts';
+import type { BoundQuery, Sample } from '../../src/model/sample.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../src/ports/metrics-provider.ts';
-import type { MetricEndpoint } from '../../src/rollout/model/endpoint.ts';
-import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 
 type Points = readonly (readonly [at: number, value: number])[];
 type Labels = Readonly<Record<string, string>>;

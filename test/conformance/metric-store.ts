@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { createHttpClient } from '../../src/adapters/http/http.ts';
 import { createListRef, POD } from '../../src/kube/objects/objects.ts';
+import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/model/sample.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import { createPrometheusProvider } from '../../src/providers/prometheus/index.ts';
-import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/rollout/model/sample.ts';
+import { createHttpClient } from '../../src/system/http/http.ts';
 
 /**
  * A store that has found `http_requests_total` and `http_request_duration_seconds_bucket` with the bounds 0.25 and 0.5 and the

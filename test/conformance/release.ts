@@ -2,7 +2,7 @@ import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef } from '../../src/kube/objects/objects.ts';
 import { routers } from '../../src/routers/index.ts';
 import type { BasisPoints } from '../../src/util/units.ts';
-import { targetOf } from '../routers/routes.ts';
+import { targetOf } from '../unit/routers/routes.ts';
 import { driverOf, unmark } from './router-fixture.ts';
 import { objectAt, type Placed, type World, worldOf } from './world.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/kube/objects/objects.ts';
-import type { Target } from '../../src/rollout/model/plan.ts';
-import type { Cohort, Traffic } from '../../src/rollout/model/traffic.ts';
+import type { Target } from '../../src/model/plan.ts';
+import type { Cohort, Traffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
 import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
 import { objectAt, send, sendAll, type World, write } from './world.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
-import type { Target } from '../../src/rollout/model/plan.ts';
-import { type Traffic, toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
+import type { Target } from '../../src/model/plan.ts';
+import { type Traffic, toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { Json } from '../../src/util/units.ts';
 import { checkedWrite, driverOf, type RouterFixture, specs, unmark } from './router-fixture.ts';
 import { send, sendAll, type World } from './world.ts';

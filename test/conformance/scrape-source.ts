@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { BoundQuery, Sample } from '../../src/model/sample.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
-import type { BoundQuery, Sample } from '../../src/rollout/model/sample.ts';
 import type { VersionRole } from '../../src/util/units.ts';
 
 /** Counters as a pod, or the router, shows them: of each arm by status code. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { codeOf, files, importsOf, textOf } from '../../scripts/sources.ts';
 
 // The layers of docs/architecture.md, from the bottom. A folder imports only from lower layers, not from its own.
-const MODEL = ['findings', 'kube/objects', 'promql', 'rollout/model'];
+const MODEL = ['findings', 'kube/objects', 'promql', 'model'];
 const LAYERS: readonly (readonly string[])[] = [
   ['util'],
   // These four refer to each other's types, and count as one folder.
@@ -13,13 +13,13 @@ const LAYERS: readonly (readonly string[])[] = [
   ['workloads', 'routers', 'rollout/watchdog', 'report'],
   ['rules', 'config'],
   ['migrate'],
-  ['kube/client', 'providers', 'github', 'notifiers', 'adapters'],
+  ['kube/client', 'providers', 'github', 'notifiers', 'system'],
   ['rollout/state'],
   ['rollout/reconciler'],
   ['preflight'],
-  ['external', 'application'],
+  ['controllers', 'whole-release'],
   ['commands'],
-  ['frontend'],
+  ['bootstrap'],
   ['action', 'cli'],
   ['main.ts'],
 ];
@@ -32,10 +32,10 @@ const ADAPTERS = [
   'providers',
   'github',
   'notifiers',
-  'adapters',
+  'system',
   'rollout/state',
 ];
-const FRONT_ENDS = ['frontend', 'action', 'cli'];
+const FRONT_ENDS = ['bootstrap', 'action', 'cli'];
 
 // Between the subfolders of one folder: the key never imports from these.
 const NEVER: Readonly<Record<string, RegExp>> = {
@@ -52,12 +52,12 @@ const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   '@actions/core': ['action', 'github'],
   '@actions/github': ['github'],
   '@kubernetes/client-node': ['kube/kubeconfig'],
-  'node-fetch': ['adapters'],
-  hpagent: ['adapters'],
+  'node-fetch': ['system'],
+  hpagent: ['system'],
   // Reads only; writes are repeated by the reconciler, from a fresh read.
-  'p-retry': ['adapters', 'kube/client'],
+  'p-retry': ['system', 'kube/client'],
   yaml: ['config', 'migrate', 'kube/kubeconfig', 'kube/manifests', 'cli'],
-  zod: ['rollout/model', 'rollout/state', 'config', 'report', 'providers', 'external'],
+  zod: ['model', 'rollout/state', 'config', 'report', 'providers', 'controllers'],
   '@prometheus-io/lezer-promql': ['promql'],
   'fastest-levenshtein': ['util', 'providers', 'preflight'],
   commander: ['cli'],
@@ -75,7 +75,7 @@ const TYPE_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
 
 const PURE = [
   ...['util', ...MODEL, 'analysis', 'rollout/machine', 'workloads', 'routers', 'rollout/watchdog', 'report'],
-  ...['kube/manifests', 'rules', 'config', 'migrate', 'external/controllers', 'external/machine'],
+  ...['kube/manifests', 'rules', 'config', 'migrate', 'controllers/adapters', 'controllers/machine'],
 ];
 
 const IMPURE: readonly (readonly [what: string, pattern: RegExp])[] = [
@@ -256,15 +256,18 @@ describe('imports', () => {
     expect(values).toEqual([]);
   });
 
-  test.each(['sandbox', 'e2e', 'explore', 'test/acceptance'])('%s imports nothing from src/', (folder) => {
-    const wrong = files(`${folder}/**/*.ts`).flatMap((file) =>
-      importsOf(textOf(file))
-        .filter((specifier) => isRelative(specifier) && resolve(file, specifier).startsWith('src/'))
-        .map((specifier) => `${file} -> ${specifier}`),
-    );
+  test.each(['test/sandbox', 'test/e2e', 'test/explore', 'test/acceptance'])(
+    '%s imports nothing from src/',
+    (folder) => {
+      const wrong = files(`${folder}/**/${folder === 'test/acceptance' ? '*' : '!(*.test)'}.ts`).flatMap((file) =>
+        importsOf(textOf(file))
+          .filter((specifier) => isRelative(specifier) && resolve(file, specifier).startsWith('src/'))
+          .map((specifier) => `${file} -> ${specifier}`),
+      );
 
-    expect(wrong).toEqual([]);
-  });
+      expect(wrong).toEqual([]);
+    },
+  );
 });
 
 describe('purity', () => {
@@ -294,8 +297,8 @@ describe('purity', () => {
 });
 
 describe('form', () => {
-  const tools = ['sandbox/**/*.ts', 'e2e/**/*.ts', 'explore/**/*.ts', 'scripts/*.ts'];
-  const all = files('src/**/*.ts', ...tools, 'test/**/*.ts', 'bench/**/*.ts');
+  const tools = ['test/sandbox/**/*.ts', 'test/e2e/**/*.ts', 'test/explore/**/*.ts', 'scripts/*.ts'];
+  const all = files('src/**/*.ts', 'scripts/*.ts', 'test/**/*.ts');
   // Vitest dictates the form of a runner: a subclass, exported by default.
   const plugins = [...textOf('vitest.config.ts').matchAll(/\brunner: '([^']+)'/g)].map(([, file]) => file);
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { files, textOf } from '../../scripts/sources.ts';
 import { CLUSTER_CHECKS } from '../../src/rules/index.ts';
 
-const suite = files('e2e/suites/clusters/*.ts', 'e2e/real-node/*.ts').map(textOf).join('\n');
+const suite = files('test/e2e/suites/clusters/*.ts', 'test/e2e/real-node/*.ts').map(textOf).join('\n');
 const names = CLUSTER_CHECKS.map(({ name }) => name);
 
 describe('the list of checks', () => {

@@ -1,9 +1,9 @@
 // Static checks of examples/. test/acceptance/examples.test.ts plays them.
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isAllowed } from '../../sandbox/cluster/access.ts';
-import { allExamples, grantedRules, objectsIn } from '../../sandbox/examples/folder.ts';
 import { files, root, textOf } from '../../scripts/sources.ts';
+import { isAllowed } from '../sandbox/cluster/access.ts';
+import { allExamples, grantedRules, objectsIn } from '../sandbox/examples/folder.ts';
 
 const DEFAULT_RULES = grantedRules(objectsIn(join(root, 'docs/account.yaml')));
 /** These depend on the router and on where Prometheus runs. */

@@ -4,7 +4,7 @@ import { createObjectRef } from '../../src/kube/objects/objects.ts';
 import type { ManagingTool } from '../../src/kube/objects/owner.ts';
 import { routers } from '../../src/routers/index.ts';
 import { buildGitOpsIgnoreSnippet } from '../../src/rules/gitops/gitops.ts';
-import { aPlan } from '../rollout/plan.ts';
+import { aPlan } from '../unit/rollout/plan.ts';
 
 const PAGE = 'docs/guides/gitops.md';
 const ROUTE = createObjectRef(

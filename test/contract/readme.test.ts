@@ -5,8 +5,8 @@ import { accountYaml } from '../../scripts/account.ts';
 import { WITH_TABLES, withTables } from '../../scripts/docs.ts';
 import { files, textOf } from '../../scripts/sources.ts';
 import { METRIC_KEYS } from '../../src/config/inputs/config-file-shape.ts';
+import { REASONS } from '../../src/model/reason.ts';
 import { PRESET_NAMES } from '../../src/providers/presets/index.ts';
-import { REASONS } from '../../src/rollout/model/reason.ts';
 import { routers } from '../../src/routers/index.ts';
 import { UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 

@@ -7,11 +7,11 @@ const page = textOf('docs/concepts/failure-modes.md');
 
 /** The names of the suites in the list, by the files that the list imports. */
 const suites = (): readonly string[] => {
-  const index = textOf('e2e/suites/index.ts');
+  const index = textOf('test/e2e/suites/index.ts');
   const list = index.slice(index.indexOf('SUITES'));
   return [...index.matchAll(/^import \{ ([^}]+) \} from '\.\/([\w/-]+)\.ts';$/gm)]
     .filter(([, names = '']) => names.split(', ').some((name) => new RegExp(`\\b${name}\\b`).test(list)))
-    .flatMap(([, , file = '']) => [...textOf(`e2e/suites/${file}.ts`).matchAll(/^ {2}name: '([\w-]+)',$/gm)])
+    .flatMap(([, , file = '']) => [...textOf(`test/e2e/suites/${file}.ts`).matchAll(/^ {2}name: '([\w-]+)',$/gm)])
     .map(([, name = '']) => name);
 };
 

@@ -1,8 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { collectionOf, kindName } from '../../e2e/harness/kinds.ts';
-import { OWN_DEFINITIONS } from '../../e2e/schemas/index.ts';
-import { CASES } from '../../e2e/suites/routers/cases/index.ts';
-import { ALL_ROWS, ROWS } from '../../e2e/suites/routers/rows.ts';
 import { files, importsOf, textOf } from '../../scripts/sources.ts';
 import { readRouteChoice } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';
@@ -10,6 +6,10 @@ import { getApiGroup } from '../../src/kube/objects/objects.ts';
 import { routeKinds, routers } from '../../src/routers/index.ts';
 import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/routers/unsupported.ts';
 import { asRecord } from '../../src/util/shape.ts';
+import { collectionOf, kindName } from '../e2e/harness/kinds.ts';
+import { OWN_DEFINITIONS } from '../e2e/schemas/index.ts';
+import { CASES } from '../e2e/suites/routers/cases/index.ts';
+import { ALL_ROWS, ROWS } from '../e2e/suites/routers/rows.ts';
 
 const words = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {
@@ -127,15 +127,15 @@ describe('every router', () => {
   });
 
   test.each(routers.map(({ name }) => name))('passes the conformance suite in a file of its own: %s', (name) => {
-    const held = files('test/routers/*.conformance.test.ts').flatMap((file) => importsOf(textOf(file)));
+    const held = files('test/unit/routers/*.conformance.test.ts').flatMap((file) => importsOf(textOf(file)));
 
-    expect(held.filter((one) => one.startsWith('../../src/routers/')).map((one) => one.split('/').at(-1))).toContain(
+    expect(held.filter((one) => one.startsWith('../../../src/routers/')).map((one) => one.split('/').at(-1))).toContain(
       `${name}.ts`,
     );
   });
 
   test.each(routers.map(({ name }) => name))('says what a second backend does to settings of stable: %s', (name) => {
-    const suites = files('test/routers/*.conformance.test.ts').map(textOf);
+    const suites = files('test/unit/routers/*.conformance.test.ts').map(textOf);
 
     expect(suites.filter((text) => text.includes(`/${name}.ts'`) && text.includes('oneBackend'))).not.toEqual([]);
   });
@@ -166,28 +166,28 @@ describe('every router', () => {
 });
 
 describe('what the end-to-end suite tries', () => {
-  test('is a case for each row of e2e/suites/routers/rows.ts, with users where it names a data plane', () => {
+  test('is a case for each row of test/e2e/suites/routers/rows.ts, with users where it names a data plane', () => {
     const planned = ROWS.map(({ name, plane }) => [name, plane !== null]);
     const written = CASES.map(({ name, plane }) => [name, plane !== undefined]);
 
     expect(written.sort()).toEqual(planned.sort());
   });
 
-  test.each(CASES)('is of kinds that e2e/harness/kinds.ts knows: $name', ({ objects, watched }) => {
+  test.each(CASES)('is of kinds that test/e2e/harness/kinds.ts knows: $name', ({ objects, watched }) => {
     const kinds = [...objects('shop').map(kindName), ...watched];
 
     expect(() => kinds.map((kind) => collectionOf(kind, 'shop'))).not.toThrow();
   });
 
-  test('has an official definition in e2e/suites/routers/definitions.ts where the stack brings none', () => {
-    const [, folders = ''] = /^const FOLDERS = \[(.*)\]/m.exec(textOf('e2e/suites/routers/definitions.ts')) ?? [];
+  test('has an official definition in test/e2e/suites/routers/definitions.ts where the stack brings none', () => {
+    const [, folders = ''] = /^const FOLDERS = \[(.*)\]/m.exec(textOf('test/e2e/suites/routers/definitions.ts')) ?? [];
     const brought = ['gateway-api', 'traefik'];
     const official = ROWS.filter(({ schema, router }) => schema.startsWith('official') && !brought.includes(router));
 
     expect(official.filter(({ router }) => !folders.includes(`'${router}'`)).map(({ name }) => name)).toEqual([]);
   });
 
-  test('has a definition in e2e/schemas/index.ts where it is checked against one of our own', () => {
+  test('has a definition in test/e2e/schemas/index.ts where it is checked against one of our own', () => {
     const defined = OWN_DEFINITIONS.map((one) => asRecord(asRecord(asRecord(one)['spec'])['names'])['kind']);
     const missing = ROWS.filter(({ schema, kind }) => schema === 'own schema' && !defined.includes(kind));
 

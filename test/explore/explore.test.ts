@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { DEFECTS } from '../../explore/defects.ts';
-import { draw } from '../../explore/draw.ts';
-import type { Judged } from '../../explore/judge.ts';
-import { judge } from '../../explore/judge.ts';
-import { changed } from '../../explore/plant.ts';
-import type { Schedule } from '../../explore/schedule.ts';
-import { shrink } from '../../explore/shrink.ts';
-import { linesOf } from '../../explore/words.ts';
-import { startVirtual } from '../../sandbox/virtual/index.ts';
 import { runAction } from '../../src/action/program.ts';
 import { startActionProcess } from '../../src/action/start.ts';
+import { startVirtual } from '../sandbox/virtual/index.ts';
+import { DEFECTS } from './defects.ts';
+import { draw } from './draw.ts';
+import type { Judged } from './judge.ts';
+import { judge } from './judge.ts';
+import { changed } from './plant.ts';
+import type { Schedule } from './schedule.ts';
+import { shrink } from './shrink.ts';
+import { linesOf } from './words.ts';
 
 /** A few of many; `npm run explore` plays as many as there is time for. */
 const SEEDS = [30, 61];

@@ -1,7 +1,7 @@
-import { type Application, createApplication } from '../../src/application/application.ts';
 import type { Program, ProgramResult, Tools } from '../../src/ports/application.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Cluster } from '../../src/ports/cluster.ts';
+import { type Application, createApplication } from '../../src/whole-release/application.ts';
 
 /** A machine whose programs answer as `answer` says. Every path is an empty file, and no folder has manifests. */
 export const fakeTools = (answer: (program: Program, args: readonly string[]) => ProgramResult): Tools => {

@@ -1,4 +1,4 @@
-import type { RolloutPolicy } from '../../src/rollout/model/spec.ts';
+import type { RolloutPolicy } from '../../src/model/spec.ts';
 
 /** Nobody is asked, nothing is waited for. */
 export const CONDUCT: RolloutPolicy = {

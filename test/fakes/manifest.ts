@@ -1,4 +1,4 @@
-import type { Manifest } from '../../src/rollout/model/spec.ts';
+import type { Manifest } from '../../src/model/spec.ts';
 import type { Json } from '../../src/util/units.ts';
 
 type Members = { readonly [member: string]: Json };

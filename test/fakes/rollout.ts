@@ -1,7 +1,7 @@
+import type { Plan } from '../../src/model/plan.ts';
+import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import { createInitialRollout } from '../../src/rollout/machine/start.ts';
-import type { Plan } from '../../src/rollout/model/plan.ts';
-import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/rollout/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { formatRate } from '../../src/util/format.ts';
 import type { VersionRole } from '../../src/util/units.ts';
 import { CONDUCT } from './conduct.ts';

@@ -1,4 +1,4 @@
-import type { Spec } from '../../src/rollout/model/spec.ts';
+import type { Spec } from '../../src/model/spec.ts';
 import { CONDUCT } from './conduct.ts';
 
 /** A release of one image in one step, judged by nothing. */

@@ -1,9 +1,9 @@
 import { createConfigFinding } from '../../src/findings/position.ts';
+import type { JournalEntry } from '../../src/model/journal.ts';
+import type { RunOutcome } from '../../src/model/outcome.ts';
+import type { Rollout } from '../../src/model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../src/model/traffic.ts';
 import type { PodNote } from '../../src/ports/reporter.ts';
-import type { JournalEntry } from '../../src/rollout/model/journal.ts';
-import type { RunOutcome } from '../../src/rollout/model/outcome.ts';
-import type { Rollout } from '../../src/rollout/model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../src/rollout/model/traffic.ts';
 import { FIRST_STORIES } from './first-stories.ts';
 import { anObservation, aPlan, aRollout, aStep, at, counted, latency } from './rollout.ts';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { BUNDLE, type Inputs } from '../../e2e/harness/action.ts';
-import { pushEvent } from '../../sandbox/github/events.ts';
-import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { BUNDLE, type Inputs } from '../e2e/harness/action.ts';
+import { pushEvent } from '../sandbox/github/events.ts';
+import { type Sandbox, startSandbox } from '../sandbox/index.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 
 const APPS = [
   { namespace: 'shop', name: 'checkout', sha: 'f3a91c2b'.repeat(5), message: 'Remember the address of guests' },

@@ -1,6 +1,6 @@
 // The page of rollouts as the bundle writes it, in a real browser.
 //
-//   npm run page [-- --picture]      with --picture it replaces docs/images/page.png
+//   npx node test/page/run.ts [-- --picture]      with --picture it replaces docs/images/page.png
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,9 +9,9 @@ import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import axe from 'axe-core';
 import type { Page } from 'playwright-core';
-import { DESKTOP, findBrowser, inBrowser, PHONE, takePicture } from '../../e2e/harness/browser.ts';
-import { createLedger } from '../../e2e/harness/claims.ts';
 import { renderStatusPage } from '../../src/report/page/render.ts';
+import { DESKTOP, findBrowser, inBrowser, PHONE, takePicture } from '../e2e/harness/browser.ts';
+import { createLedger } from '../e2e/harness/claims.ts';
 import { writeExample } from './releases.ts';
 
 const { values } = parseArgs({ options: { picture: { type: 'boolean', default: false } } });

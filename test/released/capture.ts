@@ -2,11 +2,11 @@
 //   ACCEPTANCE_BUNDLE=<a checkout of the release>/dist/index.js node test/released/capture.ts <release> [case]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { installApplication, type Via } from '../../sandbox/application.ts';
-import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
 import { AWAITING_STABLE, HOLDING } from '../acceptance/log-lines.ts';
 import { GOOD, type Inputs, openShop, type Shop, type ShopOptions } from '../acceptance/shop.ts';
 import { begin } from '../acceptance/steering.ts';
+import { installApplication, type Via } from '../sandbox/application.ts';
+import { ERRORS_METRIC, shopObjects } from '../sandbox/shop.ts';
 import { takeSnapshot } from './snapshot.ts';
 
 const [release = '', only] = process.argv.slice(2);

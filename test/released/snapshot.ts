@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import type { Shop } from '../acceptance/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
 
 /** What a cluster held when a released version of the action had left it: everything but what controllers make. */
 export interface Snapshot {

@@ -3,8 +3,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
-import type { Json, KubeObject } from '../../sandbox/cluster/objects.ts';
-import { mergePatch } from '../../sandbox/cluster/patch.ts';
+import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
+import { mergePatch } from '../sandbox/cluster/patch.ts';
 
 const texts = z.array(z.string()).default([]);
 const variables = z.record(z.string(), z.string()).default({});

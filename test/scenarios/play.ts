@@ -1,9 +1,9 @@
 // Plays scenarios in the sandbox: a cluster, users, Prometheus and one run of the action.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import type { PrometheusOptions } from '../../sandbox/prometheus/index.ts';
 import { type Inputs, inShop, type Release, type Shop } from '../acceptance/shop.ts';
+import type { KubeObject } from '../sandbox/cluster/objects.ts';
+import type { PrometheusOptions } from '../sandbox/prometheus/index.ts';
 import { loadScenario, type Scenario, scenarioFiles } from './load.ts';
 import { expectReported, runStep } from './step.ts';
 

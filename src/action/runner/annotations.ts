@@ -7,12 +7,12 @@ import {
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { type Finding, formatFindingLine, withRuleId } from '../../findings/finding.ts';
 import { hasPosition } from '../../findings/position.ts';
+import type { RunOutcome } from '../../model/outcome.ts';
+import type { ReasonCode } from '../../model/reason.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { buildReportHeadline } from '../../report/headline.ts';
 import { inlineTextToPlain } from '../../report/inline.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
-import type { RunOutcome } from '../../rollout/model/outcome.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import type { Ms } from '../../util/units.ts';
 import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';
 

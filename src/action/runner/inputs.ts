@@ -1,5 +1,5 @@
 // Reads and masks inputs in the first bundle, before @actions/core is loaded. The second bundle uses toolkit.ts.
-import type { InvocationInputs } from '../../frontend/invocation.ts';
+import type { InvocationInputs } from '../../bootstrap/invocation.ts';
 import type { EnvironmentVariables } from '../../ports/host.ts';
 import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';
 

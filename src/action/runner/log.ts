@@ -1,7 +1,7 @@
+import type { JournalEntry } from '../../model/journal.ts';
 import type { Log } from '../../ports/host.ts';
 import { formatJournalEntryLines } from '../../report/console.ts';
 import { revealInvisibleCharacters, toSafeSingleLine, truncateWithEllipsis } from '../../report/escape.ts';
-import type { JournalEntry } from '../../rollout/model/journal.ts';
 import { getErrorMessage } from '../../util/format.ts';
 import { formatWorkflowCommand, type LinePrinter, toSafeLogLine } from './workflow-commands.ts';
 

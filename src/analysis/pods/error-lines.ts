@@ -1,4 +1,4 @@
-import type { LogErrorGroup } from '../../rollout/model/pod-diagnostics.ts';
+import type { LogErrorGroup } from '../../model/pod-diagnostics.ts';
 
 const MAX_LINE_LENGTH = 2_000;
 const MAX_ERROR_GROUPS = 10;

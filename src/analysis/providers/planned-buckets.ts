@@ -1,6 +1,6 @@
-import type { PlannedProvider } from '../../rollout/model/buckets.ts';
-import { hasMatchCohort } from '../../rollout/model/cohort.ts';
-import type { Plan } from '../../rollout/model/plan.ts';
+import type { PlannedProvider } from '../../model/buckets.ts';
+import { hasMatchCohort } from '../../model/cohort.ts';
+import type { Plan } from '../../model/plan.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**

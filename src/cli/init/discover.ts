@@ -1,15 +1,15 @@
 // Fills in the inputs that the flags of `init` leave out, by reading the cluster. Nothing is written to the cluster.
 
+import { ADAPTER_CATALOG } from '../../bootstrap/configure.ts';
+import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import { type ConfigResult, parseConfigToSpec } from '../../config/read.ts';
-import { ADAPTER_CATALOG } from '../../frontend/configure.ts';
-import { readWorkspaceFile } from '../../frontend/files/workspace-file.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import { computePodShare, findCoarseFirstWeightProblem } from '../../model/pod-share.ts';
+import { buildInvalidConfigRejection } from '../../model/rejection.ts';
 import { buildPreflightContext, type InputWithPaths } from '../../preflight/preflight.ts';
-import { computePodShare, findCoarseFirstWeightProblem } from '../../rollout/model/pod-share.ts';
-import { buildInvalidConfigRejection } from '../../rollout/model/rejection.ts';
 import { ALL_TRAFFIC, ok, problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
 import { promptForChoice } from './choose.ts';

@@ -1,9 +1,9 @@
 // Finds the Service and the route with the pre-flight discovery, and prompts the user if there are several.
 import { createListRef, type ObjectCache } from '../../kube/objects/objects.ts';
+import { buildRejectionFromFindings } from '../../model/rejection.ts';
 import { chooseRouteForWorkload, withInferredService } from '../../preflight/choose-route.ts';
 import type { InputWithPaths } from '../../preflight/preflight.ts';
 import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
-import { buildRejectionFromFindings } from '../../rollout/model/rejection.ts';
 import { readObjectsIntoCache } from '../../rollout/reconciler/observe.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { ok, problem, type Result } from '../../util/units.ts';

@@ -2,8 +2,8 @@
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import { createListRef, DEPLOYMENT, type KubeObject } from '../../kube/objects/objects.ts';
+import { buildRejectionFromFindings } from '../../model/rejection.ts';
 import type { Cluster } from '../../ports/cluster.ts';
-import { buildRejectionFromFindings } from '../../rollout/model/rejection.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { problem, type Result } from '../../util/units.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import { loadKubeconfig } from '../../kube/kubeconfig/load.ts';
-import { buildKubeconfigRejection } from '../../rollout/model/rejection.ts';
+import { buildKubeconfigRejection } from '../../model/rejection.ts';
 import { getErrorMessage } from '../../util/format.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { CliContext, Subcommand } from '../subcommand.ts';

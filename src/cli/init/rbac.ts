@@ -1,11 +1,11 @@
 // The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
 import { Option } from 'commander';
-import { loadConfiguration } from '../../frontend/configure.ts';
+import { loadConfiguration } from '../../bootstrap/configure.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
+import { buildInvalidConfigRejection } from '../../model/rejection.ts';
+import type { Spec } from '../../model/spec.ts';
 import { findRouterForChoice } from '../../preflight/choose-route.ts';
-import { buildInvalidConfigRejection } from '../../rollout/model/rejection.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
 import { routers } from '../../routers/index.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';

@@ -1,24 +1,25 @@
 // Helpers that `init` and `rbac` share, to connect to the cluster and to build the pre-flight input for a
 // configuration.
-import { systemClock } from '../../adapters/clock.ts';
-import type { PermissionsInput } from '../../commands/permissions.ts';
-import type { Settings } from '../../config/settings.ts';
+
 import {
   connectToCluster,
   createCommandAdapters,
   createReportingContext,
   generateRandomToken,
-} from '../../frontend/compose.ts';
-import { createEarlyWarningLog } from '../../frontend/early-warnings.ts';
+} from '../../bootstrap/compose.ts';
+import { createEarlyWarningLog } from '../../bootstrap/early-warnings.ts';
+import type { PermissionsInput } from '../../commands/permissions.ts';
+import type { Settings } from '../../config/settings.ts';
 import { toPlanRun } from '../../github/context.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
+import type { RunOutcome } from '../../model/outcome.ts';
+import { buildKubeconfigRejection, buildRejectionFromFindings } from '../../model/rejection.ts';
+import type { Spec } from '../../model/spec.ts';
 import { listMetricsProviderPermissions } from '../../providers/index.ts';
 import { listEndpointMetricPermissions } from '../../providers/web/index.ts';
-import type { RunOutcome } from '../../rollout/model/outcome.ts';
-import { buildKubeconfigRejection, buildRejectionFromFindings } from '../../rollout/model/rejection.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
+import { systemClock } from '../../system/clock.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { printOutcome } from '../print.ts';

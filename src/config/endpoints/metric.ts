@@ -1,7 +1,7 @@
-import type { MetricEndpoint } from '../../rollout/model/endpoint.ts';
-import { bindEndpointQuery, bindUrlPlaceholders } from '../../rollout/model/endpoint-placeholders.ts';
-import { findPlaceholders, findUnclosedPlaceholders } from '../../rollout/model/placeholders.ts';
-import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+import type { MetricEndpoint } from '../../model/endpoint.ts';
+import { bindEndpointQuery, bindUrlPlaceholders } from '../../model/endpoint-placeholders.ts';
+import { findPlaceholders, findUnclosedPlaceholders } from '../../model/placeholders.ts';
+import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { type ConfigReporter, findMapEntry, type MapTree } from '../text/tree.ts';

@@ -1,7 +1,7 @@
 import { getInputPosition } from '../../findings/position.ts';
-import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, type WebSpec } from '../../rollout/model/endpoint.ts';
-import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
-import type { ConfiguredMetric } from '../../rollout/model/spec.ts';
+import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, type WebSpec } from '../../model/endpoint.ts';
+import type { SourcesSpec } from '../../model/providers-spec.ts';
+import type { ConfiguredMetric } from '../../model/spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';

@@ -1,6 +1,6 @@
 import { getInputPosition } from '../../findings/position.ts';
-import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../rollout/model/cluster-name.ts';
-import type { RunInfo } from '../../rollout/model/plan.ts';
+import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../model/cluster-name.ts';
+import type { RunInfo } from '../../model/plan.ts';
 import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from '../text/fields.ts';
 import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';

@@ -1,5 +1,5 @@
-import { ROLLOUT_COMMANDS } from '../../rollout/model/command.ts';
-import type { ControlSpec, Spec } from '../../rollout/model/spec.ts';
+import { ROLLOUT_COMMANDS } from '../../model/command.ts';
+import type { ControlSpec, Spec } from '../../model/spec.ts';
 
 /** The values of the `command` input, in documentation order. */
 export const COMMANDS = [

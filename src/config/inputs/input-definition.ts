@@ -20,7 +20,7 @@ export interface InputDefinition {
    * default.
    */
   readonly default: string | null;
-  /** A one-line example value. test/config/examples.test.ts checks that the parser accepts it. */
+  /** A one-line example value. test/unit/config/examples.test.ts checks that the parser accepts it. */
   readonly example: string;
   /** The input's one-sentence description in action.yml. */
   readonly description: string;

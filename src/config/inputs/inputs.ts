@@ -1,4 +1,4 @@
-import type { AnalysisSpec } from '../../rollout/model/spec.ts';
+import type { AnalysisSpec } from '../../model/spec.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputGroup } from './input-definition.ts';
 import { LOAD_INPUTS } from './load-inputs.ts';

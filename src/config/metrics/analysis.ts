@@ -1,5 +1,5 @@
 import { UPPER_BOUND_MULTIPLES } from '../../analysis/evidence.ts';
-import type { AnalysisSpec } from '../../rollout/model/spec.ts';
+import type { AnalysisSpec } from '../../model/spec.ts';
 import { MODE_CHOICES, ODDS_CHOICES } from '../inputs/inputs.ts';
 import { type ConfigReader, getScalarInput, readChoiceInput, readDurationInput } from '../text/fields.ts';
 import { quoteUserValue } from '../text/words.ts';

@@ -1,6 +1,6 @@
-import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
-import { SIGNALS } from '../../rollout/model/signals.ts';
-import type { ConfiguredMetric } from '../../rollout/model/spec.ts';
+import type { ProviderKind } from '../../model/provider-kind.ts';
+import { SIGNALS } from '../../model/signals.ts';
+import type { ConfiguredMetric } from '../../model/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
 import { findMapEntry, type MapTree, type ReportError, type ScalarTree, type SourcePosition } from '../text/tree.ts';
 import { findClosestName } from '../text/words.ts';

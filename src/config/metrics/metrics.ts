@@ -1,9 +1,10 @@
 // Parses the `metrics` input, including each metric's thresholds: `min`, `max`, `max-increase`, `ceiling` and `slo`.
+
+import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
+import { SIGNALS } from '../../model/signals.ts';
+import type { ConfiguredMetric, CountedSpec, MeasuredSpec } from '../../model/spec.ts';
 import { evaluateConstantExpression } from '../../promql/arithmetic.ts';
 import { isBinaryOperation, parsePromql } from '../../promql/expression.ts';
-import { PODS_METRIC_NAME } from '../../rollout/model/pod-health.ts';
-import { SIGNALS } from '../../rollout/model/signals.ts';
-import type { ConfiguredMetric, CountedSpec, MeasuredSpec } from '../../rollout/model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import {
   attachMetricEndpoint,

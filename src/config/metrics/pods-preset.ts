@@ -1,5 +1,5 @@
-import { PODS_METRIC_NAME } from '../../rollout/model/pod-health.ts';
-import type { AnalysisSpec, ConfiguredMetric } from '../../rollout/model/spec.ts';
+import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
+import type { AnalysisSpec, ConfiguredMetric } from '../../model/spec.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 

@@ -2,6 +2,8 @@
 // suspected mistake is a warning, and becomes an error only if stable's data confirms it.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
+import { findPlaceholders } from '../../model/placeholders.ts';
+import { type ConfiguredMetric, hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../model/spec.ts';
 import { evaluateConstantExpression, roundOffFloatError } from '../../promql/arithmetic.ts';
 import {
   type Expression,
@@ -14,13 +16,6 @@ import {
 } from '../../promql/expression.ts';
 import type { LabelMatcher } from '../../promql/matcher.ts';
 import { suggestRegexMatcher } from '../../promql/statuses.ts';
-import { findPlaceholders } from '../../rollout/model/placeholders.ts';
-import {
-  type ConfiguredMetric,
-  hasRelativeThreshold,
-  type MeasuredSpec,
-  type StableCheck,
-} from '../../rollout/model/spec.ts';
 import { findUnitByName } from '../hints/numbers.ts';
 import type { ConfigReporter, ReportWarning } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';

@@ -1,10 +1,10 @@
 // Finds the errors in a user's PromQL that can be detected without querying a metrics provider.
 
+import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder } from '../../model/placeholders.ts';
+import { PLACEHOLDERS } from '../../model/spec.ts';
 import { parsePromql, VERSION_PLACEHOLDERS } from '../../promql/expression.ts';
 import { unquotePromqlString } from '../../promql/matcher.ts';
 import { listChildNodes, listSyntaxNodes, parseTreeWithPlaceholders, type SyntaxNode } from '../../promql/tree.ts';
-import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder } from '../../rollout/model/placeholders.ts';
-import { PLACEHOLDERS } from '../../rollout/model/spec.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 
 const STRING_OR_COMMENT = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\n]*/gs;

@@ -1,5 +1,5 @@
+import type { MeasuredSpec, StableCheck } from '../../model/spec.ts';
 import { roundOffFloatError } from '../../promql/arithmetic.ts';
-import type { MeasuredSpec, StableCheck } from '../../rollout/model/spec.ts';
 import {
   getScalarText,
   inferQueryUnit,

@@ -1,5 +1,5 @@
 import { getInputPosition } from '../../findings/position.ts';
-import type { AuthSpec, Cloud } from '../../rollout/model/auth-spec.ts';
+import type { AuthSpec, Cloud } from '../../model/auth-spec.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { isCredentialName } from '../text/credentials.ts';
 import { type ConfigReader, getScalarInput } from '../text/fields.ts';

@@ -1,4 +1,4 @@
-import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
+import type { PrometheusSpec } from '../../model/providers-spec.ts';
 import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { isCredentialName } from '../text/credentials.ts';
 import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';

@@ -1,4 +1,4 @@
-import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
+import type { PrometheusSpec } from '../../model/providers-spec.ts';
 import { PEM_CERTIFICATE } from '../text/credentials.ts';
 import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
 import type { ReportError, ScalarTree } from '../text/tree.ts';

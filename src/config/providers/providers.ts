@@ -1,6 +1,6 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { getInputPosition } from '../../findings/position.ts';
-import type { SourcesSpec } from '../../rollout/model/providers-spec.ts';
+import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { Result } from '../../util/units.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import { readWebSource } from '../endpoints/web.ts';

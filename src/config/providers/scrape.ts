@@ -1,4 +1,4 @@
-import type { RouterScrapeSpec, ScrapeSpec } from '../../rollout/model/providers-spec.ts';
+import type { RouterScrapeSpec, ScrapeSpec } from '../../model/providers-spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';

@@ -1,6 +1,6 @@
 // Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and rejects the inputs that conflict with them.
-import type { ApplicationSpec } from '../../rollout/model/application.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+import type { ApplicationSpec } from '../../model/application.ts';
+import type { Spec } from '../../model/spec.ts';
 import { type ConfigReader, getValidInput, readNonDeploymentKind, readTextInput } from '../text/fields.ts';
 import { splitOnCommasAndLines } from '../text/tree.ts';
 

@@ -1,6 +1,6 @@
 // Reads `canary-replicas` and `min-canary-replicas`, which set the number of canary pods independently of the weight.
 import { getInputPosition } from '../../findings/position.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+import type { Spec } from '../../model/spec.ts';
 import { readCountInput } from '../metrics/analysis.ts';
 import { type ConfigReader, readNonDeploymentKind } from '../text/fields.ts';
 

@@ -1,5 +1,5 @@
-import { JOB_PLACEHOLDERS, type JobCheck, type SmokeCheck, type WorkflowCheck } from '../../rollout/model/checks.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+import { JOB_PLACEHOLDERS, type JobCheck, type SmokeCheck, type WorkflowCheck } from '../../model/checks.ts';
+import type { Spec } from '../../model/spec.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';

@@ -1,8 +1,8 @@
 // Reads `preview`, `match` and `mirror`, which send requests to the canary regardless of its weight.
 import { getInputPosition } from '../../findings/position.ts';
-import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../rollout/model/cohort-text.ts';
-import type { Spec, StepSpec } from '../../rollout/model/spec.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
+import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../model/cohort-text.ts';
+import type { Spec, StepSpec } from '../../model/spec.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { BasisPoints } from '../../util/units.ts';
 import { type ConfigReader, getValidInput, readDurationInput } from '../text/fields.ts';
 import { quoteUserValue } from '../text/words.ts';

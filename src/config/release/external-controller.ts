@@ -1,8 +1,8 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 import { createFinding } from '../../findings/finding.ts';
 import { createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
-import type { FollowedControlSpec } from '../../rollout/model/external-spec.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+import type { FollowedControlSpec } from '../../model/external-spec.ts';
+import type { Spec } from '../../model/spec.ts';
 import { type ConfigReader, namesArgoRollout, readChoiceInput } from '../text/fields.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */

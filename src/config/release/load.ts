@@ -8,8 +8,8 @@ import {
   MAX_LOAD_RATE,
   MAX_LOAD_REQUESTS,
   sumRequestRates,
-} from '../../rollout/model/load.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+} from '../../model/load.ts';
+import type { Spec } from '../../model/spec.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { LOAD_KEYS } from '../inputs/config-file-shape.ts';
 import { hasMisspeltKey } from '../metrics/metric-fields.ts';

@@ -6,7 +6,7 @@ import {
   POD_METADATA_FIELDS,
   POD_SPEC_FIELDS,
 } from '../../kube/objects/pod-fields.ts';
-import type { ImageChange } from '../../rollout/model/spec.ts';
+import type { ImageChange } from '../../model/spec.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { findImageProblem } from '../hints/image.ts';

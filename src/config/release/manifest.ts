@@ -6,7 +6,7 @@ import { getImageRepository } from '../../kube/objects/image-name.ts';
 import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import { findOtherWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
-import type { ImageChange, Manifest, ManifestObject } from '../../rollout/model/spec.ts';
+import type { ImageChange, Manifest, ManifestObject } from '../../model/spec.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { findImageWarning } from '../hints/image.ts';

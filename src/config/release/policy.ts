@@ -1,5 +1,5 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
-import type { RolloutPolicy, Spec, StepSpec, Until } from '../../rollout/model/spec.ts';
+import type { RolloutPolicy, Spec, StepSpec, Until } from '../../model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
 import { formatDurationInput, MS_PER_HOUR, MS_PER_SECOND } from '../text/durations.ts';
 import {

@@ -1,6 +1,6 @@
 import { CROSS_NAMESPACE_GROUPS } from '../../kube/objects/cross-namespace.ts';
-import type { ProviderKind } from '../../rollout/model/provider-kind.ts';
-import type { RouteChoice } from '../../rollout/model/spec.ts';
+import type { ProviderKind } from '../../model/provider-kind.ts';
+import type { RouteChoice } from '../../model/spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import { type ReportError, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';

@@ -1,5 +1,5 @@
 // Implements `skip-analysis`, which shifts traffic to the new version in one step as soon as its pods are ready.
-import type { StepSpec } from '../../rollout/model/spec.ts';
+import type { StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
 import { type ConfigReader, readChoiceInput, readTextInput } from '../text/fields.ts';

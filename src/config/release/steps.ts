@@ -1,4 +1,4 @@
-import type { RouteChoice, Spec, StepSpec } from '../../rollout/model/spec.ts';
+import type { RouteChoice, Spec, StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
 import { reportUnknownKeys } from '../metrics/metrics.ts';

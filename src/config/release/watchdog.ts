@@ -1,5 +1,5 @@
 import { getInputPosition } from '../../findings/position.ts';
-import type { WatchdogSpec } from '../../rollout/model/spec.ts';
+import type { WatchdogSpec } from '../../model/spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { findImageProblem } from '../hints/image.ts';
 import { type ConfigReader, getScalarInput, readDurationInput, readObjectNameInput } from '../text/fields.ts';

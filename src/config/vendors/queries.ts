@@ -1,15 +1,15 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { findPlaceholders } from '../../rollout/model/placeholders.ts';
-import { batchProviderQueries, type ProviderKind, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
-import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
+import { findPlaceholders } from '../../model/placeholders.ts';
+import { batchProviderQueries, type ProviderKind, type ProviderQuery } from '../../model/provider-kind.ts';
+import type { ProviderSpec } from '../../model/providers-spec.ts';
 import {
   findPlaceholderError,
   findPlaceholderWarning,
   findQueryPlaceholders,
   findUnclosedQueryPlaceholders,
   TARGET_GROUP_PLACEHOLDER,
-} from '../../rollout/model/query-language.ts';
-import { type ConfiguredMetric, PLACEHOLDERS } from '../../rollout/model/spec.ts';
+} from '../../model/query-language.ts';
+import { type ConfiguredMetric, PLACEHOLDERS } from '../../model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import { findMapEntry, type MapTree, type ReportWarning, type RuleWarning } from '../text/tree.ts';

@@ -1,6 +1,6 @@
 import { getInputPosition } from '../../findings/position.ts';
-import type { ProviderKind, ProviderSettings } from '../../rollout/model/provider-kind.ts';
-import type { PrometheusSpec, ProviderSpec } from '../../rollout/model/providers-spec.ts';
+import type { ProviderKind, ProviderSettings } from '../../model/provider-kind.ts';
+import type { PrometheusSpec, ProviderSpec } from '../../model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
 import { VENDOR_INPUTS } from '../inputs/inputs.ts';
 import { readCloudAuth } from '../providers/auth.ts';

@@ -1,4 +1,4 @@
-import type { ReasonCode } from '../../rollout/model/reason.ts';
+import type { ReasonCode } from '../../model/reason.ts';
 
 /** An error rejects the rollout. A warning needs attention. A note is information, shown in the report's details. */
 export type Severity = 'error' | 'warning' | 'note';

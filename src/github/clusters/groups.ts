@@ -1,5 +1,8 @@
 // Groups the releases that share a pull request comment: one Deployment in several clusters, or several Deployments in
 // one cluster.
+
+import { isClusterName, MAX_CLUSTERS } from '../../model/cluster-name.ts';
+import type { RunInfo } from '../../model/plan.ts';
 import {
   buildClustersHeadline,
   RELEASE_STATUS_DISPLAY,
@@ -9,8 +12,6 @@ import {
 import { escapeCommentMarkerText, toSafeSingleLine } from '../../report/escape.ts';
 import { inlineTextToPlain } from '../../report/inline.ts';
 import { buildServicesHeadline, renderServicesComment } from '../../report/services.ts';
-import { isClusterName, MAX_CLUSTERS } from '../../rollout/model/cluster-name.ts';
-import type { RunInfo } from '../../rollout/model/plan.ts';
 import type { ReportTarget } from '../report-target.ts';
 import { buildCommitStatusName, type CommitStatus, parseCommitStatusName } from '../status.ts';
 

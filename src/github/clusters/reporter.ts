@@ -1,3 +1,4 @@
+import type { RunOutcome } from '../../model/outcome.ts';
 import type { Reporter } from '../../ports/reporter.ts';
 import {
   type ClusterReleaseStatus,
@@ -9,7 +10,6 @@ import {
 import { withDocsLinks } from '../../report/docs-links.ts';
 import { formatCommitStatusDescription } from '../../report/headline.ts';
 import { findReportedRollout, type ReportSubject } from '../../report/subject.ts';
-import type { RunOutcome } from '../../rollout/model/outcome.ts';
 import { type Ms, ok, type Result } from '../../util/units.ts';
 import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from '../client.ts';
 import {

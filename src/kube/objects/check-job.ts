@@ -1,5 +1,5 @@
-import type { JobCheck } from '../../rollout/model/checks.ts';
-import type { Target } from '../../rollout/model/plan.ts';
+import type { JobCheck } from '../../model/checks.ts';
+import type { Target } from '../../model/plan.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { computeShortHash, truncateNameWithHash } from './fencing-tokens.ts';

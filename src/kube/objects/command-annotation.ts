@@ -1,4 +1,4 @@
-import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../rollout/model/command.ts';
+import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../model/command.ts';
 import type { KubeObject } from './objects.ts';
 
 /**

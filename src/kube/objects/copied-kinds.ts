@@ -1,4 +1,4 @@
-import { COPIED_KINDS, type CopiedKind } from '../../rollout/model/spec.ts';
+import { COPIED_KINDS, type CopiedKind } from '../../model/spec.ts';
 import { getApiGroup, type Permission, type ResourceKind } from './objects.ts';
 
 const createResourceKind = (apiVersion: string, kind: string, plural: string): ResourceKind => ({

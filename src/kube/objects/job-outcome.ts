@@ -1,4 +1,4 @@
-import type { JobOutcome } from '../../rollout/model/checks.ts';
+import type { JobOutcome } from '../../model/checks.ts';
 import type { UnknownRecord } from '../../util/shape.ts';
 import { asBuiltInKind, type ContainerStatus } from './built-in.ts';
 import { findStatusCondition, formatReasonAndMessage, isConditionTrue } from './conditions.ts';

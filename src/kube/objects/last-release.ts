@@ -1,7 +1,7 @@
 // The last-release annotation on stable records which workflow run released it. It is the only state that outlives a
 // rollout.
 
-import type { RunAttempt } from '../../rollout/model/run-order.ts';
+import type { RunAttempt } from '../../model/run-order.ts';
 import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../../util/shape.ts';
 import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
 import type { KubeObject } from './objects.ts';

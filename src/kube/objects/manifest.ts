@@ -1,4 +1,4 @@
-import type { Manifest, Spec } from '../../rollout/model/spec.ts';
+import type { Manifest, Spec } from '../../model/spec.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { computeShortHash } from './fencing-tokens.ts';
 

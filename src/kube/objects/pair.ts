@@ -1,4 +1,4 @@
-import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
+import type { ContainerImage, Target } from '../../model/plan.ts';
 import { asBuiltInKind, type Container } from './built-in.ts';
 import { isSameImage } from './image-name.ts';
 import type { KubeObject } from './objects.ts';

@@ -1,4 +1,4 @@
-import type { Target } from '../../rollout/model/plan.ts';
+import type { Target } from '../../model/plan.ts';
 import { createObjectRef, DEPLOYMENT, type ObjectRef, SERVICE } from './objects.ts';
 
 /** Lists the preview's Service and Deployment. The list is empty if the preview has no pod of its own. */

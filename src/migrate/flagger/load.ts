@@ -1,5 +1,5 @@
 // Converts the `hey` commands of Flagger's load tester to the `load` input.
-import { MAX_LOAD_RATE } from '../../rollout/model/load.ts';
+import { MAX_LOAD_RATE } from '../../model/load.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { getSpecField, parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';

@@ -5,9 +5,9 @@
 
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
+import type { ReleaseFacts } from '../../model/notification.ts';
 import type { NotificationOutbox, NotificationTargetContext } from '../../ports/notification-target.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
-import type { ReleaseFacts } from '../../rollout/model/notification.ts';
 import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { asRecord, parseJsonObject } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';

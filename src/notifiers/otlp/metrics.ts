@@ -1,6 +1,6 @@
+import { getReleaseStartTime, isFinalOrHaltedEvent, type Notification } from '../../model/notification.ts';
+import type { StepMetric } from '../../model/rollout.ts';
 import type { NotificationTarget } from '../../ports/notification-target.ts';
-import { getReleaseStartTime, isFinalOrHaltedEvent, type Notification } from '../../rollout/model/notification.ts';
-import type { StepMetric } from '../../rollout/model/rollout.ts';
 import type { VersionRole } from '../../util/units.ts';
 import {
   buildDeploymentAttributes,

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import type { NotificationTarget, NotificationTargetContext, Notify } from '../../ports/notification-target.ts';
 import {
   formatDeploymentPath,
   getReleaseStartTime,
@@ -8,8 +7,9 @@ import {
   type ReleaseEvent,
   type ReleaseFacts,
   type TimelineSpan,
-} from '../../rollout/model/notification.ts';
-import type { StepMetric } from '../../rollout/model/rollout.ts';
+} from '../../model/notification.ts';
+import type { StepMetric } from '../../model/rollout.ts';
+import type { NotificationTarget, NotificationTargetContext, Notify } from '../../ports/notification-target.ts';
 import type { Ms } from '../../util/units.ts';
 import { DeliveryError } from '../shared/outbox.ts';
 import {

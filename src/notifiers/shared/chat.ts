@@ -1,13 +1,13 @@
 import { createHmac } from 'node:crypto';
-import type { NotificationOutbox, Notify } from '../../ports/notification-target.ts';
-import { createTextSpan } from '../../report/notification/blocks.ts';
 import {
   isFinalReleaseEvent,
   type Notification,
   type NotificationBlock,
   type NotificationLine,
   type TextSpan,
-} from '../../rollout/model/notification.ts';
+} from '../../model/notification.ts';
+import type { NotificationOutbox, Notify } from '../../ports/notification-target.ts';
+import { createTextSpan } from '../../report/notification/blocks.ts';
 
 export interface ChatMessage {
   readonly headline: NotificationLine;

@@ -1,8 +1,8 @@
+import type { Activity, Notification } from '../../model/notification.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Http } from '../../ports/http.ts';
 import type { NotificationTarget, Notify } from '../../ports/notification-target.ts';
 import { advanceReleaseTimeline, type ReleaseTimeline } from '../../report/notification/timeline.ts';
-import type { Activity, Notification } from '../../rollout/model/notification.ts';
 import type { Ms } from '../../util/units.ts';
 import { createNotificationOutbox, DeliveryError } from './outbox.ts';
 

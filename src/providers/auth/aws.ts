@@ -1,4 +1,4 @@
-import type { AwsAuth } from '../../rollout/model/auth-spec.ts';
+import type { AwsAuth } from '../../model/auth-spec.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import {

@@ -1,4 +1,4 @@
-import type { AzureAuth } from '../../rollout/model/auth-spec.ts';
+import type { AzureAuth } from '../../model/auth-spec.ts';
 import { readJwtClaims } from '../../util/jwt.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';

@@ -1,5 +1,5 @@
 import { createSign } from 'node:crypto';
-import type { GoogleAuth } from '../../rollout/model/auth-spec.ts';
+import type { GoogleAuth } from '../../model/auth-spec.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import {

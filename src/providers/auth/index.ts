@@ -1,6 +1,6 @@
+import type { AuthSpec } from '../../model/auth-spec.ts';
 import type { Authenticate, CredentialExpiry } from '../../ports/auth.ts';
 import type { Http, HttpOptions, HttpResult } from '../../ports/http.ts';
-import type { AuthSpec } from '../../rollout/model/auth-spec.ts';
 import { readJwtExpiry } from '../../util/jwt.ts';
 import { createSecretRedactor } from '../../util/redact.ts';
 import { problem } from '../../util/units.ts';

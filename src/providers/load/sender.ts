@@ -1,6 +1,3 @@
-import type { Cluster } from '../../ports/cluster.ts';
-import type { AnyMethodHttp } from '../../ports/http.ts';
-import type { LoadSender, LoadTarget } from '../../ports/load-sender.ts';
 import {
   isSafeHttpMethod,
   type LoadResponse,
@@ -8,7 +5,10 @@ import {
   type PlannedLoad,
   type PlannedRequest,
   type UnsentLoadRequest,
-} from '../../rollout/model/load.ts';
+} from '../../model/load.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import type { AnyMethodHttp } from '../../ports/http.ts';
+import type { LoadSender, LoadTarget } from '../../ports/load-sender.ts';
 import { parseJson } from '../../util/shape.ts';
 
 type Headers = LoadSpec['headers'];

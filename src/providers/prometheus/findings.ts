@@ -1,9 +1,9 @@
 // Builds the findings for a Prometheus query that fails or returns nothing, and diagnoses the likely cause.
 
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import type { BoundQuery } from '../../model/sample.ts';
 import type { LabelMatcher } from '../../promql/matcher.ts';
 import { compileSelector, type LabelledSeries, type SelectorText } from '../../promql/selectors.ts';
-import type { BoundQuery } from '../../rollout/model/sample.ts';
 import {
   formatLabelValues,
   formatQueryLocation,

@@ -1,5 +1,5 @@
+import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../model/sample.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
-import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../rollout/model/sample.ts';
 import { createInvalidMetricSample } from '../samples.ts';
 import { createCachingSelectorCompiler, type SelectorCompiler } from '../scrape/counters.ts';
 

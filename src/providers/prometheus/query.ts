@@ -1,7 +1,7 @@
+import type { PrometheusSpec } from '../../model/providers-spec.ts';
 import type { Authenticate } from '../../ports/auth.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
-import type { PrometheusSpec } from '../../rollout/model/providers-spec.ts';
 import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { createSecretRedactor } from '../../util/redact.ts';
 import type { Ms } from '../../util/units.ts';

@@ -1,5 +1,5 @@
+import type { ReasonCode } from '../../model/reason.ts';
 import type { LabelledSeries } from '../../promql/selectors.ts';
-import type { ReasonCode } from '../../rollout/model/reason.ts';
 import { isRecord, parseJson } from '../../util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { extractResponseErrorText, findPartialResponseWarning } from './error-text.ts';

@@ -1,3 +1,4 @@
+import type { BoundQuery, BucketSeries, Sample, Series } from '../../model/sample.ts';
 import {
   buildRangeQuery,
   compileSelector,
@@ -8,7 +9,6 @@ import {
 } from '../../promql/selectors.ts';
 import { FIXED_VALUE_LABELS } from '../../promql/statuses.ts';
 import { zeroFillErrorSeries } from '../../promql/zero-fill.ts';
-import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { type PrometheusQueryResult, parsePrometheusNumber, RANGE_VECTOR_MESSAGE, type RunQuery } from './response.ts';

@@ -1,5 +1,6 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import type { BoundQuery } from '../../model/sample.ts';
 import type { ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import { findShortestRange } from '../../promql/ranges.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../../promql/selectors.ts';
 import { selectsServerErrors } from '../../promql/statuses.ts';
 import { toleratesEmptySelector, zeroFillErrorSeries } from '../../promql/zero-fill.ts';
-import type { BoundQuery } from '../../rollout/model/sample.ts';
 import {
   checkEmptySelector,
   describeEmptyFailuresSelector,

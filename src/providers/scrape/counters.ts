@@ -1,5 +1,5 @@
+import type { BoundQuery, BucketSeries, Sample, Series } from '../../model/sample.ts';
 import { type CompiledSelector, compileSelector, toHistogramSumSelector } from '../../promql/selectors.ts';
-import type { BoundQuery, BucketSeries, Sample, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { ExpositionSample } from '../exposition.ts';
 import { createInvalidMetricSample, createNoDataSample } from '../samples.ts';

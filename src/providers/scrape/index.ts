@@ -7,12 +7,12 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
+import type { RouterScrapeSpec } from '../../model/providers-spec.ts';
+import type { BoundQuery, Sample } from '../../model/sample.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
-import type { RouterScrapeSpec } from '../../rollout/model/providers-spec.ts';
-import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';

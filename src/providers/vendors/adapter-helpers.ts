@@ -1,5 +1,5 @@
+import type { ProviderSetting } from '../../model/provider-kind.ts';
 import type { ProviderQueryError, ProviderRequest } from '../../ports/count-provider.ts';
-import type { ProviderSetting } from '../../rollout/model/provider-kind.ts';
 import { type Ms, problem, type Result } from '../../util/units.ts';
 
 // Helper functions shared by the metrics vendor adapters.

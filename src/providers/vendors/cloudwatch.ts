@@ -1,7 +1,7 @@
 import { z } from 'zod';
+import { getBucketStart } from '../../model/buckets.ts';
+import type { ProviderQuery } from '../../model/provider-kind.ts';
 import type { BucketCountRow, CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
-import { getBucketStart } from '../../rollout/model/buckets.ts';
-import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
 import { createPartialResponseError, formatQueryId, keepNameUnescaped, toJsonRequestBody } from './adapter-helpers.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import type { ProviderQuery } from '../../model/provider-kind.ts';
 import type { BucketCountRow, CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
-import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
 import { ok } from '../../util/units.ts';
 import {
   createInvalidQueryError,

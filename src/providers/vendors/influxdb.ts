@@ -1,7 +1,7 @@
 import { z } from 'zod';
+import type { ProviderQuery } from '../../model/provider-kind.ts';
+import { blankQuotedStrings } from '../../model/query-language.ts';
 import type { CountProvider, ProviderQueryRange } from '../../ports/count-provider.ts';
-import type { ProviderQuery } from '../../rollout/model/provider-kind.ts';
-import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import { createInvalidQueryError, createPartialResponseError, definePodNameSetting } from './adapter-helpers.ts';
 

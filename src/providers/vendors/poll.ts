@@ -1,4 +1,10 @@
 import { isSameProvider } from '../../analysis/providers/planned-buckets.ts';
+import { getBucketStart } from '../../model/buckets.ts';
+import { findPlaceholders } from '../../model/placeholders.ts';
+import { batchProviderQueries, type ProviderQuery } from '../../model/provider-kind.ts';
+import type { ProviderSpec } from '../../model/providers-spec.ts';
+import { bindProviderQuery, TARGET_GROUP_PLACEHOLDER } from '../../model/query-language.ts';
+import type { BoundQuery, Series } from '../../model/sample.ts';
 import type { Cluster } from '../../ports/cluster.ts';
 import type {
   BucketCountRow,
@@ -8,12 +14,6 @@ import type {
   ProviderRequest,
 } from '../../ports/count-provider.ts';
 import type { Http, HttpResult } from '../../ports/http.ts';
-import { getBucketStart } from '../../rollout/model/buckets.ts';
-import { findPlaceholders } from '../../rollout/model/placeholders.ts';
-import { batchProviderQueries, type ProviderQuery } from '../../rollout/model/provider-kind.ts';
-import type { ProviderSpec } from '../../rollout/model/providers-spec.ts';
-import { bindProviderQuery, TARGET_GROUP_PLACEHOLDER } from '../../rollout/model/query-language.ts';
-import type { BoundQuery, Series } from '../../rollout/model/sample.ts';
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { limitConcurrency } from '../concurrency-limit.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';

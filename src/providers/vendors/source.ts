@@ -1,9 +1,9 @@
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import { getBucketStart, getLastCompleteBucketEnd } from '../../model/buckets.ts';
+import type { BoundQuery, Sample } from '../../model/sample.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
-import { getBucketStart, getLastCompleteBucketEnd } from '../../rollout/model/buckets.ts';
-import type { BoundQuery, Sample } from '../../rollout/model/sample.ts';
 import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { blankQuotedStrings } from '../../model/query-language.ts';
 import type { CountProvider } from '../../ports/count-provider.ts';
-import { blankQuotedStrings } from '../../rollout/model/query-language.ts';
 import { ok } from '../../util/units.ts';
 import {
   createCoarseResolutionError,

@@ -3,20 +3,20 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import { createListRef, type Permission } from '../../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
 import { buildServiceProxyPermission } from '../../kube/objects/rbac.ts';
-import type { Clock } from '../../ports/clock.ts';
-import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import type { Http, HttpResult } from '../../ports/http.ts';
-import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import {
   hasPathTraversal,
   isUnderWebUrl,
   parseServiceAddress,
   resolveWebUrl,
   type WebSpec,
-} from '../../rollout/model/endpoint.ts';
-import { bindUrlPlaceholders } from '../../rollout/model/endpoint-placeholders.ts';
-import type { BoundQuery, Sample, Series } from '../../rollout/model/sample.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+} from '../../model/endpoint.ts';
+import { bindUrlPlaceholders } from '../../model/endpoint-placeholders.ts';
+import type { BoundQuery, Sample, Series } from '../../model/sample.ts';
+import type { Spec } from '../../model/spec.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { CallProblem, Cluster } from '../../ports/cluster.ts';
+import type { Http, HttpResult } from '../../ports/http.ts';
+import type { MetricsProvider, ProviderCheckResult } from '../../ports/metrics-provider.ts';
 import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import { formatDuration } from '../../util/format.ts';
 import { parseJsonPath, readNumbersAtPath, suggestJsonKey } from '../../util/json-path.ts';

@@ -1,9 +1,9 @@
 // A chat message consists of the headline, at most two lines of facts, and a link to the report.
 
 import { getNextStepAfterRollback, getNextStepForReason } from '../../findings/advice-by-reason.ts';
-import type { FirstRelease } from '../../rollout/model/outcome.ts';
-import type { RunInfo } from '../../rollout/model/plan.ts';
-import type { Rollout } from '../../rollout/model/rollout.ts';
+import type { FirstRelease } from '../../model/outcome.ts';
+import type { RunInfo } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import { formatRate } from '../../util/format.ts';
 import { describeWaysToSendCommand } from '../commands.ts';
 import { describeHaltedState } from '../halted.ts';

@@ -1,14 +1,9 @@
+import { type Notification, type ReleaseEvent, type ReleaseFacts, toPlainTextLine } from '../../model/notification.ts';
+import type { FirstRelease, RunOutcome } from '../../model/outcome.ts';
+import type { RunInfo } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import { isTerminalPhase } from '../../rollout/machine/stage.ts';
 import { isAwaitingApproval } from '../../rollout/machine/waiting.ts';
-import {
-  type Notification,
-  type ReleaseEvent,
-  type ReleaseFacts,
-  toPlainTextLine,
-} from '../../rollout/model/notification.ts';
-import type { FirstRelease, RunOutcome } from '../../rollout/model/outcome.ts';
-import type { RunInfo } from '../../rollout/model/plan.ts';
-import type { Rollout } from '../../rollout/model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 import { toSafeLinkUrl } from '../escape.ts';

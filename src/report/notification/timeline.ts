@@ -1,5 +1,5 @@
-import type { Activity, TimelineSpan } from '../../rollout/model/notification.ts';
-import type { Phase, Rollout, Wait } from '../../rollout/model/rollout.ts';
+import type { Activity, TimelineSpan } from '../../model/notification.ts';
+import type { Phase, Rollout, Wait } from '../../model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 

@@ -1,6 +1,6 @@
+import type { ApplicationAdvance, Rollout } from '../../model/rollout.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
-import type { ApplicationAdvance, Rollout } from '../model/rollout.ts';
 import { enterStageByName } from './stage.ts';
 
 const TASK_POLL_INTERVAL_MS: Ms = 1_000;

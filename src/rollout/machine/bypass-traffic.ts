@@ -1,12 +1,12 @@
 import { listRequestSeries } from '../../analysis/new-series.ts';
 import { sumCounterIncreases } from '../../analysis/stable-failures.ts';
 import { withoutProbesInHistory } from '../../analysis/user-history.ts';
+import type { Plan, Target } from '../../model/plan.ts';
+import type { Rollout, StepRecord } from '../../model/rollout.ts';
+import type { Sample } from '../../model/sample.ts';
+import type { MetricSpec } from '../../model/spec.ts';
 import { formatNumber, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
-import type { Plan, Target } from '../model/plan.ts';
-import type { Rollout, StepRecord } from '../model/rollout.ts';
-import type { Sample } from '../model/sample.ts';
-import type { MetricSpec } from '../model/spec.ts';
 
 /** The measured rate of requests that reach stable without passing through the route. */
 export interface BypassTraffic {

@@ -1,9 +1,9 @@
 import { withoutEvidence } from '../../analysis/metric-state.ts';
+import type { RolloutCommand } from '../../model/command.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { Ms } from '../../util/units.ts';
-import type { RolloutCommand } from '../model/command.ts';
-import type { Reason } from '../model/reason.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { getWorkloadKind } from '../model/workload-kind.ts';
 import { formatUntilGate } from './gates.ts';
 import { isCleanupStage } from './phases/cleaning.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';

@@ -1,9 +1,9 @@
 import { formatObjectRef } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { Observation, Rollout, RolloutEvent, StageName } from '../../model/rollout.ts';
+import { describeStableRequirement, findUnmetStableRequirement } from '../../model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import type { Target } from '../model/plan.ts';
-import type { Reason } from '../model/reason.ts';
-import type { Observation, Rollout, RolloutEvent, StageName } from '../model/rollout.ts';
-import { describeStableRequirement, findUnmetStableRequirement } from '../model/serving.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
 import { withDueEffects } from './effects.ts';

@@ -3,8 +3,6 @@ import type { MetricUpdate } from '../../analysis/counted.ts';
 import { getDelayedProviderEvidenceStart } from '../../analysis/counted.ts';
 import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
 import { findAwaitedMetricsProvider, findDelayedErrorCountProvider } from '../../analysis/providers/planned-buckets.ts';
-import { formatDuration, formatTime } from '../../util/format.ts';
-import type { Ms, VersionRole } from '../../util/units.ts';
 import {
   getBucketStart,
   getFirstFullBucketEnd,
@@ -12,10 +10,12 @@ import {
   getNextBucketBoundary,
   getNextBucketCompleteTime,
   type TimeBuckets,
-} from '../model/buckets.ts';
-import type { MetricState, Rollout } from '../model/rollout.ts';
-import type { Sample, Series } from '../model/sample.ts';
-import type { MetricSpec } from '../model/spec.ts';
+} from '../../model/buckets.ts';
+import type { MetricState, Rollout } from '../../model/rollout.ts';
+import type { Sample, Series } from '../../model/sample.ts';
+import type { MetricSpec } from '../../model/spec.ts';
+import { formatDuration, formatTime } from '../../util/format.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
 
 // A provider with time buckets reports a period only well after it has ended. Data that cannot have arrived yet does
 // not count as missing, and the weight does not rise until the provider has reported the end of the step.

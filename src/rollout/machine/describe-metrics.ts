@@ -1,7 +1,7 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import type { MetricState, Rollout } from '../../model/rollout.ts';
 import { formatNumber, formatRate } from '../../util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
-import type { MetricState, Rollout } from '../model/rollout.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 
 type PlannedMetric = Rollout['plan']['metrics'][number];

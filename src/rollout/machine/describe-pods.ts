@@ -1,4 +1,4 @@
-import type { Rollout, RolloutEvent, StageName } from '../model/rollout.ts';
+import type { Rollout, RolloutEvent, StageName } from '../../model/rollout.ts';
 
 /** The stages that wait for canary pods to become ready. */
 const STAGES_AWAITING_CANARY_PODS: readonly StageName[] = ['canary', 'scale', 'capacity'];

@@ -1,8 +1,9 @@
 // Confirms that the canary has drained when a rollout has only `query` metrics, by reading the counters behind those
 // queries.
+
+import type { Rollout } from '../../model/rollout.ts';
+import type { Sample, Series } from '../../model/sample.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Rollout } from '../model/rollout.ts';
-import type { Sample, Series } from '../model/sample.ts';
 
 /** The canary counts as drained after this long without a request, however few scrapes that covers. */
 const DRAINED_AFTER_MS: Ms = 10_000;

@@ -1,6 +1,6 @@
 import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Rollout } from '../model/rollout.ts';
 import { countIdleScrapesForDrain, shouldReadDrainCounters } from './drain-counters.ts';
 
 /**

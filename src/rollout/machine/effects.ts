@@ -1,7 +1,6 @@
 import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
 import { computeMinStepDuration, getMinRateWindowMs } from '../../analysis/query-windows.ts';
-import type { Ms } from '../../util/units.ts';
-import { hasCanaryUsers } from '../model/cohort.ts';
+import { hasCanaryUsers } from '../../model/cohort.ts';
 import {
   type Effect,
   type MetricState,
@@ -9,8 +8,9 @@ import {
   type Rollout,
   type StageName,
   type WriteIntent,
-} from '../model/rollout.ts';
-import type { MetricSpec } from '../model/spec.ts';
+} from '../../model/rollout.ts';
+import type { MetricSpec } from '../../model/spec.ts';
+import type { Ms } from '../../util/units.ts';
 import { getBypassQueryDueTime, getBypassQueryRangeStart, listBypassMetrics } from './bypass-traffic.ts';
 import { getDrainDeadline } from './drain.ts';
 import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';

@@ -1,12 +1,18 @@
 // Detects the failures for which a rollout is rolled back or halted.
 
 import { isSameImage } from '../../kube/objects/image-name.ts';
+import { hasCanaryUsers } from '../../model/cohort.ts';
+import type { Reason, ReasonCode } from '../../model/reason.ts';
+import {
+  type Observation,
+  RETRY_NEVER,
+  type Rollout,
+  type StageName,
+  type VersionStatus,
+} from '../../model/rollout.ts';
+import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasCanaryUsers } from '../model/cohort.ts';
-import type { Reason, ReasonCode } from '../model/reason.ts';
-import { type Observation, RETRY_NEVER, type Rollout, type StageName, type VersionStatus } from '../model/rollout.ts';
-import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../model/workload-kind.ts';
 import { getApplicationStallMs } from './phases/application.ts';
 import {
   isCanaryDownAndStableUp,

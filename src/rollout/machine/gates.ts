@@ -1,10 +1,10 @@
 // Handles the `until` input of a job that takes over a rollout. Only a job that comes after a gate in the workflow may
 // pass that gate.
 
+import type { Rollout } from '../../model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
+import type { Until } from '../../model/spec.ts';
 import { formatWeight } from '../../util/format.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
-import type { Until } from '../model/spec.ts';
 import { isStableDeployedByUser, isStableUpdatedInPlace } from './phases/in-place.ts';
 
 export const formatUntilGate = (until: Until): string =>

@@ -1,8 +1,9 @@
 // Implements `on-failure: hold`. After a rollback, the canary's pods stay for debugging, without traffic, until `hold`
 // expires.
+
+import type { ReasonCode } from '../../model/reason.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
-import type { ReasonCode } from '../model/reason.ts';
-import type { Rollout } from '../model/rollout.ts';
 
 /**
  * The reason codes which mean that the canary itself failed. After an abort, a cancellation or a newer release, there

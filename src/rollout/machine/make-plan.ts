@@ -3,8 +3,6 @@ import { getMaxBucketWaitPerStep } from '../../analysis/providers/planned-bucket
 import { computeMinStepDuration } from '../../analysis/query-windows.ts';
 import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdict.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import { formatDuration, formatWeight } from '../../util/format.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type {
   Calibration,
   Plan,
@@ -14,11 +12,19 @@ import type {
   RunInfo,
   Target,
   Timings,
-} from '../model/plan.ts';
-import { DEFAULT_REPLICA_WEIGHTS, toReplicaSteps } from '../model/pod-share.ts';
-import { isRouteOwnedByHelm } from '../model/serving.ts';
-import { type AnalysisSpec, hasRelativeThreshold, type MetricSpec, type Spec, type StepSpec } from '../model/spec.ts';
-import type { RouterCapabilities } from '../model/traffic.ts';
+} from '../../model/plan.ts';
+import { DEFAULT_REPLICA_WEIGHTS, toReplicaSteps } from '../../model/pod-share.ts';
+import { isRouteOwnedByHelm } from '../../model/serving.ts';
+import {
+  type AnalysisSpec,
+  hasRelativeThreshold,
+  type MetricSpec,
+  type Spec,
+  type StepSpec,
+} from '../../model/spec.ts';
+import type { RouterCapabilities } from '../../model/traffic.ts';
+import { formatDuration, formatWeight } from '../../util/format.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { getLoadStageDurationMs } from './phases/load.ts';
 
 /** The facts that pre-flight gathered before the first write, from which the plan is built. */

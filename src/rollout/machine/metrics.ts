@@ -24,12 +24,12 @@ import {
 import { applyUncountedErrorsToVerdict, trackUncountedServerErrors } from '../../analysis/uncounted-errors.ts';
 import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/verdict.ts';
 import { POD_NAME_PATTERN } from '../../analysis/verdict-text.ts';
+import { isCountingCohortTraffic } from '../../model/cohort.ts';
+import type { MetricState, Observation, Rollout, StageName } from '../../model/rollout.ts';
+import type { Sample } from '../../model/sample.ts';
+import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
 import { formatCount } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
-import { isCountingCohortTraffic } from '../model/cohort.ts';
-import type { MetricState, Observation, Rollout, StageName } from '../model/rollout.ts';
-import type { Sample } from '../model/sample.ts';
-import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */

@@ -1,9 +1,9 @@
 import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods.ts';
+import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { Observation, Rollout } from '../../model/rollout.ts';
+import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import { PODS_METRIC_NAME } from '../model/pod-health.ts';
-import type { Reason } from '../model/reason.ts';
-import type { Observation, Rollout } from '../model/rollout.ts';
-import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
 
 /**
  * How often pods are read during a step. Restart counts are cumulative, so no restart is missed between two polls. Most

@@ -1,8 +1,7 @@
 // Records events in the rollout's state, without making any decisions.
 
-import type { Ms } from '../../util/units.ts';
-import type { SmokeOutcome } from '../model/checks.ts';
-import { hasCanaryUsers } from '../model/cohort.ts';
+import type { SmokeOutcome } from '../../model/checks.ts';
+import { hasCanaryUsers } from '../../model/cohort.ts';
 import {
   type Effect,
   RETRY_NEVER,
@@ -11,7 +10,8 @@ import {
   type Stage,
   type StageName,
   type WriteOutcome,
-} from '../model/rollout.ts';
+} from '../../model/rollout.ts';
+import type { Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
 import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';

@@ -1,8 +1,8 @@
 import { withoutRecentReadings } from '../../analysis/comparing.ts';
+import { hasCanaryUsers } from '../../model/cohort.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { OpenPhase, Rollout, StageName, UnanalysedPeriod } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasCanaryUsers } from '../model/cohort.ts';
-import type { Reason } from '../model/reason.ts';
-import type { OpenPhase, Rollout, StageName, UnanalysedPeriod } from '../model/rollout.ts';
 import { canUndoPromotion } from './commands.ts';
 import { disableKeepingFailedCanary } from './held-canary.ts';
 import { isFailoverStage } from './phases/failover.ts';

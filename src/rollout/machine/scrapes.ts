@@ -5,11 +5,11 @@ import {
   type HoldStep,
   type ScrapeRequirement,
 } from '../../analysis/query-windows.ts';
+import { getFirstFullBucketEnd } from '../../model/buckets.ts';
+import type { MetricState, Rollout } from '../../model/rollout.ts';
+import type { Sample } from '../../model/sample.ts';
+import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
-import { getFirstFullBucketEnd } from '../model/buckets.ts';
-import type { MetricState, Rollout } from '../model/rollout.ts';
-import type { Sample } from '../model/sample.ts';
-import type { MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { isTrafficReturnStage } from './phases/promoting.ts';
 

@@ -2,10 +2,10 @@
 // pods for the whole load. Stable's HorizontalPodAutoscaler is therefore pinned at that size, and the canary's full
 // size follows it.
 import { formatObjectRef } from '../../kube/objects/objects.ts';
+import type { PinnedAutoscaler, Plan, Target } from '../../model/plan.ts';
+import type { Rollout, WriteOutcome } from '../../model/rollout.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import type { PinnedAutoscaler, Plan, Target } from '../model/plan.ts';
-import type { Rollout, WriteOutcome } from '../model/rollout.ts';
 import { isCleanupStage } from './phases/cleaning.ts';
 
 export const MIN_REPLICAS_PATH = '/spec/minReplicas';

@@ -5,9 +5,9 @@ import {
   NO_COMPARISON_STATE,
   resetMetricForNewStep,
 } from '../../analysis/metric-state.ts';
+import { isCountingCohortTraffic } from '../../model/cohort.ts';
+import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
-import { isCountingCohortTraffic } from '../model/cohort.ts';
-import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../model/rollout.ts';
 import { shouldReadDrainCounters } from './drain-counters.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { getCurrentPlannedStep, progressingStages } from './phases/progressing.ts';

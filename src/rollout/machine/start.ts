@@ -1,8 +1,8 @@
 import { createMetricState, listAnalysedBounds } from '../../analysis/metric-state.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../model/traffic.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../model/traffic.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { createStageState, enterStage } from './stage.ts';
 

@@ -1,11 +1,11 @@
 import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
+import { hasMatchCohort, isCountingCohortTraffic } from '../../model/cohort.ts';
+import type { PlannedStep } from '../../model/plan.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
+import type { MetricSpec } from '../../model/spec.ts';
 import { formatCount, formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
-import { hasMatchCohort, isCountingCohortTraffic } from '../model/cohort.ts';
-import type { PlannedStep } from '../model/plan.ts';
-import type { Reason } from '../model/reason.ts';
-import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
-import type { MetricSpec } from '../model/spec.ts';
 import {
   describeMissingProviderData,
   getProviderDataReadyTime,
@@ -171,7 +171,7 @@ export const hasSuspectMetric = (rollout: Rollout): boolean =>
 /**
  * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A suspicious metric or
  * too few requests matter only once the interval is over. Most suspicions fade before then, so they do not delay a good
- * release (bench/judgement).
+ * release (test/bench/judgement).
  */
 export const isStepClockStopped = (rollout: Rollout): boolean =>
   rollout.paused !== null || listReasonsStepMustWait(rollout).some(({ kind }) => kind === 'no-data');

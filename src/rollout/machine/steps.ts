@@ -1,7 +1,7 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import type { MetricState, Rollout, StepMetric, StepRecord } from '../../model/rollout.ts';
+import type { VerificationLevel } from '../../model/traffic.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
-import type { MetricState, Rollout, StepMetric, StepRecord } from '../model/rollout.ts';
-import type { VerificationLevel } from '../model/traffic.ts';
 import { computeObservedShare } from './step-gate.ts';
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */

@@ -1,10 +1,10 @@
 // `route: selector` exposes all users to the canary at once. Missing data therefore blocks the switch, and after the
 // switch it fails the rollout without a long wait.
 import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Reason } from '../model/reason.ts';
-import type { MetricState, Rollout, Wait } from '../model/rollout.ts';
 
 /** Returns the deciding metrics that compare the canary with stable's baseline, and that do not ignore missing data. */
 const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] =>

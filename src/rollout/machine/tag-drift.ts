@@ -1,8 +1,8 @@
 // Detects an image tag that is pushed again during a rollout. The digests that the analysis began with are pinned, and
 // every later pod of either version is compared with them.
 import { isSameDigestType, isSameImageId } from '../../kube/objects/image-id.ts';
-import type { ImageDigests, Observation, VersionStatus } from '../model/observation.ts';
-import type { Rollout } from '../model/rollout.ts';
+import type { ImageDigests, Observation, VersionStatus } from '../../model/observation.ts';
+import type { Rollout } from '../../model/rollout.ts';
 
 /** Returns the platforms on which an image ran. The list is empty if they are unknown. */
 const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): readonly string[] =>

@@ -1,7 +1,7 @@
+import type { Reason } from '../../model/reason.ts';
+import type { Effect, Observation, Rollout, TerminalPhase } from '../../model/rollout.ts';
+import { findReadyStableRequirement } from '../../model/serving.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Reason } from '../model/reason.ts';
-import type { Effect, Observation, Rollout, TerminalPhase } from '../model/rollout.ts';
-import { findReadyStableRequirement } from '../model/serving.ts';
 import { isApplicationReleaseIncomplete, isHelmUpgradeInProgress } from './phases/application.ts';
 import { isCleanupStage } from './phases/cleaning.ts';
 import { type Failover, formatFailoverWarning, isFailoverStage } from './phases/failover.ts';

@@ -1,7 +1,7 @@
+import type { Reason } from '../../model/reason.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Reason } from '../model/reason.ts';
-import type { Rollout } from '../model/rollout.ts';
 
 /** True if the current step needs only a user's approval to end. */
 export const isAwaitingApproval = ({ approval, step }: Rollout): boolean =>

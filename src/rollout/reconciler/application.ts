@@ -1,5 +1,5 @@
+import type { Rollout, WriteIntent, WriteOutcome } from '../../model/rollout.ts';
 import { findApplicationStep } from '../machine/phases/application.ts';
-import type { Rollout, WriteIntent, WriteOutcome } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 
 /**

@@ -6,8 +6,8 @@ import {
   toManagedFieldPath,
 } from '../../kube/objects/field-managers.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Target } from '../model/plan.ts';
 
 const findNewestWriter = (writers: readonly FieldWriter[]): FieldWriter | null =>
   writers.reduce<FieldWriter | null>(

@@ -1,4 +1,8 @@
 import { createFencingGuard, type FencingGuard } from '../../kube/objects/fencing-tokens.ts';
+import type { JobCheck } from '../../model/checks.ts';
+import type { JournalEntry } from '../../model/journal.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import type { ApplicationDriver } from '../../ports/application.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Cluster } from '../../ports/cluster.ts';
@@ -13,10 +17,6 @@ import type { UnsupportedRouter } from '../../ports/unsupported-router.ts';
 import type { Watchdog } from '../../ports/watchdog.ts';
 import type { Workflows } from '../../ports/workflows.ts';
 import type { Workload } from '../../ports/workload.ts';
-import type { JobCheck } from '../model/checks.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
 
 /** The available routers, and the kinds of route that are recognised but rejected. */
 export interface RouteSupport {

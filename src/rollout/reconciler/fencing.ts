@@ -23,9 +23,9 @@ import {
   SERVICE,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import type { Target } from '../model/plan.ts';
 
 /**
  * Builds the patch that writes fencing tokens on an existing object, or returns null if it has them. The patch tests

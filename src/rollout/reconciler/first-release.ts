@@ -28,16 +28,16 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
+import type { FirstRelease, ReleaseSubject } from '../../model/outcome.ts';
+import type { ReasonCode } from '../../model/reason.ts';
+import { buildRejection } from '../../model/rejection.ts';
+import type { Spec } from '../../model/spec.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
-import type { FirstRelease, ReleaseSubject } from '../model/outcome.ts';
-import type { ReasonCode } from '../model/reason.ts';
-import { buildRejection } from '../model/rejection.ts';
-import type { Spec } from '../model/spec.ts';
 import type { JobDependencies } from './context.ts';
 import { type LockLossCheck, releaseLock, runWhileHoldingLease } from './lease.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';

@@ -1,9 +1,9 @@
 import { type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
 import { type ObjectCache, toCacheKey, type WriteRequest } from '../../kube/objects/objects.ts';
+import type { Rollout, WriteIntent } from '../../model/rollout.ts';
+import type { Traffic } from '../../model/traffic.ts';
 import type { Result } from '../../util/units.ts';
 import { formatRouteChangedMessage } from '../machine/failure.ts';
-import type { Rollout, WriteIntent } from '../model/rollout.ts';
-import type { Traffic } from '../model/traffic.ts';
 import { findWhoChangedRoute } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 

@@ -8,9 +8,6 @@ import {
 import { getJobOutcome } from '../../kube/objects/job-outcome.ts';
 import { CONFIG_MAP, createObjectRef, type KubeObject } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
-import type { CallProblem } from '../../ports/cluster.ts';
-import type { WorkflowRunRequest } from '../../ports/workflows.ts';
-import { findFailedCheck } from '../machine/phases/workflows.ts';
 import {
   isJobCheck,
   type JobPlaceholder,
@@ -18,9 +15,12 @@ import {
   type RequestedCheck,
   type WORKFLOW_INPUT_NAMES,
   type WorkflowOutcome,
-} from '../model/checks.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Effect, Rollout } from '../model/rollout.ts';
+} from '../../model/checks.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Effect, Rollout } from '../../model/rollout.ts';
+import type { CallProblem } from '../../ports/cluster.ts';
+import type { WorkflowRunRequest } from '../../ports/workflows.ts';
+import { findFailedCheck } from '../machine/phases/workflows.ts';
 import type { ReconcileContext } from './context.ts';
 
 type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'jobs'>;

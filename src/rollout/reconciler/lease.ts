@@ -1,6 +1,7 @@
 // Holds the rollout's lock: renews its Lease, detects its loss, and releases it.
+
+import type { Rollout } from '../../model/rollout.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
-import type { Rollout } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { retryUntilOk } from './retry.ts';
 

@@ -2,8 +2,6 @@
 
 import { isReadyConditionTrue } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
-import type { LoadTarget } from '../../ports/load-sender.ts';
-import type { Ms, VersionRole } from '../../util/units.ts';
 import {
   type GeneratedRequest,
   LOAD_ROUND_MS,
@@ -11,9 +9,11 @@ import {
   type LoadRound,
   type PlannedLoad,
   type UnsentLoadRequest,
-} from '../model/load.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Sample } from '../model/sample.ts';
+} from '../../model/load.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Sample } from '../../model/sample.ts';
+import type { LoadTarget } from '../../ports/load-sender.ts';
+import type { Ms, VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { resolvePodPort } from './smoke.ts';
 import { describeCanaryOnlyRequestLoss, type LoadAttempt, MAX_COMPARED_ROUNDS } from './unsent-load.ts';

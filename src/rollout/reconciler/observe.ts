@@ -12,14 +12,14 @@ import {
   type ReadRef,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
+import type { Plan, Target } from '../../model/plan.ts';
+import { findStartFailureReason, mayPodBeRunning, type PodHealth, readPodHealth } from '../../model/pod-health.ts';
+import type { Effect, Observation, Rollout, VersionStatus } from '../../model/rollout.ts';
+import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem, CallResult, Cluster } from '../../ports/cluster.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { findDriftedCanaryImage, findDriftedStableImage } from '../machine/tag-drift.ts';
-import type { Plan, Target } from '../model/plan.ts';
-import { findStartFailureReason, mayPodBeRunning, type PodHealth, readPodHealth } from '../model/pod-health.ts';
-import type { Effect, Observation, Rollout, VersionStatus } from '../model/rollout.ts';
-import type { Traffic } from '../model/traffic.ts';
 import { findWhoChangedRoute } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 import { listRouterCreatedRefs } from './router-objects.ts';

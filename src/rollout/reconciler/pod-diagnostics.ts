@@ -1,14 +1,14 @@
 import { groupCanaryLogErrors } from '../../analysis/pods/error-lines.ts';
 import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../kube/objects/objects.ts';
-import type { VersionRole } from '../../util/units.ts';
-import type { PodNote } from '../model/outcome.ts';
+import type { PodNote } from '../../model/outcome.ts';
 import {
   computeMeanPodUsage,
   POD_METRICS,
   type PodDiagnostics,
   type PodResourceUsage,
-} from '../model/pod-diagnostics.ts';
-import type { Rollout } from '../model/rollout.ts';
+} from '../../model/pod-diagnostics.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { listFailedJobCheckPods } from './jobs.ts';
 import { readObjectsIntoCache } from './observe.ts';

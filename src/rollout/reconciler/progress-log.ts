@@ -1,8 +1,8 @@
+import type { JournalEntry } from '../../model/journal.ts';
+import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
 import type { Ms } from '../../util/units.ts';
 import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
 import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { Rollout, RolloutEvent } from '../model/rollout.ts';
 
 export const HEARTBEAT_INTERVAL_MS: Ms = 60_000;
 /**

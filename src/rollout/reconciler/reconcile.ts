@@ -1,12 +1,12 @@
 import type { ObjectCache } from '../../kube/objects/objects.ts';
+import { isJobCheck } from '../../model/checks.ts';
+import type { RolloutCommand } from '../../model/command.ts';
+import type { Effect, Rollout, RolloutEvent, WriteOutcome } from '../../model/rollout.ts';
 import { createMailbox } from '../../util/mailbox.ts';
 import type { Ms } from '../../util/units.ts';
 import { applyRolloutEvent } from '../machine/decide.ts';
 import { shouldReadDrainCounters } from '../machine/drain-counters.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
-import { isJobCheck } from '../model/checks.ts';
-import type { RolloutCommand } from '../model/command.ts';
-import type { Effect, Rollout, RolloutEvent, WriteOutcome } from '../model/rollout.ts';
 import { runApplicationTasks } from './application.ts';
 import type { ReconcileContext } from './context.ts';
 import { recordSentTrafficSplit, recordWrittenTrafficSplit, type WrittenSplits } from './foreign-change.ts';

@@ -1,8 +1,8 @@
+import type { JournalEntry } from '../../model/journal.ts';
+import type { RunOutcome } from '../../model/outcome.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import type { PodNote, Reporter } from '../../ports/reporter.ts';
 import type { Ms } from '../../util/units.ts';
-import type { JournalEntry } from '../model/journal.ts';
-import type { RunOutcome } from '../model/outcome.ts';
-import type { Rollout } from '../model/rollout.ts';
 
 /**
  * The time limit for a reporter's final report. Progress reports have none, because the rollout does not wait for them.

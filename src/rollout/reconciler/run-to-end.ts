@@ -1,12 +1,12 @@
 // Runs the reconcile loop to its end, reports progress, and cleans up.
 
+import type { RequestedCheck } from '../../model/checks.ts';
+import type { RunOutcome } from '../../model/outcome.ts';
+import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
 import { isApplicationReleaseIncomplete } from '../machine/phases/application.ts';
-import type { RequestedCheck } from '../model/checks.ts';
-import type { RunOutcome } from '../model/outcome.ts';
-import type { Rollout, RolloutEvent } from '../model/rollout.ts';
 import type { JobDependencies, ReconcileContext } from './context.ts';
 import { releaseLock } from './lease.ts';
 import { collectPodReport, type PodReport } from './pod-diagnostics.ts';

@@ -1,18 +1,18 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import { shortenQueryRanges } from '../../analysis/query-range.ts';
 import type { ObjectCache } from '../../kube/objects/objects.ts';
+import { bindEndpointPlaceholders, bindEndpointQuery } from '../../model/endpoint-placeholders.ts';
+import { getStaticPlaceholderValues } from '../../model/placeholder-names.ts';
+import { bindPlaceholders } from '../../model/placeholders.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { BoundQuery, Sample } from '../../model/sample.ts';
+import type { MeasuredSpec, MetricSpec, Placeholder } from '../../model/spec.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import type { Workload } from '../../ports/workload.ts';
 import { classifyQueryLookback } from '../../promql/ranges.ts';
 import { buildScrapeTargetSelectors, hasVectorFallback } from '../../promql/scrape-targets.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
-import { bindEndpointPlaceholders, bindEndpointQuery } from '../model/endpoint-placeholders.ts';
-import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
-import { bindPlaceholders } from '../model/placeholders.ts';
-import type { Target } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
-import type { BoundQuery, Sample } from '../model/sample.ts';
-import type { MeasuredSpec, MetricSpec, Placeholder } from '../model/spec.ts';
 
 const VERSIONS: readonly VersionRole[] = ['stable', 'canary'];
 

@@ -1,11 +1,11 @@
 import { isReadyConditionTrue } from '../../kube/objects/conditions.ts';
 import type { KubeObject, ObjectCache, ObjectRef } from '../../kube/objects/objects.ts';
 import { listPodPorts } from '../../kube/objects/pod-ports.ts';
+import type { SmokeOutcome } from '../../model/checks.ts';
+import type { Plan, PlannedCheck } from '../../model/plan.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { VersionRole } from '../../util/units.ts';
-import type { SmokeOutcome } from '../model/checks.ts';
-import type { Plan, PlannedCheck } from '../model/plan.ts';
 import type { ReconcileContext } from './context.ts';
 
 /** A smoke test is retried, because a pod that has just started or is about to terminate may fail once. */

@@ -7,11 +7,11 @@ import {
   POD,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
+import { hasMatchCohort } from '../../model/cohort.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Rollout, StageProgress } from '../../model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
 import type { Ms } from '../../util/units.ts';
-import { hasMatchCohort } from '../model/cohort.ts';
-import type { Plan } from '../model/plan.ts';
-import type { Rollout, StageProgress } from '../model/rollout.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildLastResortRequest } from './fencing.ts';
 import { listPollRefs, readObjectsIntoCache } from './observe.ts';

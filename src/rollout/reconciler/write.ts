@@ -15,14 +15,14 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../../kube/objects/preview-objects.ts';
+import type { Target } from '../../model/plan.ts';
+import type { ReasonCode } from '../../model/reason.ts';
+import type { Rollout, WriteIntent, WriteOutcome } from '../../model/rollout.ts';
+import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isRollbackWrite } from '../machine/effects.ts';
 import { isStableOnOldVersion, shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
-import type { Target } from '../model/plan.ts';
-import type { ReasonCode } from '../model/reason.ts';
-import type { Rollout, WriteIntent, WriteOutcome } from '../model/rollout.ts';
-import type { Traffic } from '../model/traffic.ts';
 import type { ReconcileContext } from './context.ts';
 import {
   buildClaimRequest,

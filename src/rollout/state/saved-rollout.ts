@@ -5,9 +5,9 @@ import { canRouteAcrossNamespaces } from '../../kube/objects/cross-namespace.ts'
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { formatObjectRef, getApiGroup, SERVICE } from '../../kube/objects/objects.ts';
+import { type EvidenceStream, type MetricState, type Rollout, rolloutSchema } from '../../model/rollout.ts';
 import type { SavedRollout } from '../../ports/state-store.ts';
 import { asRecord, parseJson } from '../../util/shape.ts';
-import { type EvidenceStream, type MetricState, type Rollout, rolloutSchema } from '../model/rollout.ts';
 
 /** The size limit of the saved state, which is half of a ConfigMap's limit. */
 export const MAX_STATE_BYTES = 512 * 1024;

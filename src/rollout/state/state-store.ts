@@ -8,6 +8,7 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
 import type {
@@ -18,7 +19,6 @@ import type {
   StateWriteResult,
 } from '../../ports/state-store.ts';
 import type { Ms } from '../../util/units.ts';
-import type { Rollout } from '../model/rollout.ts';
 import { createCommandChannel } from './commands.ts';
 import {
   buildConditionalDeleteRequest,

@@ -20,12 +20,12 @@ import {
 } from '../../kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../kube/objects/pod-start.ts';
 import { buildStateObjectName } from '../../kube/objects/state-name.ts';
+import type { Plan, Target } from '../../model/plan.ts';
+import type { StageProgress } from '../../model/rollout.ts';
+import type { WatchdogSpec } from '../../model/spec.ts';
 import type { Watchdog, WatchdogHealth, WatchdogOrders, WatchdogPods } from '../../ports/watchdog.ts';
 import { asCount, asString } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';
-import type { Plan, Target } from '../model/plan.ts';
-import type { StageProgress } from '../model/rollout.ts';
-import type { WatchdogSpec } from '../model/spec.ts';
 import { READINESS_PROBE_SCRIPT, WATCHDOG_SCRIPT } from './script.ts';
 
 const isManagedByAction = (job: KubeObject): boolean =>

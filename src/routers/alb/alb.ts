@@ -16,9 +16,9 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import { isClaimedByRollout } from '../base/findings.ts';

@@ -3,9 +3,9 @@ import type { RuleId } from '../../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { ANNOTATION_PREFIX, createFencingGuard } from '../../kube/objects/fencing-tokens.ts';
 import { formatObjectRef, type KubeObject, type ObjectRef } from '../../kube/objects/objects.ts';
-import { describeCohort } from '../../rollout/model/cohort-text.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
+import { describeCohort } from '../../model/cohort-text.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 
 interface RouteObject {

@@ -7,8 +7,8 @@ import {
   type Permission,
 } from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
+import type { Target } from '../../model/plan.ts';
 import type { SupportedRouteKind, UnsplittableKind } from '../../ports/traffic-router.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 
 /** A kind that cannot split traffic, with a function that detects whether one of its objects routes to a Service. */
 export interface UnsplittableKindAdapter {

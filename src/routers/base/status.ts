@@ -1,4 +1,4 @@
-import type { Verification } from '../../rollout/model/traffic.ts';
+import type { Verification } from '../../model/traffic.ts';
 import { asString, type UnknownRecord } from '../../util/shape.ts';
 
 const MAX_QUOTED_LENGTH = 200;

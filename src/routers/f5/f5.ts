@@ -5,8 +5,8 @@ import {
   type PatchOperation,
 } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import type { UnsplittableKindAdapter } from '../base/kinds.ts';

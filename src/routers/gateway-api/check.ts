@@ -1,7 +1,7 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { findStatusCondition } from '../../kube/objects/conditions.ts';
 import { formatObjectRef } from '../../kube/objects/objects.ts';
-import type { Verification } from '../../rollout/model/traffic.ts';
+import type { Verification } from '../../model/traffic.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from '../base/findings.ts';
 import { formatControllerMessage, selectWeakestVerification } from '../base/status.ts';

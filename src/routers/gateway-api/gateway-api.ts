@@ -2,9 +2,9 @@ import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../kube/objects/service-host.ts';
 import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../ports/traffic-router.ts';
-import { buildCohortCookiePattern } from '../../rollout/model/cohort-text.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
 import {
   asArray,
   asCount,

@@ -3,7 +3,7 @@
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
 import type { Finding } from '../../findings/finding.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
-import { hasMatchCohort } from '../../rollout/model/cohort.ts';
+import { hasMatchCohort } from '../../model/cohort.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';

@@ -1,6 +1,6 @@
 import type { Finding } from '../../findings/finding.ts';
 import { formatObjectRef } from '../../kube/objects/objects.ts';
-import type { Verification } from '../../rollout/model/traffic.ts';
+import type { Verification } from '../../model/traffic.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';

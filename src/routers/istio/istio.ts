@@ -10,10 +10,10 @@ import {
   type ObjectCache,
 } from '../../kube/objects/objects.ts';
 import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
+import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import { buildCohortCookiePattern } from '../../rollout/model/cohort-text.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import { listExistingRoutes } from '../base/kinds.ts';

@@ -9,8 +9,8 @@ import {
 } from '../../kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import type { StableRequirement } from '../../model/traffic.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { StableRequirement } from '../../rollout/model/traffic.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import { createIngressKind } from '../base/ingress.ts';
 import { listExistingRoutes } from '../base/kinds.ts';

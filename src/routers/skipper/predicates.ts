@@ -1,5 +1,5 @@
 import { buildAddOperation, type PatchOperation } from '../../kube/objects/json-patch.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { Json } from '../../util/units.ts';
 import type { Backend } from '../base/weighted/adapter.ts';
 

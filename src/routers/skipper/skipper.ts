@@ -7,9 +7,9 @@ import {
 } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Cohort } from '../../model/traffic.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import type { Cohort } from '../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { buildPodAffinityFinding, buildPreviewUnsupportedFinding, createRouteFinding } from '../base/findings.ts';

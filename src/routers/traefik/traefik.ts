@@ -9,9 +9,9 @@ import {
   isSameTraefikPort,
   listDifferingBalancerSettings,
 } from '../../kube/objects/traefik-balancers.ts';
+import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import type { Cohort, StableRequirement } from '../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../ports/traffic-router.ts';
-import { buildCohortCookiePattern } from '../../rollout/model/cohort-text.ts';
-import type { Cohort, StableRequirement } from '../../rollout/model/traffic.ts';
 import {
   asArray,
   asCount,

@@ -1,8 +1,8 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { withRollbackRisk } from '../../findings/rollback-risk.ts';
+import type { Plan } from '../../model/plan.ts';
 import type { MetricsProvider } from '../../ports/metrics-provider.ts';
 import { estimateMinRolloutDuration } from '../../rollout/machine/make-plan.ts';
-import type { Plan } from '../../rollout/model/plan.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 

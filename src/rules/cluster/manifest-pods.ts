@@ -3,7 +3,7 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
 import { describeLikelyImageMistake } from '../../kube/objects/unlikely-image.ts';
-import type { Manifest, Spec } from '../../rollout/model/spec.ts';
+import type { Manifest, Spec } from '../../model/spec.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
 const MAX_WARNINGS = 10;

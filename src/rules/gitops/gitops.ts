@@ -18,10 +18,10 @@ import {
   listRouteOwners,
   type ManagingTool,
 } from '../../kube/objects/owner.ts';
+import type { Target } from '../../model/plan.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { isStableUpdatedInPlace } from '../../rollout/machine/phases/in-place.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';

@@ -1,7 +1,7 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import type { BoundQuery } from '../../model/sample.ts';
 import { listQuerySelectors } from '../../promql/selectors.ts';
-import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { formatQueryLocation } from './message-format.ts';
 
 /** Matches a rate-like operation in a recording rule's name, such as `rate5m`, `sum_irate` or `ratio_rate1h`. */

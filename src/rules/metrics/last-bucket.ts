@@ -1,8 +1,8 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import type { BoundQuery } from '../../model/sample.ts';
 import { findQuantileScaleFactor } from '../../promql/arithmetic.ts';
 import type { LabelledSeries } from '../../promql/selectors.ts';
-import type { BoundQuery } from '../../rollout/model/sample.ts';
 import { formatQueryLocation } from './message-format.ts';
 
 /**

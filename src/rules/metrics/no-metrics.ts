@@ -1,5 +1,5 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
-import type { Spec } from '../../rollout/model/spec.ts';
+import type { Spec } from '../../model/spec.ts';
 
 /** Warns that the canary is only checked for readiness if neither `metrics` nor `load` is configured. */
 export const checkMetricsConfigured = (

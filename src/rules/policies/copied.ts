@@ -14,10 +14,10 @@ import {
   type ObjectCache,
   SERVICE,
 } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
+import type { ConfiguredMetric, CopiedKind } from '../../model/spec.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import type { ConfiguredMetric, CopiedKind } from '../../rollout/model/spec.ts';
-import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import {
   buildPeerPolicyRef,

@@ -8,8 +8,8 @@ import {
   type ObjectCache,
   type ResourceKind,
 } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { getPolicySelectorLabels } from '../../workloads/deployment/canary/copied-policies.ts';
 import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';

@@ -13,9 +13,9 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import { COPIED_KINDS } from '../../rollout/model/spec.ts';
-import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
+import type { Target } from '../../model/plan.ts';
+import { COPIED_KINDS } from '../../model/spec.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import {
   areSamePolicyExceptSelector,
   buildPolicyCopyRef,

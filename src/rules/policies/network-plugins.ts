@@ -1,8 +1,8 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import { createListRef, getCachedList, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
 import { getCiliumPolicyCoverage } from '../../workloads/deployment/canary/network-policies.ts';

@@ -15,8 +15,8 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { toPreviewCopyRef } from '../../workloads/deployment/canary/copies.ts';
 import { withPreviewAsCanary } from '../../workloads/deployment/preview/pod.ts';

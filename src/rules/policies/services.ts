@@ -17,9 +17,9 @@ import {
   isSameTraefikPort,
   listDifferingBalancerSettings,
 } from '../../kube/objects/traefik-balancers.ts';
+import type { Target } from '../../model/plan.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { listPolicyTargetServices } from '../../workloads/deployment/canary/copied-policies.ts';
 import { getServiceRef } from '../../workloads/deployment/canary/version-objects.ts';

@@ -15,7 +15,7 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { parseServiceHost } from '../../kube/objects/service-host.ts';
-import type { Target } from '../../rollout/model/plan.ts';
+import type { Target } from '../../model/plan.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { canRuleHostMatchService, listSubsetsLosingPods } from '../../workloads/deployment/canary/destination-rules.ts';

@@ -16,8 +16,8 @@ import {
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { AUTONEG_KEY_PREFIXES } from '../../kube/objects/tracking.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../workloads/deployment/read/ports.ts';

@@ -2,9 +2,9 @@ import type { RuleId } from '../../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import {
   findVersionDeployment,

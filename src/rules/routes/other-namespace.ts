@@ -10,8 +10,8 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 
 const REFERENCE_GRANT = { apiVersion: `${GATEWAY_API}/v1beta1`, kind: 'ReferenceGrant', plural: 'referencegrants' };

@@ -1,7 +1,7 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { toSentence } from '../../findings/sentence.ts';
+import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../../model/pod-share.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import { findCoarseFirstWeightProblem, suggestReplicaWeights } from '../../rollout/model/pod-share.ts';
 
 const checkFirstWeightFitsReplicas = ({ spec, plan }: RuleContext): readonly Finding[] => {
   const firstStep = spec.steps[0];

@@ -11,8 +11,8 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
+import type { Plan, Target } from '../../model/plan.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Plan, Target } from '../../rollout/model/plan.ts';
 import { formatResourceAmount } from '../../util/format.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { computePeakDemand, getCanaryPodSpec, type PeakDemand } from '../../workloads/deployment/capacity.ts';

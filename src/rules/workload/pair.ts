@@ -10,8 +10,8 @@ import {
   type ObjectCache,
   SERVICE,
 } from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../workloads/deployment/read/shape.ts';

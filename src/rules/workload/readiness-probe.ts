@@ -2,8 +2,8 @@ import { createFinding, type Finding } from '../../findings/finding.ts';
 import { asBuiltInKind, type Container } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, getCachedObject, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { isRecord } from '../../util/shape.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import {

@@ -9,9 +9,9 @@ import {
   REPLICA_SET,
 } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
+import type { Target } from '../../model/plan.ts';
+import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
-import { getWorkloadKind } from '../../rollout/model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asString } from '../../util/shape.ts';
 import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';

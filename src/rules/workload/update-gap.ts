@@ -3,14 +3,14 @@ import { isListedInAllowInput } from '../../findings/allow.ts';
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import type { RuleContext } from '../../ports/rule.ts';
-import type { Plan } from '../../rollout/model/plan.ts';
+import type { Plan } from '../../model/plan.ts';
 import {
   describeStableRequirement,
   findReadyStableRequirement,
   findStableTrafficCause,
   type StableTrafficCause,
-} from '../../rollout/model/serving.ts';
+} from '../../model/serving.ts';
+import type { RuleContext } from '../../ports/rule.ts';
 import { asRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import {

@@ -10,8 +10,8 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
+import type { Target } from '../../model/plan.ts';
 import type { ClusterCheck } from '../../ports/rule.ts';
-import type { Target } from '../../rollout/model/plan.ts';
 import { asString } from '../../util/shape.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';

@@ -12,8 +12,8 @@ import {
   type ObjectCache,
 } from '../../kube/objects/objects.ts';
 import { getPodSpec, hasPodFinished, listObjectItems } from '../../kube/objects/pods.ts';
+import type { ServiceSubsets } from '../../model/plan.ts';
 import type { Workload } from '../../ports/workload.ts';
-import type { ServiceSubsets } from '../../rollout/model/plan.ts';
 import { formatNameSuggestion } from '../../util/name-suggestions.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { canRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';

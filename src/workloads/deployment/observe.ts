@@ -12,8 +12,8 @@ import {
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { getPodSpec, listContainerStatuses, listObjectItems } from '../../kube/objects/pods.ts';
-import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import type { VersionStatus } from '../../rollout/model/rollout.ts';
+import type { ContainerImage, Target } from '../../model/plan.ts';
+import type { VersionStatus } from '../../model/rollout.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
 import type { VersionRole } from '../../util/units.ts';
 import {

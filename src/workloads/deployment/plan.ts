@@ -11,8 +11,8 @@ import {
   type ObjectCache,
   type ObjectRef,
 } from '../../kube/objects/objects.ts';
-import type { ContainerImage, Target } from '../../rollout/model/plan.ts';
-import type { WorkloadStage } from '../../rollout/model/rollout.ts';
+import type { ContainerImage, Target } from '../../model/plan.ts';
+import type { WorkloadStage } from '../../model/rollout.ts';
 import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import { assertNever, type Json, ok, problem } from '../../util/units.ts';
 import {

@@ -27,9 +27,9 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../kube/objects/tracking.ts';
+import type { CopiedResource, PinnedAutoscaler, Target } from '../../model/plan.ts';
+import type { StageProgress } from '../../model/rollout.ts';
 import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
-import type { CopiedResource, PinnedAutoscaler, Target } from '../../rollout/model/plan.ts';
-import type { StageProgress } from '../../rollout/model/rollout.ts';
 import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { type Json, ok, problem } from '../../util/units.ts';
 import { buildFencedPatch, createPendingProgress, type PlannedRequests, PROGRESS_DONE } from '../requests.ts';

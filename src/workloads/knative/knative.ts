@@ -40,9 +40,9 @@ import {
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
 import { containersRunImages } from '../../kube/objects/pair.ts';
+import type { ContainerImage, Target, UnroutedTarget } from '../../model/plan.ts';
+import type { StageProgress, VersionStatus, WorkloadStage } from '../../model/rollout.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
-import type { ContainerImage, Target, UnroutedTarget } from '../../rollout/model/plan.ts';
-import type { StageProgress, VersionStatus, WorkloadStage } from '../../rollout/model/rollout.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import { type Json, ok, problem, type VersionRole } from '../../util/units.ts';
 import { describeWorstPodProblem } from '../deployment/read/pod-problem.ts';

@@ -1,5 +1,5 @@
+import { parseSeriesLabels, type Series } from '../../../model/sample.ts';
 import { compileSelector } from '../../../promql/selectors.ts';
-import { parseSeriesLabels, type Series } from '../../../rollout/model/sample.ts';
 import type { CounterQuery } from '../counters.ts';
 import { type CounterSample, pairStoredAndScrapedSeries } from './series-pairing.ts';
 

@@ -4,17 +4,17 @@ import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
 import { createListRef, type KubeObject, type ResourceKind, SERVICE } from '../../../kube/objects/objects.ts';
 import { listPodPorts } from '../../../kube/objects/pod-ports.ts';
 import { matchesLabelSelector, parseKubeLabelSelector, serviceSelectsLabels } from '../../../kube/objects/selecting.ts';
-import type { Clock } from '../../../ports/clock.ts';
-import type { Cluster } from '../../../ports/cluster.ts';
-import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
-import type { SourcesSpec } from '../../../rollout/model/providers-spec.ts';
+import type { SourcesSpec } from '../../../model/providers-spec.ts';
 import {
   type BoundQuery,
   type BucketSeries,
   parseSeriesLabels,
   type Sample,
   type Series,
-} from '../../../rollout/model/sample.ts';
+} from '../../../model/sample.ts';
+import type { Clock } from '../../../ports/clock.ts';
+import type { Cluster } from '../../../ports/cluster.ts';
+import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
 import { asArray, asRecord, asString } from '../../../util/shape.ts';
 import type { Ms, VersionRole } from '../../../util/units.ts';
 import { throttleCounterQueries } from '../../combined.ts';

@@ -1,4 +1,4 @@
-import { parseSeriesLabels, type Sample, type Series } from '../../../rollout/model/sample.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../../model/sample.ts';
 
 /** A sample that holds counter series or histogram buckets. */
 export type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;

@@ -1,11 +1,11 @@
 // The stages that releasing a whole application adds to a rollout. The application's `promote` and `revert` steps run
 // inside the stages that update and revert stable.
 
+import type { ApplicationStep } from '../../../model/application.ts';
+import type { Plan } from '../../../model/plan.ts';
+import type { Rollout, StageName, WriteIntent } from '../../../model/rollout.ts';
+import { isRouteOwnedByHelm } from '../../../model/serving.ts';
 import type { Ms } from '../../../util/units.ts';
-import type { ApplicationStep } from '../../model/application.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Rollout, StageName, WriteIntent } from '../../model/rollout.ts';
-import { isRouteOwnedByHelm } from '../../model/serving.ts';
 import {
   buildDesiredTraffic,
   defineStage,

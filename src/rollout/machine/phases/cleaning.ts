@@ -1,5 +1,5 @@
-import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
-import { getWorkloadKind } from '../../model/workload-kind.ts';
+import type { Rollout, StageName, WorkloadStage } from '../../../model/rollout.ts';
+import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { cleanUpApplicationStage, finishApplicationStage } from './application.ts';
 import {
   defineStage,

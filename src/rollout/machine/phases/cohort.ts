@@ -1,7 +1,7 @@
-import { isCountingCohortTraffic } from '../../model/cohort.ts';
-import { describeCohort } from '../../model/cohort-text.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../model/traffic.ts';
+import { isCountingCohortTraffic } from '../../../model/cohort.ts';
+import { describeCohort } from '../../../model/cohort-text.ts';
+import type { Rollout } from '../../../model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import { defineStage, describeWeightVerificationWait, type StageDefinition } from './stage-definition.ts';
 
 /**

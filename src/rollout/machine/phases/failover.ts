@@ -1,9 +1,9 @@
 // Failover past the point of no return: if one version has traffic but no pods, and the other has pods, all traffic
 // moves to the other.
 
+import type { Rollout, StageName, VersionStatus } from '../../../model/rollout.ts';
+import { countServingPods, findReadyStableRequirement } from '../../../model/serving.ts';
 import { ALL_TRAFFIC } from '../../../util/units.ts';
-import type { Rollout, StageName, VersionStatus } from '../../model/rollout.ts';
-import { countServingPods, findReadyStableRequirement } from '../../model/serving.ts';
 import { isStableUpdatedInPlace } from './in-place.ts';
 import {
   buildDesiredTraffic,

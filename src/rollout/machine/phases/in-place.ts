@@ -1,8 +1,8 @@
+import type { Plan } from '../../../model/plan.ts';
+import type { Reason } from '../../../model/reason.ts';
+import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
+import { countServingPods } from '../../../model/serving.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Reason } from '../../model/reason.ts';
-import type { Rollout, VersionStatus } from '../../model/rollout.ts';
-import { countServingPods } from '../../model/serving.ts';
 import { getReplicasForFullLoad } from '../sizing.ts';
 
 /** True for `promote-at: last-step` with a router. Stable is then updated while both versions have traffic. */

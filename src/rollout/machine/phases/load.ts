@@ -2,12 +2,12 @@
 // when the canary has failed.
 import { applyLoadRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/load.ts';
 import { formatFailureRates } from '../../../analysis/verdict-text.ts';
+import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound } from '../../../model/load.ts';
+import type { Plan, PlannedStep } from '../../../model/plan.ts';
+import type { Reason } from '../../../model/reason.ts';
+import type { Rollout } from '../../../model/rollout.ts';
 import { formatDuration } from '../../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
-import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound } from '../../model/load.ts';
-import type { Plan, PlannedStep } from '../../model/plan.ts';
-import type { Reason } from '../../model/reason.ts';
-import type { Rollout } from '../../model/rollout.ts';
 import { defineStage, type StageDefinition } from './stage-definition.ts';
 
 /** The canary must return at least this many successful responses to generated requests before it can pass. */

@@ -1,7 +1,7 @@
 import { listCopiedResources } from '../../../kube/objects/managed.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
-import type { Rollout } from '../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../model/traffic.ts';
+import { hasMatchCohort } from '../../../model/cohort.ts';
+import type { Rollout } from '../../../model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import { prepareApplicationStage } from './application.ts';
 import { loadStage } from './load.ts';
 import { smokeStage } from './smoke.ts';

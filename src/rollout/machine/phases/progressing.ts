@@ -1,7 +1,7 @@
+import { hasMatchCohort } from '../../../model/cohort.ts';
+import type { PlannedStep } from '../../../model/plan.ts';
+import type { Rollout, WriteIntent } from '../../../model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
-import type { PlannedStep } from '../../model/plan.ts';
-import type { Rollout, WriteIntent } from '../../model/rollout.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
   hasSuspectMetric,

@@ -1,10 +1,10 @@
 import { getMaxBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
+import type { Plan } from '../../../model/plan.ts';
+import type { Rollout, StageName, WorkloadStage } from '../../../model/rollout.ts';
+import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
+import type { Traffic } from '../../../model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { Rollout, StageName, WorkloadStage } from '../../model/rollout.ts';
-import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../model/serving.ts';
-import type { Traffic } from '../../model/traffic.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
 import { describeMissingStableRequests, describeProviderDataWait, listReasonsStepMustWait } from '../step-gate.ts';

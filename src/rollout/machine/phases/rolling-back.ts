@@ -1,7 +1,7 @@
+import type { Observation, Rollout } from '../../../model/rollout.ts';
+import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import { formatDuration } from '../../../util/format.ts';
 import type { Ms } from '../../../util/units.ts';
-import type { Observation, Rollout } from '../../model/rollout.ts';
-import { toWeightOnlyTraffic } from '../../model/traffic.ts';
 import { describeDrainWait } from '../drain.ts';
 import { shouldKeepFailedCanary } from '../held-canary.ts';
 import { cleanupStages } from './cleaning.ts';

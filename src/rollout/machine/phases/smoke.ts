@@ -1,4 +1,4 @@
-import type { Rollout } from '../../model/rollout.ts';
+import type { Rollout } from '../../../model/rollout.ts';
 import { defineStage, type StageDefinition } from './stage-definition.ts';
 
 /** The timeout allows three attempts of the slowest smoke test, plus a few attempts that could not be sent. */

@@ -1,10 +1,10 @@
+import { hasMatchCohort } from '../../../model/cohort.ts';
+import type { Plan } from '../../../model/plan.ts';
+import type { ReasonCode } from '../../../model/reason.ts';
+import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../../model/rollout.ts';
+import { isSameTraffic, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
+import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { ReasonCode } from '../../model/reason.ts';
-import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../model/rollout.ts';
-import { isSameTraffic, type Traffic, toWeightOnlyTraffic } from '../../model/traffic.ts';
-import { getWorkloadKind } from '../../model/workload-kind.ts';
 
 /** Defines one stage of a rollout: its write, its end condition and the effect of its failure. */
 export interface StageDefinition {

@@ -1,14 +1,14 @@
-import { formatDuration } from '../../../util/format.ts';
-import type { Ms } from '../../../util/units.ts';
 import {
   describeCheckKind,
   isJobCheck,
   type PlannedWorkflow,
   type RequestedCheck,
   type WorkflowOutcome,
-} from '../../model/checks.ts';
-import type { Reason } from '../../model/reason.ts';
-import type { Effect, Rollout } from '../../model/rollout.ts';
+} from '../../../model/checks.ts';
+import type { Reason } from '../../../model/reason.ts';
+import type { Effect, Rollout } from '../../../model/rollout.ts';
+import { formatDuration } from '../../../util/format.ts';
+import type { Ms } from '../../../util/units.ts';
 import { isZeroWeightStep } from '../step-gate.ts';
 import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './stage-definition.ts';
 

@@ -1,8 +1,8 @@
 import { createFinding, type Finding } from '../../../findings/finding.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import { formatObjectRef, type KubeObject, type ObjectCache, type ObjectRef } from '../../../kube/objects/objects.ts';
+import type { Target } from '../../../model/plan.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { type BasisPoints, ok } from '../../../util/units.ts';
 import { listExistingRoutes } from '../kinds.ts';

@@ -1,8 +1,8 @@
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { ManagedObjectContent } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
+import type { Cohort, Verification } from '../../../model/traffic.ts';
 import type { PreviewCapability } from '../../../ports/traffic-router.ts';
-import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
 import type { UserRoute } from '../sibling/adapter.ts';

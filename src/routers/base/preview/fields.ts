@@ -9,9 +9,9 @@ import {
   type ObjectRef,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
+import type { Target } from '../../../model/plan.ts';
+import type { Cohort } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
-import type { Cohort } from '../../../rollout/model/traffic.ts';
 import { ok } from '../../../util/units.ts';
 import { buildPreviewUnsupportedFinding } from '../findings.ts';
 import { buildFencingTokenTest, mergeOperationsIntoPatch } from '../patches.ts';

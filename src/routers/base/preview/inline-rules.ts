@@ -8,9 +8,9 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
+import { findCohortService, hasMatchCohort } from '../../../model/cohort.ts';
+import type { Target } from '../../../model/plan.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
-import { findCohortService, hasMatchCohort } from '../../../rollout/model/cohort.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';

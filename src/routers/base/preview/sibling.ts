@@ -32,10 +32,10 @@ import {
   type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import { buildAnnotationsForCopy } from '../../../kube/objects/tracking.ts';
+import { findCohortService, hasMatchCohort } from '../../../model/cohort.ts';
+import type { Target } from '../../../model/plan.ts';
+import type { Cohort, Verification } from '../../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
-import { findCohortService, hasMatchCohort } from '../../../rollout/model/cohort.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
-import type { Cohort, Verification } from '../../../rollout/model/traffic.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
 import type { SiblingPair } from '../sibling/copies.ts';

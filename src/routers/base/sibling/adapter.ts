@@ -2,8 +2,8 @@ import type { Finding } from '../../../findings/finding.ts';
 import type { ManagedObjectContent } from '../../../kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
 import type { ServiceHost } from '../../../kube/objects/service-host.ts';
+import type { Target } from '../../../model/plan.ts';
 import type { SupportedRouteKind } from '../../../ports/traffic-router.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
 import type { BasisPoints, Json, Result } from '../../../util/units.ts';
 
 /** A rollout target that has both a stable Service and a canary Service. */

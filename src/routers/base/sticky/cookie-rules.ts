@@ -10,7 +10,7 @@
 import type { Finding } from '../../../findings/finding.ts';
 import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
-import { buildCohortCookiePattern } from '../../../rollout/model/cohort-text.ts';
+import { buildCohortCookiePattern } from '../../../model/cohort-text.ts';
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';

@@ -1,9 +1,9 @@
 import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import { formatObjectRef, type ObjectCache, toCacheKey, type WriteRequest } from '../../../kube/objects/objects.ts';
+import type { Target } from '../../../model/plan.ts';
+import type { Traffic } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
-import type { Traffic } from '../../../rollout/model/traffic.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import { isClaimedByRollout } from '../findings.ts';

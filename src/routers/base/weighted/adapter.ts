@@ -1,9 +1,9 @@
 import type { Finding } from '../../../findings/finding.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef } from '../../../kube/objects/objects.ts';
+import type { Target } from '../../../model/plan.ts';
+import type { Verification } from '../../../model/traffic.ts';
 import type { SupportedRouteKind } from '../../../ports/traffic-router.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
-import type { Verification } from '../../../rollout/model/traffic.ts';
 import type { UnknownRecord } from '../../../util/shape.ts';
 import type { Json, Result } from '../../../util/units.ts';
 

@@ -11,9 +11,9 @@ import {
   toCacheKey,
 } from '../../../kube/objects/objects.ts';
 import { specMentionsService } from '../../../kube/objects/service-host.ts';
+import type { Target } from '../../../model/plan.ts';
+import { type RouterCapabilities, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import type { StableService, TrafficRouter } from '../../../ports/traffic-router.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
-import { type RouterCapabilities, type Traffic, toWeightOnlyTraffic } from '../../../rollout/model/traffic.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { formatNameList } from '../../../util/name-suggestions.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';

@@ -3,7 +3,7 @@ import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
 import { truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
 import { createObjectRef, type KubeObject, type ObjectRef } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
-import type { CopiedKind } from '../../../rollout/model/spec.ts';
+import type { CopiedKind } from '../../../model/spec.ts';
 import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { matchesLabelSelector } from '../read/selectors.ts';
 import { asStringMap, omitKeys, parseKubeLabelSelector } from '../read/shape.ts';

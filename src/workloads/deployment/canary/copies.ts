@@ -12,9 +12,9 @@ import {
   toCacheKey,
 } from '../../../kube/objects/objects.ts';
 import { buildAnnotationsForCopy, buildLabelsForCopy } from '../../../kube/objects/tracking.ts';
+import type { CopiedResource, UnroutedTarget } from '../../../model/plan.ts';
+import type { CopiedKind } from '../../../model/spec.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
-import type { CopiedResource, UnroutedTarget } from '../../../rollout/model/plan.ts';
-import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
 import { withPreviewAsCanary } from '../preview/pod.ts';
 import { isCreatedByThisRollout } from '../read/discovery.ts';

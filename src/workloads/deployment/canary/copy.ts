@@ -17,7 +17,7 @@ import {
   buildLabelsForCopy,
   withoutTrackingMetadata,
 } from '../../../kube/objects/tracking.ts';
-import type { Target } from '../../../rollout/model/plan.ts';
+import type { Target } from '../../../model/plan.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';
 import { buildCanaryLabelSelector } from '../read/labels.ts';

@@ -14,9 +14,9 @@ import {
 } from '../../../kube/objects/objects.ts';
 import type { Labels } from '../../../kube/objects/selecting.ts';
 import { buildLabelsForCopy, keepScrapeAnnotations } from '../../../kube/objects/tracking.ts';
+import type { CopiedResource, Target } from '../../../model/plan.ts';
+import type { CopiedKind } from '../../../model/spec.ts';
 import type { WorkloadRequest } from '../../../ports/workload.ts';
-import type { CopiedResource, Target } from '../../../rollout/model/plan.ts';
-import type { CopiedKind } from '../../../rollout/model/spec.ts';
 import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import { buildExistingCanarySelector } from '../pair/pair-plan.ts';
 import { readDiscoveryFromCache } from '../read/discovery.ts';

@@ -2,8 +2,8 @@
 
 import { createFinding, type Finding } from '../../../findings/finding.ts';
 import { getImageRepository, hasMovingTag, isSameImage, withoutImageDigest } from '../../../kube/objects/image-name.ts';
-import type { ContainerImage } from '../../../rollout/model/plan.ts';
-import type { ImageChange } from '../../../rollout/model/spec.ts';
+import type { ContainerImage } from '../../../model/plan.ts';
+import type { ImageChange } from '../../../model/spec.ts';
 import { findClosestName, formatNameList } from '../../../util/name-suggestions.ts';
 import { hasContainerPorts } from '../find-service.ts';
 import type { Discovery } from '../read/discovery.ts';

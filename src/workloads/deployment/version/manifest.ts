@@ -12,8 +12,8 @@ import {
 import { POD_FIELDS_BY_PARENT } from '../../../kube/objects/pod-fields.ts';
 import { withLiveRestartMarkers } from '../../../kube/objects/restarts.ts';
 import { listPathsDifferingFromManifest } from '../../../kube/objects/written-paths.ts';
+import type { FilePosition, Manifest } from '../../../model/spec.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../ports/workload.ts';
-import type { FilePosition, Manifest } from '../../../rollout/model/spec.ts';
 import { formatNameList } from '../../../util/name-suggestions.ts';
 import { asRecord, toCanonicalJson, type UnknownRecord } from '../../../util/shape.ts';
 import type { Json } from '../../../util/units.ts';

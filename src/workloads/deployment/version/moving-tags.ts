@@ -1,8 +1,8 @@
 // Finds released images whose mutable tag, such as `latest`, stable already uses, and pins them to digests.
 import { hasMovingTag, isSameImage, withoutImageDigest } from '../../../kube/objects/image-name.ts';
 import { getManifestPodTemplate } from '../../../kube/objects/manifest.ts';
-import type { ContainerImage } from '../../../rollout/model/plan.ts';
-import type { Manifest, Spec } from '../../../rollout/model/spec.ts';
+import type { ContainerImage } from '../../../model/plan.ts';
+import type { Manifest, Spec } from '../../../model/spec.ts';
 import { asRecord } from '../../../util/shape.ts';
 import { asRecordArray, type ContainerEntry, type Deployment, listPodSpecContainers, toJson } from '../read/shape.ts';
 import { assignImagesToContainers } from './images.ts';

@@ -5,7 +5,7 @@ import { parseLastReleaseAnnotation } from '../../../kube/objects/last-release.t
 import { hashManifestTemplate } from '../../../kube/objects/manifest.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../kube/objects/restarts.ts';
-import type { ContainerImage } from '../../../rollout/model/plan.ts';
+import type { ContainerImage } from '../../../model/plan.ts';
 import type { Json } from '../../../util/units.ts';
 import { getReplicaSetRevision } from '../canary/version-objects.ts';
 import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';

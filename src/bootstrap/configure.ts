@@ -1,0 +1,128 @@
+import { basename, dirname, relative, sep } from 'node:path';
+import {
+  type ConfigResult,
+  deferControllerDependentErrors,
+  parseConfigToSpec,
+  type RawConfigText,
+} from '../config/read.ts';
+import type { AdapterCatalog } from '../config/release/routes.ts';
+import { findCredentialsInText } from '../config/text/credentials.ts';
+import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
+import { stripSurroundingQuotes } from '../config/text/quotes.ts';
+import { type ConfigFinding, createConfigFinding, getInputPosition } from '../findings/position.ts';
+import { getApiGroup } from '../kube/objects/objects.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
+import { PRESET_NAMES } from '../providers/presets/index.ts';
+import { METRICS_VENDORS } from '../providers/vendors/index.ts';
+import { routeKinds } from '../routers/index.ts';
+import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../routers/unsupported.ts';
+import { readWorkspaceFile } from './files/workspace-file.ts';
+import type { Invocation } from './invocation.ts';
+
+/**
+ * Converts an absolute path inside the workspace, such as `${{ github.workspace }}/k8s/web.yaml`, to a relative one.
+ * Other paths are returned unchanged.
+ */
+export const toWorkspaceRelativePath = (path: string, workspace: string): string =>
+  path.startsWith(`${workspace}${sep}`) ? relative(workspace, path) : path;
+
+/** Reads the config file that the `config` input names, or else the default config file if it exists. */
+const loadConfigFile = ({
+  inputs,
+  context,
+  namedPaths = [],
+}: Invocation): Pick<RawConfigText, 'file' | 'shadowedFile'> & { readonly issue: ConfigFinding | null } => {
+  const configInput = inputs.values['config'];
+  const workspace = context.workspace ?? process.cwd();
+  const existingPaths = DEFAULT_CONFIG_PATHS.filter(
+    (candidatePath) => readWorkspaceFile(workspace, candidatePath).kind !== 'missing',
+  );
+  const [path, spareFile] =
+    configInput === undefined
+      ? existingPaths
+      : [toWorkspaceRelativePath(stripSurroundingQuotes(configInput), workspace)];
+  if (path === undefined) return { file: null, issue: null };
+  const isUserNamedPath = namedPaths.includes(path);
+  const pathError = isUserNamedPath ? null : findWorkspacePathProblem(path);
+  const [root, pathInRoot] = isUserNamedPath ? [dirname(path), basename(path)] : [workspace, path];
+  const result =
+    pathError === null ? readWorkspaceFile(root, pathInRoot) : ({ kind: 'refused', why: pathError } as const);
+  if (result.kind === 'read')
+    return {
+      file: { path, text: result.text },
+      issue: null,
+      ...(spareFile === undefined ? {} : { shadowedFile: spareFile }),
+    };
+  const message =
+    result.kind === 'missing'
+      ? describeMissingFile(path, 'Check that the repository is checked out before this step', (candidatePath) =>
+          readWorkspaceFile(workspace, candidatePath),
+        )
+      : result.why;
+  return { file: null, issue: createConfigFinding('invalid-config-file', getInputPosition('config'), message) };
+};
+
+/** The size limit for `manifest` allows for a whole application, as printed by `kustomize build`. */
+const MAX_MANIFEST_KIB = 1_024;
+
+export const ADAPTER_CATALOG: AdapterCatalog = {
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
+  wordsInstead: [
+    ...UNSUPPORTED_ROUTERS.map(({ words, why, wayOut }) => ({ words, advice: `${why}; ${wayOut}` })),
+    ...MISTAKEN_ROUTE_KINDS,
+  ],
+  presets: PRESET_NAMES,
+  stores: METRICS_VENDORS,
+};
+
+/**
+ * Parses the configuration. If it is invalid for this action's own rollout, it is parsed again for Flagger or Argo
+ * Rollouts, because only the cluster shows which of them runs the release.
+ */
+export const loadConfiguration = (run: Invocation): ConfigResult => {
+  const nativeResult = loadConfigurationForMode(run, 'own');
+  return 'issues' in nativeResult
+    ? deferControllerDependentErrors(nativeResult, loadConfigurationForMode(run, 'followed'))
+    : nativeResult;
+};
+
+export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
+  const { issue, ...files } = loadConfigFile(run);
+  // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
+  // masked in the log.
+  run.mask(findCredentialsInText(files.file?.text ?? ''));
+  const { values, unknown } = run.inputs;
+  const workspace = run.context.workspace ?? process.cwd();
+  const { temporary } = run.context;
+  // Manifests may also be in the runner's temporary folder, where azure/k8s-bake before 4.1.1 writes them:
+  // https://github.com/Azure/k8s-bake/pull/289
+  const isTemporary = (path: string): boolean => temporary !== null && path.startsWith(`${temporary}${sep}`);
+  const isJobFile = (path: string): boolean => isTemporary(path) || run.namedPaths?.includes(path) === true;
+  const readInputFile = (path: string) => {
+    if (!isJobFile(path)) return readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB);
+    const root = isTemporary(path) ? (temporary ?? '') : dirname(path);
+    return readWorkspaceFile(root, relative(root, path), MAX_MANIFEST_KIB);
+  };
+  const { manifest } = values;
+  const inputs =
+    manifest === undefined
+      ? values
+      : { ...values, manifest: toWorkspaceRelativePath(stripSurroundingQuotes(manifest), workspace) };
+  return parseConfigToSpec(
+    {
+      inputs,
+      unknownInputs: unknown,
+      ...files,
+      fileIssue: issue,
+      readWorkspaceFile: readInputFile,
+      isJobFile,
+      findConversions: run.findConversions,
+      hasExternalController: mode === 'followed',
+    },
+    ADAPTER_CATALOG,
+  );
+};
+
+/** Returns the spec of the release or control command, or null if the configuration is invalid. */
+export const getParsedSpec = (result: ConfigResult): Spec | ControlSpec | null =>
+  'spec' in result ? result.spec : 'control' in result ? result.control : null;

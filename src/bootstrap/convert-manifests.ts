@@ -1,0 +1,30 @@
+// Uses kubectl or Helm to convert manifests that the built-in parser rejects. The config layer is pure and cannot run
+// programs, so the configuration is parsed twice.
+
+import type { ConfigResult } from '../config/read.ts';
+import type { Conversions } from '../kube/manifests/read.ts';
+import { createLocalTools } from '../system/tools.ts';
+import { convertRejectedDocuments } from '../whole-release/objects/convert.ts';
+import { loadConfiguration } from './configure.ts';
+import type { Invocation } from './invocation.ts';
+
+/**
+ * Loads the configuration, converting manifests where needed. The returned invocation includes the conversions, for
+ * code that parses the configuration again.
+ */
+export const loadConfigurationWithConversions = async (
+  run: Invocation,
+): Promise<{ readonly run: Invocation; readonly read: ConfigResult }> => {
+  const unparsedManifests = new Set<string>();
+  const result = loadConfiguration({ ...run, findConversions: (text) => void unparsedManifests.add(text) });
+  // A command such as `abort` does not need the manifest, and must not wait for kubectl or Helm.
+  if (unparsedManifests.size === 0 || 'control' in result) return { run, read: result };
+
+  const { context, environment } = run;
+  const workspace = context.workspace ?? process.cwd();
+  const tools = createLocalTools({ workspace, temporary: context.temporary, environment, kubeconfig: () => '' });
+  const conversions = new Map<string, Conversions>();
+  for (const text of unparsedManifests) conversions.set(text, await convertRejectedDocuments(tools, text));
+  const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };
+  return { run: runWithConversions, read: loadConfiguration(runWithConversions) };
+};

@@ -1,0 +1,165 @@
+// Runs one command, from its inputs to its outcome. The action or the CLI then reports that outcome.
+
+import { runControlCommand, runReleaseCommand } from '../commands/dispatch.ts';
+import { authorizeCommandActor, findReleaseDenialReason } from '../github/actor.ts';
+import { findCommentRolloutMismatch } from '../github/chatops.ts';
+import { type CommandThread, openCommandThread } from '../github/command-reply.ts';
+import { withPullRequest } from '../github/comment.ts';
+import { resolvePullRequestHead } from '../github/context.ts';
+import { withRateLimitRetry } from '../github/retrying-client.ts';
+import type { RunOutcome } from '../model/outcome.ts';
+import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection } from '../model/rejection.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
+import { listMetricsProviderNotices, listMetricsProviderPermissions } from '../providers/index.ts';
+import { listEndpointMetricPermissions } from '../providers/web/index.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { systemClock } from '../system/clock.ts';
+import {
+  connectToCluster,
+  createCommandAdapters,
+  createCommandHost,
+  createReportingContext,
+  generateRandomToken,
+  type ReportingContext,
+  type RunIds,
+} from './compose.ts';
+import { getParsedSpec } from './configure.ts';
+import { loadConfigurationWithConversions } from './convert-manifests.ts';
+import type { Invocation } from './invocation.ts';
+
+export const generateRunIds = (): RunIds => ({ holder: generateRandomToken(), rolloutId: generateRandomToken() });
+
+export interface ExecutionResult {
+  readonly reporting: ReportingContext;
+  readonly result: JobResult;
+  /** The parsed spec, or null if the configuration is invalid. */
+  readonly spec: Spec | ControlSpec | null;
+}
+
+/** Runs any command except `migrate`. */
+export const executeInvocation = async (
+  invocation: Invocation,
+  ids: RunIds = generateRunIds(),
+): Promise<ExecutionResult> => {
+  const { run, read } = await loadConfigurationWithConversions(invocation);
+  const spec = getParsedSpec(read);
+  const reporting = createReportingContext(run, read.settings, spec, read.allow);
+  // The `metrics-not-configured` warning is deferred, because it does not apply if Flagger or Argo Rollouts analyses
+  // the canary.
+  reporting.earlyWarnings.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
+  if ('control' in read)
+    return { reporting, spec, result: await runControlCommandAndReply(run, reporting, read.control, ids) };
+  const result =
+    'spec' in read
+      ? await authoriseAndRunRelease(run, reporting, read.spec, ids)
+      : await replyWithRejection(
+          run,
+          reporting,
+          run.inputs.values['command'] ?? 'run',
+          buildInvalidConfigRejection(read.issues),
+        );
+  return { reporting, spec, result };
+};
+
+const authoriseAndRunRelease = async (
+  run: Invocation,
+  reporting: ReportingContext,
+  spec: Spec,
+  ids: RunIds,
+): Promise<JobResult> => {
+  const { github, timeouts } = reporting;
+  if (spec.command === 'rollback') {
+    const actor = await authorizeCommandActor(run.context, github, spec.command);
+    if (!('ok' in actor))
+      return replyWithRejection(run, reporting, spec.command, buildRejection(actor.refused.code, actor.refused.text));
+  }
+  const context = await timeouts.during(async () =>
+    withPullRequest(github, await resolvePullRequestHead(github, run.context)),
+  );
+  const denial = spec.command === 'run' ? await findReleaseDenialReason(context, github) : null;
+  if (denial !== null) return toJobResult(buildRejection(denial.code, denial.text));
+  const cluster = connectToCluster(run, reporting, ids.holder);
+  if (!cluster.ok && spec.followed?.isKindNamed === false)
+    return toJobResult(buildInvalidConfigRejection(spec.followed.otherwise));
+  if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
+  const namespace = spec.namespace ?? cluster.value.defaultNamespace;
+  const host = createCommandHost({ ...run, context }, reporting, spec, cluster.value, ids);
+  return runReleaseCommand(host, createCommandAdapters(run, reporting, spec, cluster.value), {
+    spec,
+    sourcePermissions: [
+      ...listMetricsProviderPermissions(spec.sources),
+      ...listEndpointMetricPermissions(spec, namespace),
+    ],
+    sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
+  });
+};
+
+const openReplyThread = (run: Invocation, reporting: ReportingContext, commandName: string): CommandThread => {
+  const warn = (text: string): void => run.log.warning(text);
+  return openCommandThread({
+    ...reporting.clusterLabel,
+    client: reporting.outbox.replyClient,
+    context: run.context,
+    command: commandName,
+    now: systemClock.now,
+    warn,
+  });
+};
+
+/**
+ * Replies to a command from a pull request comment that was rejected early, for example because of an invalid
+ * configuration or an unauthorised user.
+ */
+const replyWithRejection = async (
+  run: Invocation,
+  reporting: ReportingContext,
+  commandName: string,
+  outcome: RunOutcome,
+): Promise<JobResult> => {
+  if (commandName !== 'run' && commandName !== 'plan')
+    await reporting.timeouts.during(() => openReplyThread(run, reporting, commandName).conclude(outcome));
+  return toJobResult(outcome);
+};
+
+/**
+ * Runs a command on existing rollouts. If it came from a pull request comment, its author is authorised first, and the
+ * outcome is posted as a reply.
+ */
+const runControlCommandAndReply = async (
+  run: Invocation,
+  reporting: ReportingContext,
+  spec: ControlSpec,
+  ids: RunIds,
+): Promise<JobResult> => {
+  const thread = openReplyThread(run, reporting, spec.command);
+  const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.seen());
+  await reporting.timeouts.during(() => thread.conclude(result.outcome));
+  return { ...result, outcome: await reporting.fleet.writeStatusPage(spec, result.outcome) };
+};
+
+const authoriseAndRunControlCommand = async (
+  run: Invocation,
+  reporting: ReportingContext,
+  spec: ControlSpec,
+  ids: RunIds,
+  onAuthorised: () => void,
+): Promise<JobResult> => {
+  const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
+  const actor = await authorizeCommandActor(run.context, github, spec.command);
+  if (!('ok' in actor)) return toJobResult(buildRejection(actor.refused.code, actor.refused.text));
+  onAuthorised();
+  const cluster = connectToCluster(run, reporting, ids.holder);
+  if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
+  const { by, comment } = actor.ok;
+  return runControlCommand(
+    createCommandHost(run, reporting, spec, cluster.value, ids),
+    createCommandAdapters(run, reporting, spec, cluster.value),
+    spec,
+    {
+      by,
+      commandId: comment?.id ?? ids.rolloutId,
+      rolloutId: comment?.rolloutId ?? null,
+      mayNotSteer: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
+    },
+  );
+};

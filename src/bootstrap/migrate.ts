@@ -1,0 +1,150 @@
+import { posix } from 'node:path';
+import { parseConfigToSpec } from '../config/read.ts';
+import type { Settings } from '../config/settings.ts';
+import { findWorkspacePathProblem } from '../config/text/path.ts';
+import { createInputTree, splitOnCommasAndLines } from '../config/text/tree.ts';
+import { quoteUserValue } from '../config/text/words.ts';
+import {
+  type ConfigFinding,
+  createConfigFinding,
+  formatFindingWithPosition,
+  getInputPosition,
+} from '../findings/position.ts';
+import { formatMigrationHeadline } from '../migrate/print/report.ts';
+import { readMigrationSourcesFromCluster } from '../migrate/read/cluster.ts';
+import { mergeSourceReadResults, readSourcesFromFile, type SourceReadResult } from '../migrate/read/sources.ts';
+import { convertAllReleases, type MigrationResult, type MigrationSources } from '../migrate/translate.ts';
+import type { RunOutcome } from '../model/outcome.ts';
+import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection } from '../model/rejection.ts';
+import { routeKinds } from '../routers/index.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import { connectToCluster, generateRandomToken } from './compose.ts';
+import { ADAPTER_CATALOG, toWorkspaceRelativePath } from './configure.ts';
+import { createEarlyWarningLog } from './early-warnings.ts';
+import { readWorkspaceFile } from './files/workspace-file.ts';
+import { listWorkspaceYamlFiles } from './files/workspace-folder.ts';
+import type { Invocation } from './invocation.ts';
+
+const CLUSTER_SOURCE = 'cluster';
+/** The size limit for a file to migrate allows for the `helm template` output of a whole platform. */
+const MAX_SOURCE_FILE_KIB = 16_384;
+
+const buildSourceNotFoundFinding = (message: string): ConfigFinding =>
+  createConfigFinding('migrate-source-not-found', getInputPosition('from'), message);
+
+const resolveMigrationFiles = (workspace: string, inputPath: string): Result<readonly string[], string> => {
+  const relativePath = inputPath === workspace ? '.' : toWorkspaceRelativePath(inputPath, workspace) || '.';
+  if (relativePath === CLUSTER_SOURCE)
+    return problem('`cluster` cannot be combined with paths. For a folder of that name, use `./cluster`');
+  const pathError = findWorkspacePathProblem(relativePath, 'the files to migrate');
+  if (pathError !== null) return problem(pathError);
+  const path = posix.normalize(relativePath.replaceAll('\\', '/'));
+  const yamlFiles = path.includes('*')
+    ? listWorkspaceYamlFiles(workspace, '.')?.filter((file) => posix.matchesGlob(file, path))
+    : listWorkspaceYamlFiles(workspace, path);
+  if (yamlFiles?.length) return ok(yamlFiles);
+  const fileResult = yamlFiles === null ? readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB) : null;
+  if (fileResult?.kind === 'read') return ok([path]);
+  return problem(
+    fileResult?.kind === 'refused'
+      ? fileResult.why
+      : `No YAML file found at ${quoteUserValue(path)} in the workspace. Check that the repository is checked out before this step`,
+  );
+};
+
+const readMigrationSourcesFromFiles = (
+  { context }: Invocation,
+  paths: readonly string[],
+): Result<MigrationSources, RunOutcome> => {
+  const workspace = context.workspace ?? process.cwd();
+  const results = paths.map((path) => resolveMigrationFiles(workspace, path));
+  const issues = results.flatMap((result) => (result.ok ? [] : [buildSourceNotFoundFinding(result.problem)]));
+  if (issues.length > 0) return problem(buildInvalidConfigRejection(issues));
+  const readSourceFile = (path: string): SourceReadResult => {
+    const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
+    if (fileResult.kind === 'read') return readSourcesFromFile({ path, text: fileResult.text });
+    return { sources: [], skipped: fileResult.kind === 'refused' ? [{ place: path, why: fileResult.why }] : [] };
+  };
+  return ok(
+    mergeSourceReadResults(
+      [...new Set(results.flatMap((result) => (result.ok ? result.value : [])))].map(readSourceFile),
+    ),
+  );
+};
+
+const connectAndReadMigrationSources = async (
+  run: Invocation,
+  settings: Settings,
+  namespace: string | null,
+): Promise<Result<MigrationSources, RunOutcome>> => {
+  const cluster = connectToCluster(run, { settings, earlyWarnings: createEarlyWarningLog(run) }, generateRandomToken());
+  if (!cluster.ok) return problem(buildKubeconfigRejection(cluster.problem));
+  const searchNamespace = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
+  const sources = await readMigrationSourcesFromCluster(
+    cluster.value,
+    searchNamespace,
+    routeKinds.map(({ kind }) => kind),
+    run.cancelled,
+  );
+  if (sources.kind === 'ok') return ok(sources.value);
+  return problem(
+    sources.kind === 'forbidden'
+      ? buildRejection('forbidden', `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`)
+      : buildRejection('cluster-unreachable', sources.message),
+  );
+};
+
+/**
+ * Returns this action's `OWNER/REPO@REF` as the running workflow references it, or a placeholder if that is unknown.
+ */
+const getActionReference = ({ environment }: Invocation): string => {
+  const reference = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
+  return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(reference) ? reference : 'OWNER/canary-rollout@v1';
+};
+
+export const runMigrateCommand = async (run: Invocation): Promise<Result<MigrationResult, RunOutcome>> => {
+  const { values, unknown } = run.inputs;
+  // The config file is ignored, because it belongs to an already migrated release, and its `deployment` would filter
+  // out all others.
+  const config = parseConfigToSpec({ inputs: values, unknownInputs: unknown, file: null }, ADAPTER_CATALOG);
+  for (const warning of config.warnings) run.log.warning(formatFindingWithPosition(warning));
+  if (!('control' in config)) return problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
+  const { namespace, deployment } = config.control;
+  const paths = splitOnCommasAndLines(createInputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
+  const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;
+  const sources = readsCluster
+    ? await connectAndReadMigrationSources(run, config.settings, namespace)
+    : readMigrationSourcesFromFiles(run, paths);
+  if (!sources.ok) return sources;
+  const options = {
+    deployment,
+    namespace: namespace === '*' ? null : namespace,
+    action: getActionReference(run),
+    catalogue: ADAPTER_CATALOG,
+  };
+  const translation = convertAllReleases(sources.value, options);
+  if (translation.migrations.length > 0) return ok(translation);
+  const filterText = `${deployment === null ? '' : ` for ${quoteUserValue(deployment)}`}${options.namespace === null ? '' : ` in ${quoteUserValue(options.namespace)}`}`;
+  const advice = readsCluster
+    ? "Use `namespace: '*'` to search all namespaces"
+    : 'Set `from` to other files, or to `cluster`';
+  const notFoundFinding = buildSourceNotFoundFinding(
+    `No Canary, Rollout or k8s-deploy step found${filterText}. ${advice}`,
+  );
+  return problem(
+    buildInvalidConfigRejection([
+      notFoundFinding,
+      ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
+    ]),
+  );
+};
+
+export const toMigrationOutcome = (translation: Result<MigrationResult, RunOutcome>): RunOutcome =>
+  translation.ok
+    ? {
+        kind: 'accepted',
+        reason: { code: 'translated', text: formatMigrationHeadline(translation.value), metric: null },
+        rollouts: [],
+        failed: false,
+      }
+    : translation.problem;

@@ -1,0 +1,284 @@
+import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
+import { describeGitHubProblem } from '../../github/client.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import { getPinnedImageId } from '../../kube/objects/image-id.ts';
+import { getImageRepository, isSameImage } from '../../kube/objects/image-name.ts';
+import {
+  buildKnativeServiceRef,
+  KNATIVE_REVISION_KIND,
+  parseKnativeTrafficEntries,
+} from '../../kube/objects/knative.ts';
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  type KubeObject,
+  POD,
+  REPLICA_SET,
+} from '../../kube/objects/objects.ts';
+import type { RunOutcome } from '../../model/outcome.ts';
+import type { ContainerImage, RunInfo } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import type { Reporter } from '../../ports/reporter.ts';
+import { asRecord, asString } from '../../util/shape.ts';
+import { findCurrentReplicaSet } from '../../workloads/deployment/canary/version-objects.ts';
+import { getControllerUid } from '../../workloads/deployment/read/discovery.ts';
+import { toLabelSelectorQuery } from '../../workloads/deployment/read/selectors.ts';
+import {
+  asRecordArray,
+  type ContainerEntry,
+  listPodSpecContainers,
+  parseDeployment,
+} from '../../workloads/deployment/read/shape.ts';
+import { createStableWorkloadFinder } from './find-stable.ts';
+
+type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
+
+export interface RecordOptions {
+  readonly client: GitHubClient | null;
+  /** Returns the cluster connection, or null if the cluster was not reached. */
+  readonly cluster: () => Cluster | null;
+  /**
+   * The repository, cluster and environment from this run's inputs. The values saved when a rollout started take
+   * precedence.
+   */
+  readonly place: DeploymentSite;
+  readonly isKnative: boolean;
+  /** True if the workflow runs on GitHub Enterprise Server. */
+  readonly isEnterpriseServer: boolean;
+  readonly info: (text: string) => void;
+  readonly warn: (text: string) => void;
+}
+
+interface FinishedRelease extends WorkloadRef {
+  readonly place: DeploymentSite;
+  /**
+   * Returns true for a container that was part of the release. Sidecars are not recorded, because their images belong
+   * to other projects.
+   */
+  readonly isReleased: (running: RunningImage) => boolean;
+}
+
+const getReleaseFromRollout = (
+  { phase, plan: { target, run, engine } }: Rollout,
+  { place }: RecordOptions,
+): FinishedRelease | null =>
+  phase === 'promoted' || phase === 'rolled-back'
+    ? {
+        namespace: target.namespace,
+        deployment: target.deployment,
+        isKnative: target.succeeds !== undefined,
+        hasNoExternalController: engine === undefined,
+        place: { ...place, ...run },
+        isReleased: ({ container }) => target.images.some((change) => change.container === container),
+      }
+    : null;
+
+/**
+ * A first release, or a run that finds nothing to change, also writes a deployment record. Re-running the job therefore
+ * makes up for a record that failed.
+ */
+const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
+  if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
+  const { namespace, deployment, images } = outcome.subject;
+  const isReleased = ({ image }: RunningImage): boolean =>
+    images.some((releasedImage) => isSameImage(releasedImage, image));
+  return namespace === null
+    ? null
+    : { namespace, deployment, isKnative, hasNoExternalController: false, place, isReleased };
+};
+
+/**
+ * Builds the request for a GitHub deployment record, which replaces any record with the same environment, cluster and
+ * name. Fields and lengths follow @octokit/openapi 23.0.2, orgs/create-artifact-deployment-record. The name has the
+ * format that GitHub's own controller uses (github/deployment-tracker 1a3f2f4, README.md).
+ */
+const buildDeploymentRecord = (
+  { namespace, deployment, place }: FinishedRelease,
+  { container, image, digest }: RunningImage,
+): Readonly<Record<string, unknown>> => {
+  const [org, repository] = (place.repository ?? '').split('/');
+  const tag = /:([^:/]+)$/.exec(image.replace(/@.*/, ''))?.[1];
+  return {
+    org,
+    name: getImageRepository(image),
+    digest,
+    ...(tag === undefined ? {} : { version: tag.slice(0, 100) }),
+    status: 'deployed',
+    logical_environment: place.environment,
+    ...(place.cluster === undefined ? {} : { cluster: place.cluster }),
+    deployment_name: truncateNameWithHash(`${namespace}/${deployment}/${container}`, 256),
+    github_repository: repository,
+  };
+};
+
+/**
+ * Explains why GitHub rejected a deployment record. GitHub also returns 404 for an image that it does not know
+ * (github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go). The endpoint is missing from the API
+ * descriptions of Enterprise Server 3.17 to 3.19, but is still tried, because a later version may have it.
+ */
+const describeDeploymentRecordError = (problem: GitHubProblem, isEnterpriseServer: boolean): string => {
+  if (problem.kind !== 'not-found') return describeGitHubProblem(problem, 'artifact-metadata: write');
+  const responseText = `GitHub returned 404 (${problem.message})`;
+  return isEnterpriseServer
+    ? `${responseText}. GitHub Enterprise Server up to 3.19 has no deployment records, so remove \`deployment-record\`. A later version needs a repository owned by an organisation, and may need an attestation of the image`
+    : `${responseText}. Deployment records need a repository owned by an organisation, and may need an attestation of the image`;
+};
+
+/** The timeout for reading stable's images is short, so that it fits in the grace period of a cancelled job. */
+const CLUSTER_READ_TIMEOUT_MS = 4_000;
+
+const sendDeploymentRecords = async (
+  release: FinishedRelease | null,
+  { client, cluster, isEnterpriseServer, info, warn }: RecordOptions,
+): Promise<void> => {
+  const connectedCluster = cluster();
+  if (release?.place.isRecorded !== true || connectedCluster === null) return;
+  const warnOfFailure = (reason: string): void =>
+    warn(
+      `Could not write the deployment record of ${release.namespace}/${release.deployment}: ${reason}. The rollout is not affected.`,
+    );
+  if (client === null || release.place.repository === null) return warnOfFailure('it needs `github-token`');
+  const result = await readStableRunningImages(connectedCluster, release, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
+  if (result.kind !== 'ok') return warnOfFailure(`its images could not be read (${result.message})`);
+  const sendRecord = async (runningImage: RunningImage): Promise<void> => {
+    if (runningImage.digest === null)
+      return warnOfFailure(`no node reports the digest of ${runningImage.image}. Release it as \`IMAGE@sha256:…\``);
+    const response = await client.call(
+      'POST /orgs/{org}/artifacts/metadata/deployment-record',
+      buildDeploymentRecord(release, runningImage),
+    );
+    if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isEnterpriseServer));
+    info(
+      `Deployment record: ${release.place.environment} runs ${getImageRepository(runningImage.image)}@${runningImage.digest}`,
+    );
+  };
+  await Promise.all(result.value.filter(release.isReleased).map(sendRecord));
+};
+
+/**
+ * Creates the reporter that records in GitHub which images run after each rollout that this job finishes. A sweep may
+ * finish several rollouts.
+ */
+export const createDeploymentRecordReporter = (options: RecordOptions): Reporter => {
+  const records = new Map<string, Promise<void>>();
+  const startRecording = (rollout: Rollout): void => {
+    const [release, id] = [getReleaseFromRollout(rollout, options), rollout.plan.target.rolloutId];
+    if (release === null || records.has(id)) return;
+    const pendingRecord = sendDeploymentRecords(release, options);
+    // This handler only prevents an unhandled rejection. `conclude` awaits the same promise later, and surfaces the
+    // error.
+    pendingRecord.catch(() => undefined);
+    records.set(id, pendingRecord);
+  };
+  return {
+    name: 'deployment record',
+    report: async (rollout) => startRecording(rollout),
+    conclude: async (outcome) => {
+      if (outcome.kind === 'finished') startRecording(outcome.rollout);
+      await Promise.all([
+        ...records.values(),
+        sendDeploymentRecords(getReleaseWithoutRollout(outcome, options), options),
+      ]);
+    },
+  };
+};
+
+interface RunningImage extends ContainerImage {
+  /** The image's digest in the registry. Null if the image reference has no digest and no node reports one. */
+  readonly digest: string | null;
+}
+
+interface WorkloadRef {
+  readonly namespace: string;
+  readonly deployment: string;
+  readonly isKnative: boolean;
+  /** True if it is known that neither Flagger nor Argo Rollouts manages the workload. */
+  readonly hasNoExternalController: boolean;
+}
+
+type RunningImagesReader = (
+  cluster: Cluster,
+  workload: WorkloadRef,
+  signal: AbortSignal,
+) => Promise<CallResult<readonly RunningImage[]>>;
+
+/**
+ * Extracts the digest from a container's `imageID`. An id without a repository is the digest of the image's config,
+ * which registries do not list, so it returns null.
+ */
+const extractRegistryDigest = (id: string | null): string | null =>
+  /@(sha256:[0-9a-f]{64})$/.exec(id ?? '')?.[1] ?? null;
+
+/** A container's name, and the id of the image that it runs. */
+type ContainerImageId = readonly [container: unknown, id: string | null];
+
+const listPodImageIds = (pod: KubeObject): readonly ContainerImageId[] => {
+  const { containerStatuses = [], initContainerStatuses = [] } = asBuiltInKind('Pod', pod).status ?? {};
+  return [...containerStatuses, ...initContainerStatuses].map(({ name, imageID }) => [name, imageID]);
+};
+
+const listRevisionImageIds = ({ status }: KubeObject): readonly ContainerImageId[] =>
+  ['containerStatuses', 'initContainerStatuses']
+    .flatMap((list) => asRecordArray(asRecord(status)[list]))
+    .map(({ name, imageDigest }) => [name, asString(imageDigest)]);
+
+/** Returns each container's image with its digest. If nodes report different digests, the most common one is used. */
+const resolveRunningDigests = (
+  containers: readonly ContainerEntry[],
+  imageIds: readonly ContainerImageId[],
+): readonly RunningImage[] =>
+  containers.map(({ name, image }) => {
+    const digests = imageIds
+      .flatMap(([container, id]) => (container === name ? (extractRegistryDigest(id) ?? []) : []))
+      .sort();
+    const [largestGroup] = [...Map.groupBy(digests, (digest) => digest).values()].sort((a, b) => b.length - a.length);
+    return {
+      container: name,
+      image,
+      digest: extractRegistryDigest(getPinnedImageId(image)) ?? largestGroup?.[0] ?? null,
+    };
+  });
+
+const readDeploymentImages: RunningImagesReader = async (
+  cluster,
+  { namespace, deployment, hasNoExternalController },
+  signal,
+) => {
+  const result = await (hasNoExternalController
+    ? cluster.read(createObjectRef(DEPLOYMENT, namespace, deployment), signal)
+    : createStableWorkloadFinder(cluster, signal)(namespace, deployment));
+  if (result.kind !== 'ok') return result;
+  const { selector, containers, uid } = parseDeployment(result.value);
+  const [replicaSets, pods] = await Promise.all([
+    cluster.list(createListRef(REPLICA_SET, namespace, toLabelSelectorQuery(selector)), signal),
+    cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(selector)), signal),
+  ]);
+  if (replicaSets.kind !== 'ok') return replicaSets;
+  if (pods.kind !== 'ok') return pods;
+  const currentOwnerUid =
+    findCurrentReplicaSet(replicaSets.value.filter((set) => getControllerUid(set) === uid))?.metadata.uid ?? uid;
+  const currentPods = pods.value.filter((pod) => getControllerUid(pod) === currentOwnerUid);
+  return { kind: 'ok', value: resolveRunningDigests(containers, currentPods.flatMap(listPodImageIds)) };
+};
+
+const readKnativeServiceImages: RunningImagesReader = async (cluster, workload, signal) => {
+  const service = await cluster.read(buildKnativeServiceRef(workload), signal);
+  if (service.kind !== 'ok') return service;
+  const traffic = parseKnativeTrafficEntries(asRecord(service.value['status'])['traffic']) ?? [];
+  const name = traffic.toSorted((a, b) => b.percent - a.percent)[0]?.revision ?? '';
+  if (name === '') return { kind: 'missing', message: 'its status names no revision that has traffic' };
+  const revision = await cluster.read(createObjectRef(KNATIVE_REVISION_KIND, workload.namespace, name), signal);
+  if (revision.kind !== 'ok') return revision;
+  const containers = listPodSpecContainers(asRecord(revision.value['spec']));
+  return { kind: 'ok', value: resolveRunningDigests(containers, listRevisionImageIds(revision.value)) };
+};
+
+/**
+ * Reads the images that stable currently runs from the cluster. The rollout state is not used, because an outside
+ * change to stable may have ended the rollout.
+ */
+const readStableRunningImages: RunningImagesReader = (cluster, workload, signal) =>
+  (workload.isKnative ? readKnativeServiceImages : readDeploymentImages)(cluster, workload, signal);

@@ -1,0 +1,37 @@
+import { EXTERNAL_CONTROLLERS } from '../../controllers/adapters/index.ts';
+import {
+  type ControllerListing,
+  findControllerObjectByName,
+  findVersionPodOwner,
+  listControllerObjects,
+  pollController,
+} from '../../controllers/observe.ts';
+import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../kube/objects/objects.ts';
+import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import { systemClock } from '../../system/clock.ts';
+
+export type StableWorkloadFinder = (namespace: string, name: string) => Promise<CallResult<KubeObject>>;
+
+/**
+ * Returns a function that finds the Deployment or ReplicaSet that owns stable's pods. Under Flagger or Argo Rollouts
+ * this is not the named Deployment, which may still specify a version that was rolled back.
+ */
+export const createStableWorkloadFinder = (cluster: Cluster, signal: AbortSignal): StableWorkloadFinder => {
+  const deps = { cluster, controllers: EXTERNAL_CONTROLLERS, clock: systemClock, cancelled: signal };
+  const listingsByNamespace = new Map<string, Promise<ControllerListing>>();
+  return async (namespace, name) => {
+    const listing = listingsByNamespace.get(namespace) ?? listControllerObjects(deps, namespace);
+    listingsByNamespace.set(namespace, listing);
+    const { snapshots, unread } = await listing;
+    const controllerMatch = await findControllerObjectByName(deps, snapshots, name);
+    const listError = unread.find(({ problem }) => problem.kind !== 'forbidden')?.problem;
+    if (controllerMatch === null)
+      return listError ?? cluster.read(createObjectRef(DEPLOYMENT, namespace, name), signal);
+    const snapshot = await pollController(deps, controllerMatch);
+    if (snapshot.kind !== 'ok') return snapshot;
+    const owner = findVersionPodOwner(snapshot.value, 'stable');
+    return owner === null
+      ? { kind: 'missing', message: `${controllerMatch.controller.title} names no stable version` }
+      : { kind: 'ok', value: owner };
+  };
+};

@@ -1,0 +1,262 @@
+import { formatObjectRef } from '../kube/objects/objects.ts';
+import type { CommandName } from '../model/command.ts';
+import { isControllerReleaseOver } from '../model/external.ts';
+import type { ReleaseSubject, RolloutEntry, RunOutcome } from '../model/outcome.ts';
+import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
+import { isCommandForAnotherRollout } from '../model/run-order.ts';
+import type { ControlSpec } from '../model/spec.ts';
+import type { CommandSender } from '../ports/host.ts';
+import { checkRbacPermissions } from '../preflight/rbac.ts';
+import { describeControllerStatus } from '../report/controllers/describe.ts';
+import { formatCommandRejection } from '../rollout/machine/commands.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { findMissingMetricInputs } from '../rollout/reconciler/sampling.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import type { Ms } from '../util/units.ts';
+import { createReason } from './adapters/shared.ts';
+import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
+import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
+import { explainUnreachableUntil, listControllerPermissions } from './prepare.ts';
+import { followControllerRelease } from './reconcile.ts';
+import { readReleaseNote } from './release-note.ts';
+import {
+  explainReleaseOfAnotherRun,
+  findAnnotatedRelease,
+  isRerunAtUntilGate,
+  wasOwnReleasePromoted,
+} from './run-order.ts';
+import {
+  buildControllerCommandRequests,
+  createDefaultReleaseNote,
+  getControllerStatus,
+  restoreTrackedRelease,
+  updateTrackedRelease,
+} from './track.ts';
+import { executeControllerCommand, notifyBeforeLeavingRelease, saveReleaseNote } from './write.ts';
+
+export type ControllerCommandInput = FollowContext & CommandSender & { readonly spec: ControlSpec };
+
+/**
+ * Returns the release that the external controller is running, even if this action did not start it. Returns null if
+ * none is in progress.
+ */
+export const findActiveControllerRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
+  const annotatedRelease = findAnnotatedRelease(input, snapshot);
+  if (annotatedRelease !== null && !isControllerReleaseOver(getControllerStatus(annotatedRelease)))
+    return annotatedRelease;
+  const currentRelease = updateTrackedRelease(
+    input,
+    restoreTrackedRelease(
+      input,
+      snapshot,
+      createDefaultReleaseNote(snapshot, snapshot.controller.holder(snapshot).name),
+    ),
+  );
+  return isControllerReleaseOver(getControllerStatus(currentRelease)) ||
+    getControllerStatus(currentRelease).phase === 'unnoticed'
+    ? null
+    : currentRelease;
+};
+
+export const toControllerRolloutEntry = (
+  { snapshot, note, rollout }: TrackedRelease,
+  text: string | null = null,
+): RolloutEntry => ({
+  namespace: snapshot.ref.namespace,
+  deployment: note.deployment,
+  rollout,
+  // The lock is reported as held, because the controller continues the release even if the job ends.
+  lock: 'held',
+  runUrl: note.run.url,
+  note: text,
+  failed: false,
+});
+
+/** Explains why the command cannot be carried out, without writing anything. Returns null if it can. */
+const explainCommandRejection = (
+  input: ControllerCommandInput,
+  release: TrackedRelease,
+  name: CommandName,
+): string | null => {
+  const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
+  const rejectionReason =
+    explainReleaseOfAnotherRun(input, release) ??
+    input.mayNotSteer(release.rollout) ??
+    explainUnreachableUntil(release.snapshot, input.spec.until);
+  if (rejectionReason !== null) return rejectionReason;
+  const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
+  if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
+    return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
+  // If the release is not waiting and no job follows it, `resume` only makes this job follow it.
+  return requests.ok || (isResumingUnfollowedRelease && getControllerStatus(release).wait === null)
+    ? null
+    : requests.problem;
+};
+
+const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, failed = false): RunOutcome => ({
+  kind: 'accepted',
+  reason: createReason('handed-over', `Sent \`${name}\`. ${describeControllerStatus(release.rollout)}`),
+  rollouts: [toControllerRolloutEntry(release)],
+  failed,
+});
+
+/**
+ * Follows and reports the release after a command, if no other job does. Otherwise this job keeps polling only after
+ * `abort`, which must be resent, and `promote`, whose spec change must be undone, because the other job may be lost.
+ */
+const followReleaseAfterCommand = async (
+  input: ControllerCommandInput,
+  release: TrackedRelease,
+  name: CommandName,
+): Promise<JobResult> => {
+  const { note } = release;
+  const endsAt = input.clock.now() + (input.spec.followed ?? note.timings).timeoutMs;
+  const shouldKeepFollowing = name === 'abort' || name === 'promote';
+  if (note.leftAt !== null && name !== 'pause') {
+    const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
+    await saveReleaseNote(input, adoptedRelease);
+    input.onReleaseStarted(release.snapshot.ref.namespace, note);
+    return followControllerRelease(input, adoptedRelease, { ...note.conduct, until: input.spec.until, endsAt });
+  }
+  const limits = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
+  if (shouldKeepFollowing) {
+    const { outcome } = await followControllerRelease(
+      { ...input, source: null, progress: () => undefined },
+      release,
+      limits,
+    );
+    const rollout = outcome.kind === 'finished' ? outcome.rollout : release.rollout;
+    return toJobResult(
+      buildCommandSentOutcome(
+        { ...release, rollout },
+        name,
+        rollout.phase !== (name === 'abort' ? 'rolled-back' : 'promoted'),
+      ),
+    );
+  }
+  const pollResponse = await pollController(input, markSnapshotStale(release.snapshot));
+  const updatedRelease =
+    pollResponse.kind === 'ok' ? updateTrackedRelease(input, release, pollResponse.value) : release;
+  if (note.leftAt !== null)
+    await Promise.all([
+      input.reportOtherRelease(updatedRelease.rollout),
+      notifyBeforeLeavingRelease(input, updatedRelease),
+    ]);
+  return toJobResult(buildCommandSentOutcome(updatedRelease, name));
+};
+
+/**
+ * Sends a command to the Flagger or Argo Rollouts controller that manages the workload. Returns null if no controller
+ * does.
+ */
+export const sendCommandToController = async (
+  input: ControllerCommandInput,
+  name: CommandName,
+): Promise<JobResult | null> => {
+  const { spec, cluster } = input;
+  const subject = {
+    namespace: spec.namespace ?? cluster.defaultNamespace,
+    deployment: spec.deployment ?? '',
+    images: [],
+  };
+  const controllerObject = await findControllerObjectByName(
+    input,
+    (await listControllerObjects(input, subject.namespace)).snapshots,
+    subject.deployment,
+    spec.followed?.isKindNamed,
+  );
+  if (controllerObject === null) return null;
+  const rbacFindings = await checkRbacPermissions(
+    cluster,
+    listControllerPermissions(controllerObject, { starts: false, steers: true }),
+    subject.namespace,
+    createApiCallTimeout(),
+  );
+  if (rbacFindings.length > 0) return toJobResult(buildRejectionFromFindings(rbacFindings, subject));
+  const pollResponse = await pollController(input, controllerObject);
+  if (pollResponse.kind !== 'ok')
+    return toJobResult(
+      buildRejectionFromFindings(
+        [toApiErrorFinding(pollResponse, formatObjectRef(controllerObject.ref), cluster.server)],
+        subject,
+      ),
+    );
+  return applyCommandToRelease(input, pollResponse.value, name, subject);
+};
+
+const applyCommandToRelease = async (
+  input: ControllerCommandInput,
+  snapshot: ControllerPoll,
+  name: CommandName,
+  subject: ReleaseSubject,
+): Promise<JobResult> => {
+  const release = findActiveControllerRelease(input, snapshot);
+  const finishedOutcome = release === null ? reportFinishedReleaseOnResume(input, snapshot, name) : null;
+  if (finishedOutcome !== null) return finishedOutcome;
+  const isOwnReleaseOver = release === null || explainReleaseOfAnotherRun(input, release) !== null;
+  if (isOwnReleaseOver && (name === 'resume' || name === 'promote') && wasOwnReleasePromoted(input, snapshot)) {
+    const reason = createReason('already-running', "This run's release is already promoted");
+    return toJobResult({ kind: 'unchanged', reason, subject, findings: [] });
+  }
+  if (release === null)
+    return toJobResult(
+      buildRejection(
+        'no-rollout',
+        `${snapshot.controller.title} has no release of ${formatObjectRef(snapshot.ref)} in progress`,
+        subject,
+      ),
+    );
+  const rejectionReason = explainCommandRejection(input, release, name);
+  if (rejectionReason !== null)
+    return toJobResult(buildRejection('command-refused', formatCommandRejection(rejectionReason), subject));
+  const { by, commandId: id, rolloutId, spec } = input;
+  const isRepeat = name === 'resume' && isRerunAtUntilGate(input, release, spec.until);
+  const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
+  const updatedRelease = isNeeded
+    ? await executeControllerCommand(input, release, { name, by, id, rolloutId, raw: name })
+    : release;
+  const failureReason = updatedRelease.note.asked.find((command) => command.id === id)?.refused ?? null;
+  return failureReason === null
+    ? followReleaseAfterCommand(input, updatedRelease, name)
+    : toJobResult(buildRejection('command-refused', formatCommandRejection(failureReason), subject));
+};
+
+/**
+ * Reports the outcome of a release that ended before `resume` ran. A job that continues after `until` needs that
+ * outcome even if the controller finished first.
+ */
+const reportFinishedReleaseOnResume = (
+  input: ControllerCommandInput,
+  snapshot: ControllerPoll,
+  name: CommandName,
+): Promise<JobResult> | null => {
+  const note = readReleaseNote(snapshot.object);
+  if (name !== 'resume' || note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
+  const release = restoreTrackedRelease(input, snapshot, note);
+  return input.mayNotSteer(release.rollout) === null
+    ? followControllerRelease(input, release, { until: null, onCancel: 'keep', endsAt: 0 })
+    : null;
+};
+
+/** The part of the post step's time that is reserved for the final report. */
+const REPORT_RESERVE_MS: Ms = 45_000;
+
+/** Runs in the post step, and finishes handling a cancellation if the main step was killed before it could. */
+export const finishControllerRelease = async (
+  input: FollowContext,
+  savedState: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
+  giveUpAt: Ms,
+): Promise<JobResult | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
+  const { snapshots, unread } = await listControllerObjects(input, savedState.target.namespace);
+  const snapshot = snapshots.find(({ object }) => readReleaseNote(object)?.id === savedState.rolloutId);
+  const note = snapshot === undefined ? null : readReleaseNote(snapshot.object);
+  const listFailure = unread.find(({ problem }) => problem.kind !== 'forbidden');
+  if (snapshot === undefined || note === null)
+    return listFailure === undefined ? { kind: 'nothing' } : { kind: 'failed', why: listFailure.problem.message };
+  const release = restoreTrackedRelease(input, snapshot, note);
+  return followControllerRelease({ ...input, cancelled: AbortSignal.abort() }, release, {
+    ...note.conduct,
+    until: null,
+    endsAt: giveUpAt - REPORT_RESERVE_MS,
+  });
+};

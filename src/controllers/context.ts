@@ -1,0 +1,69 @@
+import type { ReleaseNote } from '../model/external-note.ts';
+import type { RunInfo } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { ControllerSnapshot, ExternalController } from '../ports/external-controller.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import type { Ms } from '../util/units.ts';
+
+/** The dependencies that a job needs to follow a release that Flagger or Argo Rollouts runs. */
+export interface FollowContext
+  extends Pick<
+    JobDependencies,
+    | 'cluster'
+    | 'source'
+    | 'workload'
+    | 'presets'
+    | 'clock'
+    | 'cancelled'
+    | 'log'
+    | 'progress'
+    | 'watch'
+    | 'notifier'
+    | 'readsLogs'
+  > {
+  readonly controllers: readonly ExternalController[];
+  /** The workflow run that this job belongs to. */
+  readonly run: RunInfo;
+  /** Called when the job takes on a release. From then on, the post step has work to finish. */
+  readonly onReleaseStarted: (namespace: string, note: ReleaseNote) => void;
+  /**
+   * Reports on a release that another job started, in the places where that job would have. Returns false if any report
+   * failed.
+   */
+  readonly reportOtherRelease: (rollout: Rollout) => Promise<boolean>;
+}
+
+export interface ControllerPoll extends ControllerSnapshot {
+  readonly controller: ExternalController;
+  /** The time at which the controller's object and its related objects were last read in full. */
+  readonly at: Ms;
+}
+
+/** This job's current view of a release that an external controller runs. */
+export interface TrackedRelease {
+  readonly snapshot: ControllerPoll;
+  readonly note: ReleaseNote;
+  readonly rollout: Rollout;
+  /** The RBAC error that prevents this job from aborting the release. Unset if no abort was denied. */
+  readonly abortDeniedMessage?: string;
+}
+
+const API_CALL_TIMEOUT_MS: Ms = 15_000;
+
+export const createApiCallTimeout = (): AbortSignal => AbortSignal.timeout(API_CALL_TIMEOUT_MS);
+
+/**
+ * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
+ * timeout, so that cleanup can still run.
+ */
+export const createCancellableTimeout = ({ cancelled }: Pick<FollowContext, 'cancelled'>): AbortSignal =>
+  cancelled.aborted ? createApiCallTimeout() : AbortSignal.any([cancelled, createApiCallTimeout()]);
+
+export const sleepUnlessCancelled = (input: FollowContext, ms: Ms): Promise<void> =>
+  input.clock.sleepUntil(input.clock.now() + ms, createCancellableTimeout(input)).catch(() => undefined);
+
+export const logFollowMessage = (
+  { log, clock }: FollowContext,
+  text: string,
+  level: 'info' | 'warning' = 'info',
+): void => log({ at: clock.now(), group: 'Follow', level, text });

@@ -1,0 +1,64 @@
+import { computeFirstQueryDelay } from '../../analysis/query-windows.ts';
+import type { ControllerStep } from '../../model/external.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import type { SampleRequest } from '../../model/sample.ts';
+import { checkPodAnalysis } from '../../rollout/machine/pods.ts';
+import { findMetricFailure } from '../../rollout/machine/step-gate.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
+
+/** True if the weight gives both versions a random share of users, so that they can be compared. */
+export const hasSplitTraffic = ({ weight }: Pick<ControllerStep, 'weight'>): boolean =>
+  weight > 0 && weight < ALL_TRAFFIC;
+
+const isAtAnalysedStep = ({ followed, plan, step }: Rollout): boolean =>
+  followed?.standing.phase === 'stepping' && hasSplitTraffic(plan.steps[step] ?? { weight: 0 });
+
+/**
+ * Returns the metrics to sample now, or null if none is due. `isFinalSample` reads the counters once more, to count the
+ * failed requests for the report.
+ */
+export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample = false): SampleRequest | null => {
+  const { plan, step, steps, stage } = rollout;
+  if (!isAtAnalysedStep(rollout) && !isFinalSample) return null;
+  // A query's window is limited to the time with canary traffic. Steps may be shorter than a window, and the controller
+  // does not wait for one.
+  const trafficDurationMs = now - (steps.find(hasSplitTraffic)?.startedAt ?? now);
+  const dueMetrics = rollout.metrics.filter(({ name, nextAt, sampledAt }) => {
+    const spec = plan.metrics.find((metric) => metric.name === name);
+    if (isFinalSample) return spec?.kind === 'counted' && sampledAt !== null;
+    return (
+      nextAt <= now && (spec?.kind !== 'measured' || trafficDurationMs >= computeFirstQueryDelay(plan, 0, spec.query))
+    );
+  });
+  if (dueMetrics.length === 0) return null;
+  const { minWindowMs } = plan.timings;
+  return {
+    metrics: dueMetrics.map(({ name }) => name),
+    windowMs: Math.min(trafficDurationMs, Math.max(plan.steps[step]?.intervalMs ?? 0, minWindowMs)),
+    from: Math.min(...dueMetrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - minWindowMs,
+  };
+};
+
+/**
+ * Returns the reason to abort the release, or null if the action's own metrics and pod checks find no problem.
+ * End-of-interval checks are skipped, because the controller decides when a step ends.
+ */
+export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null =>
+  isAtAnalysedStep(rollout)
+    ? (findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? checkPodAnalysis(rollout))
+    : null;
+
+/**
+ * Returns a warning for each metric that never reached a verdict. The controller promotes without waiting, and such a
+ * metric must not appear to have passed.
+ */
+export const describeUnanalysedMetrics = ({ plan, steps }: Rollout): readonly string[] =>
+  plan.metrics
+    .filter(
+      ({ name }) =>
+        !steps.some(
+          ({ metrics }) => (metrics.find((metric) => metric.name === name)?.verdict ?? 'pending') !== 'pending',
+        ),
+    )
+    .map(({ name }) => `The release was promoted before metric "${name}" had enough data for an analysis`);

@@ -1,0 +1,159 @@
+import { isControllerReleaseOver } from '../model/external.ts';
+import type { ReleaseNote } from '../model/external-note.ts';
+import type { RolloutEntry } from '../model/outcome.ts';
+import type { Reason } from '../model/reason.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { mapInBatches } from '../util/batches.ts';
+import { createReason } from './adapters/shared.ts';
+import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
+import { type ControllerPoll, type FollowContext, logFollowMessage, type TrackedRelease } from './context.ts';
+import { getReleaseStatusKey } from './machine/apply-status.ts';
+import { findControllerObjectByName, listControllerObjects, pollController } from './observe.ts';
+import { findHaltReason, toUnfinishedRollout, withPromotionCaveats } from './reconcile.ts';
+import { readReleaseNote } from './release-note.ts';
+import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
+import {
+  cleanUpControllerObject,
+  handleCommandAnnotation,
+  notifyBeforeLeavingRelease,
+  saveReleaseNote,
+  sendPendingAbort,
+} from './write.ts';
+
+/**
+ * The number of sweeps that try to report a finished release. A failure that repeats this often, such as a missing
+ * permission, is permanent.
+ */
+const MAX_REPORT_ATTEMPTS = 5;
+
+const belongsToThisRepository = ({ run }: FollowContext, note: ReleaseNote): boolean =>
+  note.run.repository === null || note.run.repository.toLowerCase() === run.repository?.toLowerCase();
+
+const sweepFinishedRelease = async (input: FollowContext, release: TrackedRelease): Promise<RolloutEntry> => {
+  const { note } = release;
+  if (!belongsToThisRepository(input, note))
+    return toControllerRolloutEntry(
+      await cleanUpControllerObject(input, release, true),
+      'Finished. A sweep in its own repository reports the result',
+    );
+  await notifyBeforeLeavingRelease(input, release);
+  const isReported = await input.reportOtherRelease(release.rollout);
+  const shouldRetryReport = !isReported && note.tries + 1 < MAX_REPORT_ATTEMPTS;
+  if (shouldRetryReport) await saveReleaseNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
+  const cleanedRelease = await cleanUpControllerObject(input, release, shouldRetryReport);
+  const text = isReported
+    ? 'Finished. The result was reported'
+    : `Finished. The result could not be reported${shouldRetryReport ? '. The next sweep tries again' : ''}`;
+  const isCleanedUp = cleanedRelease === release;
+  return {
+    ...toControllerRolloutEntry(
+      cleanedRelease,
+      isCleanedUp ? text : `${text}; ${cleanedRelease.rollout.warnings.at(-1)}`,
+    ),
+    failed: !isCleanedUp || release.rollout.phase === 'halted',
+  };
+};
+
+const sweepControllerRelease = async (
+  input: FollowContext,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+): Promise<RolloutEntry> => {
+  const polledRelease = updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, note));
+  if (isControllerReleaseOver(getControllerStatus(polledRelease)))
+    return sweepFinishedRelease(input, withPromotionCaveats(polledRelease));
+  const release = await sendPendingAbort(input, await handleCommandAnnotation(input, polledRelease));
+  const now = input.clock.now();
+  const failure = findHaltReason(release, now - note.startedAt);
+  const continuesReason = createReason(
+    'paused',
+    `No job is following the release. ${snapshot.controller.title} continues it`,
+  );
+  const rollout =
+    failure === null && release.rollout.phase === 'rolling-back'
+      ? release.rollout
+      : toUnfinishedRollout(release, failure ?? continuesReason, now);
+  const statusKey = getReleaseStatusKey(rollout);
+  // A sweep reports only if no job is following the release, because such a job has more complete information.
+  if (note.leftAt !== null && belongsToThisRepository(input, note))
+    await notifyBeforeLeavingRelease(input, { ...release, rollout });
+  if (
+    note.leftAt !== null &&
+    statusKey !== note.told &&
+    belongsToThisRepository(input, note) &&
+    (await input.reportOtherRelease(rollout))
+  )
+    await saveReleaseNote(input, { snapshot, note: { ...release.note, told: statusKey, steps: rollout.steps } });
+  return failure === null
+    ? toControllerRolloutEntry(release)
+    : { ...toControllerRolloutEntry({ ...release, rollout }, 'Manual action is required'), failed: true };
+};
+
+const inspectOrSweepRelease = async (
+  input: ControllerCommandInput,
+  snapshot: ControllerPoll,
+): Promise<readonly RolloutEntry[]> => {
+  const isSweep = input.spec.command === 'sweep';
+  if (isSweep && readReleaseNote(snapshot.object) === null) return [];
+  const pollResponse = await pollController(input, snapshot);
+  if (pollResponse.kind === 'missing') return [];
+  if (pollResponse.kind !== 'ok')
+    return [buildUnreadableEntry(snapshot.ref.namespace, snapshot.ref.name, pollResponse.message)];
+  const note = readReleaseNote(pollResponse.value.object);
+  if (isSweep) return note === null ? [] : [await sweepControllerRelease(input, pollResponse.value, note)];
+  const activeRelease = findActiveControllerRelease(input, pollResponse.value);
+  return activeRelease === null ? [] : [toControllerRolloutEntry(activeRelease)];
+};
+
+const buildUnreadableEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
+  ...{ namespace, deployment, note },
+  ...{ rollout: null, lock: 'free', runUrl: null, failed: true },
+});
+
+const summarizeRolloutEntries = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason => {
+  const { length } = entries;
+  const failedCount = entries.filter(({ failed }) => failed).length;
+  if (isSweep && failedCount > 0)
+    return createReason('sweep-failed', `${failedCount} of ${length} rollouts could not be recovered`);
+  const countText = length === 0 ? 'No rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
+  return isSweep
+    ? createReason('swept', `${countText} ${length > 1 ? 'were' : 'was'} checked`)
+    : createReason('listed', `${countText} ${length > 1 ? 'are' : 'is'} in progress`);
+};
+
+/** Extends the result of `status` or `sweep` with the releases that Flagger and Argo Rollouts run. */
+export const withControllerReleases = async (
+  input: ControllerCommandInput,
+  nativeResult: JobResult,
+): Promise<JobResult> => {
+  const { spec, cluster } = input;
+  const { outcome } = nativeResult;
+  // A `forbidden` rejection is tolerated, because a ServiceAccount that only follows controllers has no RBAC permission
+  // on the action's own state.
+  if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden'))
+    return nativeResult;
+  const namespace = spec.namespace ?? cluster.defaultNamespace;
+  const { snapshots, unread } = await listControllerObjects(input, namespace === '*' ? '' : namespace);
+  for (const { controller, problem } of unread)
+    logFollowMessage(
+      input,
+      `Could not list the releases of ${controller.title}: ${problem.message}`,
+      problem.kind === 'forbidden' ? 'info' : 'warning',
+    );
+  const matchingSnapshots =
+    spec.deployment === null
+      ? snapshots
+      : [await findControllerObjectByName(input, snapshots, spec.deployment, spec.followed?.isKindNamed)].filter(
+          (snapshot) => snapshot !== null,
+        );
+  if (matchingSnapshots.length === 0) return nativeResult;
+  if (outcome.kind === 'rejected')
+    logFollowMessage(input, `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`, 'warning');
+  const nativeRollouts = outcome.kind === 'accepted' ? outcome.rollouts : [];
+  const rollouts = nativeRollouts.filter(({ rollout }) => spec.deployment === null || rollout !== null);
+  rollouts.push(
+    ...(await mapInBatches(matchingSnapshots, (snapshot) => inspectOrSweepRelease(input, snapshot))).flat(),
+  );
+  const reason = summarizeRolloutEntries(spec.command === 'sweep', rollouts);
+  return toJobResult({ kind: 'accepted', reason, rollouts, failed: reason.code === 'sweep-failed' });
+};

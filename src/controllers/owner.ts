@@ -1,0 +1,105 @@
+// Determines whether this action, Flagger or Argo Rollouts releases a workload.
+
+import type { RuleId } from '../findings/catalog/index.ts';
+import type { Finding } from '../findings/finding.ts';
+import { hasPosition } from '../findings/position.ts';
+import { createObjectRef, DEPLOYMENT, getCachedObject, SERVICE } from '../kube/objects/objects.ts';
+import { serviceSelectsLabels } from '../kube/objects/selecting.ts';
+import type { ReasonCode } from '../model/reason.ts';
+import { checkRbacPermissions } from '../preflight/rbac.ts';
+import { readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
+import { parseDeployment } from '../workloads/deployment/read/shape.ts';
+import { type ControllerPoll, createApiCallTimeout } from './context.ts';
+import {
+  type ControllerListing,
+  findControllerObjectByName,
+  findPodTemplateObject,
+  findVersionPodOwner,
+  listControllerObjects,
+  pollController,
+} from './observe.ts';
+import type { ControllerReleaseInput } from './prepare.ts';
+
+const UNMANAGED_WORKLOAD_RULES: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];
+
+/**
+ * A Canary or Rollout may refer to a Deployment without managing it, during a migration or after the controller was
+ * uninstalled. The Deployment's own pods then serve the traffic, or the manifest has yet to create it.
+ */
+const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: ControllerPoll): Promise<boolean> => {
+  const { deployment, manifest } = input.spec;
+  const { kind, name } = snapshot.controller.holder(snapshot);
+  if (kind !== DEPLOYMENT.kind || name !== deployment) return manifest !== null;
+  const pollResponse = await pollController(input, snapshot);
+  if (pollResponse.kind !== 'ok') return false;
+  const templateObject = findPodTemplateObject(pollResponse.value);
+  if (templateObject === null) return manifest !== null;
+  const { replicas, labels } = parseDeployment(templateObject);
+  if (replicas === 0) return false;
+  if (findVersionPodOwner(pollResponse.value, 'stable') === null) return true;
+  if (snapshot.controller.obstacles(pollResponse.value).some(({ rule }) => UNMANAGED_WORKLOAD_RULES.includes(rule)))
+    return true;
+  // Flagger points the Service at its primary. If the Service selects the Deployment's own pods, the Canary is a
+  // leftover.
+  const ref = createObjectRef(SERVICE, snapshot.ref.namespace, input.spec.service ?? deployment);
+  const readResult = await readObjectsIntoCache(input.cluster, [ref], createApiCallTimeout());
+  const service = readResult.kind === 'read' ? getCachedObject(readResult.cache, ref) : null;
+  return service !== null && serviceSelectsLabels(service, labels);
+};
+
+/**
+ * Finds the Canary or Rollout that manages the workload. `owner` is null if this action releases it, which is also
+ * assumed if those kinds cannot be listed (`unread`).
+ */
+export const findManagingController = async (
+  input: ControllerReleaseInput,
+  namespace: string,
+): Promise<{ readonly owner: ControllerPoll | null; readonly unread: ControllerListing['unread'] }> => {
+  const { engine, workload, deployment, followed } = input.spec;
+  if (engine === 'none' || workload !== undefined) return { owner: null, unread: [] };
+  // Unless the inputs are for an external controller, these API calls abort on cancellation, because a cancelled
+  // rollout must end immediately.
+  const signal =
+    followed === undefined ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()]) : createApiCallTimeout;
+  const { snapshots, unread } = await listControllerObjects(input, namespace, signal);
+  const snapshot = await findControllerObjectByName(input, snapshots, deployment, followed?.isKindNamed);
+  const isNativeRelease =
+    snapshot === null || (followed === undefined && (await isDeploymentUnmanaged(input, snapshot)));
+  return { owner: isNativeRelease ? null : snapshot, unread };
+};
+
+/**
+ * The reason codes with which the action's own pre-flight checks reject a workload that an external controller manages.
+ */
+const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
+  'deployment-not-found',
+  'stable-not-healthy',
+  'owned-by-controller',
+];
+
+/**
+ * Adds warnings about the RBAC permissions needed to detect an external controller. Returns null if an undetected
+ * controller cannot explain the outcome.
+ */
+export const withControllerPermissionHints = async (
+  { cluster }: ControllerReleaseInput,
+  { outcome }: JobResult,
+  unread: ControllerListing['unread'],
+  namespace: string,
+): Promise<JobResult | null> => {
+  if (outcome.kind !== 'rejected' || unread.length === 0) return null;
+  const { findings, reason } = outcome;
+  if (!findings.some(hasPosition) && (findings.length === 0 || !CONTROLLER_SYMPTOM_CODES.includes(reason.code)))
+    return null;
+  const permissions = unread.flatMap(({ controller }) => controller.permissions);
+  const titles = unread.map(({ controller }) => controller.title).join(' or ');
+  const hints = (await checkRbacPermissions(cluster, permissions, namespace, createApiCallTimeout())).map(
+    (rbacFinding): Finding => ({
+      ...rbacFinding,
+      severity: 'warning',
+      message: `Could not check whether ${titles} manages this workload. ${rbacFinding.message}`,
+    }),
+  );
+  return toJobResult({ ...outcome, findings: [...findings, ...hints] });
+};

@@ -1,0 +1,105 @@
+// Reads and writes the action's annotations on a Flagger Canary or an Argo Rollout.
+import { z } from 'zod';
+import { COMMAND_ANNOTATION } from '../kube/objects/command-annotation.ts';
+import {
+  buildAddOperation,
+  buildAnnotationPointer,
+  buildJsonPatchRequest,
+  buildRemoveOperation,
+  buildTestAbsentOperation,
+  buildTestOperation,
+} from '../kube/objects/json-patch.ts';
+import { LAST_RELEASE_ANNOTATION } from '../kube/objects/last-release.ts';
+import type { KubeObject, ObjectRef, WriteRequest } from '../kube/objects/objects.ts';
+import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../model/external-note.ts';
+import type { RunInfo } from '../model/plan.ts';
+import { planSchema } from '../model/plan.ts';
+import { rolloutSchema } from '../model/rollout.ts';
+import { pickRunAttempt } from '../model/run-order.ts';
+import {
+  containerImageSchema,
+  countSchema,
+  instantSchema,
+  objectNameSchema,
+  stringMapSchema,
+  textSchema,
+} from '../model/schema.ts';
+
+const { run, fromImages, metrics, judgement, timings, conduct, ahead } = planSchema.shape;
+const { asked, steps, reason } = rolloutSchema.shape;
+
+const noteSchema = z.object({
+  id: objectNameSchema,
+  deployment: objectNameSchema,
+  revision: z.object({
+    images: z.array(containerImageSchema).min(1).max(100),
+    mark: textSchema.nullable(),
+    baseline: stringMapSchema,
+    wasThere: z.boolean(),
+  }),
+  startedAt: instantSchema,
+  leftAt: instantSchema.nullable(),
+  stop: reason,
+  told: textSchema,
+  tries: countSchema,
+  memos: rolloutSchema.shape.memos,
+  ...{ run, fromImages, metrics, judgement, timings, conduct, ahead, asked, steps },
+});
+
+/**
+ * Parses the release annotation. Returns null if it is missing or invalid, because any user with write access to the
+ * object can change it.
+ */
+export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
+  try {
+    return noteSchema.parse(JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? ''));
+  } catch {
+    return null;
+  }
+};
+
+/** The release annotation's size is limited, because all annotations of an object share 256 KiB. */
+const MAX_NOTE_LENGTH = 64 * 1024;
+
+const serializeReleaseNote = (note: ReleaseNote): string => {
+  const json = JSON.stringify(note);
+  if (json.length <= MAX_NOTE_LENGTH) return json;
+  return JSON.stringify({ ...note, steps: note.steps.map((step) => ({ ...step, metrics: [] })) });
+};
+
+/**
+ * Builds a patch that sets or removes an annotation. It fails if another job has changed that annotation since the
+ * object was read.
+ */
+const buildAnnotationPatch = (
+  ref: ObjectRef,
+  { metadata }: KubeObject,
+  key: string,
+  value: string | null,
+): WriteRequest => {
+  const path = buildAnnotationPointer(key);
+  const guard =
+    metadata.annotations === undefined
+      ? [buildTestAbsentOperation('/metadata/annotations'), buildAddOperation('/metadata/annotations', {})]
+      : [buildTestOperation(path, metadata.annotations[key] ?? null)];
+  return buildJsonPatchRequest(ref, [
+    ...guard,
+    value === null ? buildRemoveOperation(path) : buildAddOperation(path, value),
+  ]);
+};
+
+/** Builds the patch that writes the release annotation, or removes it if `note` is null. */
+export const buildReleaseNotePatch = (ref: ObjectRef, object: KubeObject, note: ReleaseNote | null): WriteRequest =>
+  buildAnnotationPatch(ref, object, RELEASE_NOTE_ANNOTATION, note === null ? null : serializeReleaseNote(note));
+
+/**
+ * Records the workflow run whose release was promoted. Returns no request if the CI system does not number its runs.
+ */
+export const buildLastReleasePatches = (ref: ObjectRef, object: KubeObject, run: RunInfo): readonly WriteRequest[] =>
+  run.order === undefined
+    ? []
+    : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickRunAttempt(run)))];
+
+/** Builds the patch that removes a command annotation, which a user set with kubectl. */
+export const buildCommandRemovalPatch = (ref: ObjectRef, object: KubeObject): WriteRequest =>
+  buildAnnotationPatch(ref, object, COMMAND_ANNOTATION, null);

@@ -1,0 +1,78 @@
+// Checks the order of workflow runs for releases that Flagger or Argo Rollouts runs.
+
+import type { Finding } from '../findings/finding.ts';
+import { type LastRelease, parseLastReleaseAnnotation } from '../kube/objects/last-release.ts';
+import { formatObjectRef } from '../kube/objects/objects.ts';
+import { isControllerReleaseOver } from '../model/external.ts';
+import {
+  describeWorkflowRun,
+  isCommandForAnotherRollout,
+  isSameWorkflowRun,
+  isWorkflowRerun,
+} from '../model/run-order.ts';
+import type { Until } from '../model/spec.ts';
+import { checkWorkflowRunOrder } from '../rules/run-order.ts';
+import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
+import { readReleaseNote } from './release-note.ts';
+import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
+
+/**
+ * Returns the current state of the release that the object's release annotation describes, or null if there is no such
+ * annotation.
+ */
+export const findAnnotatedRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
+  const note = readReleaseNote(snapshot.object);
+  return note === null ? null : updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, note));
+};
+
+export const isTrackedReleasePromoted = (release: TrackedRelease): boolean =>
+  getControllerStatus(release).phase === 'promoted';
+
+/** Returns the workflow run of the release in progress, or else of the last promoted one. */
+const findLatestReleaseRun = (input: FollowContext, snapshot: ControllerPoll): LastRelease => {
+  const annotatedRelease = findAnnotatedRelease(input, snapshot);
+  const isActiveOrPromoted =
+    annotatedRelease !== null &&
+    (isTrackedReleasePromoted(annotatedRelease) || !isControllerReleaseOver(getControllerStatus(annotatedRelease)));
+  return isActiveOrPromoted && annotatedRelease.note.run.order !== undefined
+    ? annotatedRelease.note.run
+    : parseLastReleaseAnnotation(snapshot.object);
+};
+
+export const checkControllerRunOrder = (input: FollowContext, snapshot: ControllerPoll): Finding | null =>
+  checkWorkflowRunOrder(input.run, findLatestReleaseRun(input, snapshot), formatObjectRef(snapshot.ref));
+
+/**
+ * Explains why this job may not control the current release. Returns null if the release belongs to its run, or if the
+ * job may control any release.
+ */
+export const explainReleaseOfAnotherRun = (input: FollowContext, { snapshot, note }: TrackedRelease): string | null => {
+  const currentNote = readReleaseNote(snapshot.object);
+  const advice = 'To control the current release, use its own run, a manual dispatch or a comment';
+  if (isCommandForAnotherRollout(input.run, note.run))
+    return `this job belongs to ${describeWorkflowRun(input.run)}, and the current release to ${describeWorkflowRun(note.run)}. ${advice}`;
+  // A GitOps tool may have synced the next version before any job has annotated it.
+  const isReplaced =
+    currentNote !== null && currentNote.id !== note.id && isSameWorkflowRun(input.run, currentNote.run);
+  return isReplaced
+    ? `the release of ${describeWorkflowRun(input.run)} has ended, and another version is rolling out. ${advice}`
+    : null;
+};
+
+/** True if the release of this job's own workflow run was promoted, even if another release is now in progress. */
+export const wasOwnReleasePromoted = (input: FollowContext, snapshot: ControllerPoll): boolean => {
+  const annotatedRelease = findAnnotatedRelease(input, snapshot);
+  return (
+    isSameWorkflowRun(input.run, parseLastReleaseAnnotation(snapshot.object)) ||
+    (annotatedRelease !== null &&
+      isTrackedReleasePromoted(annotatedRelease) &&
+      isSameWorkflowRun(input.run, annotatedRelease.note.run))
+  );
+};
+
+/** A re-run of a `resume` job must not approve the manual gate at which its first attempt stopped. */
+export const isRerunAtUntilGate = ({ run }: FollowContext, release: TrackedRelease, until: Until | null): boolean => {
+  const { step, wait } = getControllerStatus(release);
+  const weight = release.rollout.plan.steps[step]?.weight ?? -1;
+  return isWorkflowRerun(run) && wait === 'approval' && until?.kind === 'weight' && weight >= until.weight;
+};

@@ -1,0 +1,213 @@
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../analysis/verdict.ts';
+import { isSameImage } from '../kube/objects/image-name.ts';
+import type { WriteRequest } from '../kube/objects/objects.ts';
+import { type CommandName, ROLLOUT_COMMANDS } from '../model/command.ts';
+import { type ExternalReleaseStatus, isControllerReleaseOver, UNNOTICED_STATUS } from '../model/external.ts';
+import {
+  type FollowedRevision,
+  isNoteForRevision,
+  pickNotifierState,
+  type ReleaseNote,
+  withMergedCommands,
+} from '../model/external-note.ts';
+import type { Plan, RunInfo } from '../model/plan.ts';
+import type { Rollout } from '../model/rollout.ts';
+import { recordPodRestarts } from '../rollout/machine/metrics.ts';
+import { recordObservedPods } from '../rollout/machine/pods.ts';
+import { createStageState } from '../rollout/machine/stage.ts';
+import { createInitialRollout } from '../rollout/machine/start.ts';
+import { type Ms, problem, type Result } from '../util/units.ts';
+import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './adapters/shared.ts';
+import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
+import { applyControllerStatus } from './machine/apply-status.ts';
+import { buildControllerObservation, findPodTemplateObject, findVersionPodOwner } from './observe.ts';
+import { readReleaseNote } from './release-note.ts';
+
+/** Returns the revision that the pod template currently has. */
+export const readCurrentRevision = (snapshot: ControllerPoll): FollowedRevision => ({
+  images: listPodTemplateImages(findPodTemplateObject(snapshot)),
+  mark: getRevisionAnnotation(findPodTemplateObject(snapshot)),
+  baseline: snapshot.controller.baseline(snapshot),
+  wasThere: true,
+});
+
+const MINUTE: Ms = 60_000;
+
+/** The settings for a release that this action did not start, and therefore does not analyse. */
+const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
+  metrics: [],
+  judgement: {
+    ...{ ...ODDS_THRESHOLDS.balanced, minFailures: MIN_FAILURES_FOR_ROLLBACK, minRequests: 0 },
+    ...{ requireEvidence: null, ignoreFirstMs: 0, mode: 'decide', metrics: {} },
+  },
+  timings: {
+    ...{ timeoutMs: 60 * MINUTE, readyMs: 5 * MINUTE, noDataMs: 5 * MINUTE, drainMs: 0, settleMs: 0, standMs: 0 },
+    ...{ verifyMs: MINUTE, observeMs: MINUTE, counterMs: MINUTE, sampleMs: MINUTE, minWindowMs: MINUTE, returnMs: 0 },
+  },
+  conduct: { until: null, holdMs: 0, onCancel: 'keep', approval: { approvers: [], selfApproval: true, timeoutMs: 0 } },
+};
+
+const UNKNOWN_RUN: RunInfo = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
+
+/** Creates a `ReleaseNote` for the controller's current release, with no workflow run and no metrics. */
+export const createDefaultReleaseNote = (snapshot: ControllerPoll, deployment: string): ReleaseNote => ({
+  ...NO_ANALYSIS_SETTINGS,
+  id: snapshot.ref.name,
+  deployment,
+  run: UNKNOWN_RUN,
+  revision: readCurrentRevision(snapshot),
+  fromImages: listPodTemplateImages(findVersionPodOwner(snapshot, 'stable')),
+  startedAt: snapshot.at,
+  leftAt: null,
+  steps: [],
+  asked: [],
+  stop: null,
+  told: '',
+  tries: 0,
+});
+
+/** The steps are re-read from the controller's object each time, because users may edit them during a release. */
+export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote): Plan => {
+  const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
+  const { controller, ref } = snapshot;
+  return {
+    engine: { title: controller.title, object: ref },
+    target: {
+      ...{ rolloutId: note.id, namespace: ref.namespace, deployment, canaryDeployment: deployment },
+      ...{ service: null, canaryService: null, router: controller.title, routes: [ref], images: note.revision.images },
+      ...{ relabel: {}, template: null, companions: [], autoscaler: null, pair: null, annotations: {} },
+    },
+    abilities: {
+      ...{ unit: 'requests', granularity: 1, rung: 'V0', settleMs: 0, zeroWeightEntry: true, allTraffic: true },
+      ...{ header: false, cookie: false, mirror: false },
+    },
+    steps: controller.steps(snapshot).map((step) => ({ ...step, asked: step.weight, canaryReplicas: 1 })),
+    ...{ run, fromImages, metrics, judgement, timings, conduct },
+    ...{ stableReplicas: 1, stableTemplate: '', uids: {}, original: null, watchdog: null, beside: [] },
+    ...(note.ahead && { ahead: note.ahead }),
+    promoteAt: 'all-traffic',
+  };
+};
+
+export const getControllerStatus = ({ rollout }: TrackedRelease): ExternalReleaseStatus =>
+  rollout.followed?.standing ?? UNNOTICED_STATUS;
+
+/** Returns the API requests that carry out a command, or the reason why it cannot be carried out. */
+export const buildControllerCommandRequests = (
+  { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
+  status: ExternalReleaseStatus,
+  name: CommandName,
+): Result<readonly WriteRequest[], string> => {
+  if (isControllerReleaseOver(status)) return problem('the release has ended');
+  if (name !== 'abort' && (note.stop !== null || status.phase === 'returning'))
+    return problem('the release is already rolling back');
+  if (name === 'pause' && status.wait === 'paused') return problem('the release is already paused');
+  // Until the controller has detected the new revision, a command would affect the previous one.
+  if (status.phase === 'unnoticed' && !(name === 'resume' && status.wait === 'paused'))
+    return problem(`${snapshot.controller.title} has not started the release yet. Try again when it has`);
+  return snapshot.controller.steer(snapshot, name);
+};
+
+/**
+ * `helm upgrade --force` and `kubectl replace` drop the revision annotation but keep the image. The images then
+ * identify the release, unless stable already had them.
+ */
+const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: ReleaseNote): ExternalReleaseStatus => {
+  const reportedStatus = snapshot.controller.read(snapshot, revision);
+  const revisionByImages = { ...revision, mark: null, wasThere: true };
+  const isAnnotationMissing = [findPodTemplateObject(snapshot), findVersionPodOwner(snapshot, 'stable')].some(
+    (object) => getRevisionAnnotation(object) === null && hasRevisionTemplate(object, revisionByImages),
+  );
+  const hasNewImage = revision.images.some(
+    ({ container, image }) =>
+      !fromImages.some(
+        (previousImage) => previousImage.container === container && isSameImage(previousImage.image, image),
+      ),
+  );
+  return reportedStatus.phase === 'superseded' && isAnnotationMissing && hasNewImage
+    ? snapshot.controller.read(snapshot, revisionByImages)
+    : reportedStatus;
+};
+
+/**
+ * Once the steps are over, the plan uses the steps that actually ran, because Flagger's status shows its default
+ * iterations only while they run.
+ */
+const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalReleaseStatus): Plan => {
+  const areStepsOver = isControllerReleaseOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
+  if (!areStepsOver || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
+  const executedSteps = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
+  return { ...plan, steps: executedSteps.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
+};
+
+/**
+ * Updates the tracked release with the latest poll, and with commands that other jobs recorded in the release
+ * annotation.
+ */
+export const updateTrackedRelease = (
+  { clock }: FollowContext,
+  previous: TrackedRelease,
+  snapshot: ControllerPoll = previous.snapshot,
+): TrackedRelease => {
+  const savedNote = readReleaseNote(snapshot.object);
+  const isNoteForThisRelease = savedNote !== null && isNoteForRevision(savedNote, previous.note.revision);
+  const note = isNoteForThisRelease ? withMergedCommands(previous.note, savedNote) : previous.note;
+  const observation = buildControllerObservation(snapshot);
+  const reportedStatus = readReleaseStatus(snapshot, note);
+  const podProblem =
+    reportedStatus.phase === 'unnoticed' || isControllerReleaseOver(reportedStatus)
+      ? null
+      : observation.canary?.problem;
+  const status = {
+    ...reportedStatus,
+    wait: isControllerReleaseOver(reportedStatus) ? null : reportedStatus.wait,
+    doing: podProblem ?? reportedStatus.doing,
+  };
+  const commands = ROLLOUT_COMMANDS.filter(
+    (name) => buildControllerCommandRequests({ snapshot, note }, status, name).ok,
+  );
+  const metrics = recordPodRestarts(previous.rollout.metrics, observation);
+  // Pod health is recorded only during the steps, because before and after them the controller's canary may run another
+  // version.
+  const observedRollout =
+    previous.rollout.phase === 'progressing' ? recordObservedPods(previous.rollout, observation) : previous.rollout;
+  const updatedRollout = {
+    ...observedRollout,
+    plan: withExecutedSteps(buildControllerPlan(snapshot, note), observedRollout, status),
+    observation,
+    metrics,
+  };
+  return {
+    snapshot,
+    note,
+    rollout: applyControllerStatus(updatedRollout, { standing: status, commands }, note, clock.now()),
+  };
+};
+
+/**
+ * Restores a release from its release annotation, as the last job left it. The controller's current status is not
+ * applied yet.
+ */
+export const restoreTrackedRelease = (
+  { clock }: FollowContext,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+): TrackedRelease => {
+  const { steps, startedAt, leftAt } = note;
+  const now = clock.now();
+  const rollout = {
+    ...createInitialRollout(buildControllerPlan(snapshot, note), startedAt),
+    steps,
+    ...pickNotifierState(note),
+    step: steps.length - 1,
+    stage: createStageState('bake', now, now),
+    lookedAt: leftAt ?? startedAt,
+    unwatched: leftAt === null ? [] : [{ from: leftAt, to: now }],
+  };
+  return { snapshot, note, rollout };
+};
+
+export const withReleaseWarnings = (release: TrackedRelease, ...warnings: readonly string[]): TrackedRelease => ({
+  ...release,
+  rollout: { ...release.rollout, warnings: [...new Set([...release.rollout.warnings, ...warnings])] },
+});

@@ -1,0 +1,213 @@
+import { readCommandAnnotation } from '../kube/objects/command-annotation.ts';
+import { formatObjectRef, type WriteRequest } from '../kube/objects/objects.ts';
+import type { CommandName, RecordedCommand, RolloutCommand } from '../model/command.ts';
+import { isNoteForRevision, pickNotifierState, type ReleaseNote, withMergedCommands } from '../model/external-note.ts';
+import type { Reason } from '../model/reason.ts';
+import type { CallProblem } from '../ports/cluster.ts';
+import { toCanonicalJson } from '../util/shape.ts';
+import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
+import {
+  buildCommandRemovalPatch,
+  buildLastReleasePatches,
+  buildReleaseNotePatch,
+  readReleaseNote,
+} from './release-note.ts';
+import { isTrackedReleasePromoted } from './run-order.ts';
+import {
+  buildControllerCommandRequests,
+  getControllerStatus,
+  updateTrackedRelease,
+  withReleaseWarnings,
+} from './track.ts';
+
+/** Sends the requests in order, and stops at the first failure. Returns that failure, or null if all succeeded. */
+export const sendRequestsInOrder = async (
+  { cluster }: FollowContext,
+  requests: readonly WriteRequest[],
+): Promise<CallProblem | null> => {
+  for (const request of requests) {
+    const response = await cluster.send(request, { dryRun: false, signal: createApiCallTimeout() });
+    if (response.kind !== 'ok') return response;
+  }
+  return null;
+};
+
+const MAX_WRITE_ATTEMPTS = 4;
+
+/**
+ * Re-reads the controller's object, then builds and sends the requests. Retries if a write fails, unless RBAC denied
+ * it.
+ */
+export const updateControllerObject = async (
+  input: FollowContext,
+  snapshot: ControllerPoll,
+  buildRequests: (freshSnapshot: ControllerPoll, savedNote: ReleaseNote | null) => readonly WriteRequest[],
+  attemptsLeft = MAX_WRITE_ATTEMPTS,
+): Promise<CallProblem | null> => {
+  const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
+  if (response.kind !== 'ok') return response;
+  const writeProblem = await sendRequestsInOrder(
+    input,
+    buildRequests({ ...snapshot, object: response.value }, readReleaseNote(response.value)),
+  );
+  return writeProblem === null || writeProblem.kind === 'forbidden' || attemptsLeft === 1
+    ? writeProblem
+    : updateControllerObject(input, snapshot, buildRequests, attemptsLeft - 1);
+};
+
+/** Saves the release annotation, but never overwrites that of a later release. */
+export const saveReleaseNote = (
+  input: FollowContext,
+  { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
+): Promise<CallProblem | null> =>
+  updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
+    if (savedNote !== null && isNoteForRevision(savedNote, note.revision))
+      return [
+        buildReleaseNotePatch(ref, object, {
+          ...withMergedCommands(note, savedNote),
+          ...pickNotifierState(savedNote),
+        }),
+      ];
+    return savedNote !== null && savedNote.startedAt > note.startedAt ? [] : [buildReleaseNotePatch(ref, object, note)];
+  });
+
+/** Lists the action's commands whose changes are still set in the spec of the controller's object. */
+export const listActiveCommands = ({ asked }: ReleaseNote): readonly CommandName[] => {
+  const acceptedCommands = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
+  return acceptedCommands.filter((name, index) => name === 'promote' || index === acceptedCommands.length - 1);
+};
+
+export const buildUndoCommandRequests = (snapshot: ControllerPoll, note: ReleaseNote): readonly WriteRequest[] =>
+  listActiveCommands(note).flatMap((name) => snapshot.controller.undo(snapshot, name));
+
+/**
+ * Removes the action's changes from the controller's object after a release, leaving only the record of a promotion.
+ * `keepsNote` keeps the release annotation if the result still has to be reported.
+ */
+export const cleanUpControllerObject = async (
+  input: FollowContext,
+  release: TrackedRelease,
+  keepsNote = false,
+): Promise<TrackedRelease> => {
+  const writeProblem = await updateControllerObject(input, release.snapshot, (freshSnapshot, savedNote) =>
+    savedNote === null || !isNoteForRevision(savedNote, release.note.revision)
+      ? []
+      : [
+          ...buildUndoCommandRequests(freshSnapshot, savedNote),
+          ...(isTrackedReleasePromoted(release)
+            ? buildLastReleasePatches(freshSnapshot.ref, freshSnapshot.object, savedNote.run)
+            : []),
+          ...(keepsNote ? [] : [buildReleaseNotePatch(freshSnapshot.ref, freshSnapshot.object, null)]),
+        ],
+  );
+  if (writeProblem === null) return release;
+  return withReleaseWarnings(
+    release,
+    `Could not restore ${formatObjectRef(release.snapshot.ref)} (${writeProblem.message}). A sweep or the next run restores it`,
+  );
+};
+
+/**
+ * Resends the abort at each poll until the controller has acted, because the controller may overwrite the request or
+ * not be ready for it.
+ */
+export const sendPendingAbort = async (input: FollowContext, release: TrackedRelease): Promise<TrackedRelease> => {
+  const requests = buildControllerCommandRequests(release, getControllerStatus(release), 'abort');
+  const writeProblem =
+    release.note.stop !== null && requests.ok ? await sendRequestsInOrder(input, requests.value) : null;
+  if (writeProblem?.kind === 'forbidden') return { ...release, abortDeniedMessage: writeProblem.message };
+  return writeProblem === null || writeProblem.kind === 'conflict'
+    ? release
+    : withReleaseWarnings(release, `The abort request failed and will be retried: ${writeProblem.message}`);
+};
+
+/**
+ * The abort is sent before the release annotation is saved, because the annotation only explains the reason to other
+ * jobs.
+ */
+export const abortControllerRelease = async (
+  input: FollowContext,
+  release: TrackedRelease,
+  reason: Reason,
+): Promise<TrackedRelease> => {
+  const updatedRelease = await sendPendingAbort(
+    input,
+    updateTrackedRelease(input, { ...release, note: withMergedCommands(release.note, { asked: [], stop: reason }) }),
+  );
+  await saveReleaseNote(input, updatedRelease);
+  return updatedRelease;
+};
+
+/** Carries out a command, and records its result as the last entry of `asked` in the release annotation. */
+export const executeControllerCommand = async (
+  input: FollowContext,
+  release: TrackedRelease,
+  command: RolloutCommand,
+): Promise<TrackedRelease> => {
+  const { name, by, rolloutId } = command;
+  const at = input.clock.now();
+  const recordCommand = (rejectionReason: string | null): TrackedRelease => {
+    const recordedCommand: RecordedCommand = {
+      ...command,
+      id: command.id ?? `by-hand-${at}`,
+      at,
+      refused: rejectionReason,
+      acknowledged: true,
+    };
+    const text = `Aborted by ${by ?? 'a cluster user'}`;
+    const stop =
+      name === 'abort' && rejectionReason === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
+    return updateTrackedRelease(input, {
+      ...release,
+      note: withMergedCommands(release.note, { asked: [recordedCommand], stop }),
+    });
+  };
+  if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
+  const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
+  if (!requests.ok) return recordCommand(requests.problem);
+  // The release annotation is saved first, because it records which changes must be undone at the end.
+  const saveProblem = await saveReleaseNote(input, recordCommand(null));
+  if (name === 'abort') return sendPendingAbort(input, recordCommand(null));
+  const writeProblem = saveProblem ?? (await sendRequestsInOrder(input, requests.value));
+  if (writeProblem === null) return recordCommand(null);
+  await saveReleaseNote(input, recordCommand(writeProblem.message));
+  return recordCommand(writeProblem.message);
+};
+
+/**
+ * Handles a command that a user set as an annotation with kubectl. The job that succeeds in removing the annotation
+ * carries it out.
+ */
+export const handleCommandAnnotation = async (
+  input: FollowContext,
+  release: TrackedRelease,
+): Promise<TrackedRelease> => {
+  const { ref, object } = release.snapshot;
+  const command = readCommandAnnotation(object);
+  if (command === null || getControllerStatus(release).phase === 'unnoticed') return release;
+  return (await sendRequestsInOrder(input, [buildCommandRemovalPatch(ref, object)])) === null
+    ? executeControllerCommand(input, release, command)
+    : release;
+};
+
+/** Saves the notifier state in the release's annotation, if it has one. A failure at worst duplicates a message. */
+export const saveNotifierState = async (
+  input: FollowContext,
+  { snapshot, note, rollout }: TrackedRelease,
+): Promise<void> => {
+  const memos = input.notifier?.memos(rollout) ?? {};
+  const isAlreadySaved = toCanonicalJson(readReleaseNote(snapshot.object)?.memos ?? {}) === toCanonicalJson(memos);
+  if (isAlreadySaved || Object.keys(memos).length === 0) return;
+  await updateControllerObject(input, snapshot, ({ ref, object }, savedNote) =>
+    savedNote?.id === note.id ? [buildReleaseNotePatch(ref, object, { ...savedNote, memos })] : [],
+  );
+};
+
+/**
+ * Notifies the notification targets of the state in which this job leaves the release, so that the next job does not
+ * repeat it.
+ */
+export const notifyBeforeLeavingRelease = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
+  await input.notifier?.reportAndFlush(release.rollout);
+  await saveNotifierState(input, release);
+};

@@ -1,0 +1,44 @@
+import type { Ms } from '../util/units.ts';
+
+export type Cloud = AuthSpec['cloud'];
+
+/**
+ * The cloud identity that queries a metrics provider. It contains no secret. Fields that are null are taken from the
+ * job's environment.
+ */
+export type AuthSpec = AwsAuth | GoogleAuth | AzureAuth;
+
+interface CloudLogin {
+  /** The name of the input that configures this login. */
+  readonly input: string;
+  /** The origin of the metrics provider. Requests to any other origin never get the credentials. */
+  readonly origin: string;
+  /** The audience of the job's OIDC token. */
+  readonly audience: string | null;
+  /** The origin of a token service that replaces the cloud's default one. */
+  readonly endpoint: string | null;
+}
+
+export interface AwsAuth extends CloudLogin {
+  readonly cloud: 'aws';
+  readonly role: string | null;
+  readonly region: string | null;
+  /** The AWS service name that requests are signed for. */
+  readonly service: string;
+  /** When the job's AWS access keys expire, in epoch ms. */
+  readonly expiresAt: Ms | null;
+}
+
+export interface GoogleAuth extends CloudLogin {
+  readonly cloud: 'google';
+  readonly provider: string | null;
+  readonly serviceAccount: string | null;
+}
+
+export interface AzureAuth extends CloudLogin {
+  readonly cloud: 'azure';
+  readonly clientId: string | null;
+  readonly tenantId: string | null;
+  /** The Azure resource that the access token is requested for. */
+  readonly resource: string;
+}

@@ -1,0 +1,60 @@
+import type { Ms } from '../util/units.ts';
+import type { RunAttempt } from './run-order.ts';
+
+/** The commands that can be sent to a rollout in progress. If a step is waiting for approval, `resume` approves it. */
+export const ROLLOUT_COMMANDS = ['pause', 'resume', 'promote', 'abort'] as const;
+export type CommandName = (typeof ROLLOUT_COMMANDS)[number];
+
+/** A command that a user sent to a rollout, as it was read from the cluster. */
+export interface RolloutCommand {
+  readonly name: CommandName;
+  /** The rollout that the command is for. If null, it applies to whichever rollout is in progress. */
+  readonly rolloutId: string | null;
+  /**
+   * The sender, as the command's author stated it: a login, or `octocat (https://…)`. It is null for a command written
+   * with kubectl. The text is untrusted.
+   */
+  readonly by: string | null;
+  /** Distinguishes two otherwise identical commands. It is null if the annotation was written by hand. */
+  readonly id: string | null;
+  /** The raw annotation value, which is removed once the command is applied. */
+  readonly raw: string;
+}
+
+/**
+ * A command that was applied or rejected. Recording it ensures that it takes effect only once, whichever run reads it.
+ */
+export interface RecordedCommand extends RolloutCommand {
+  readonly at: Ms;
+  /** Why the command was rejected, or null if it was applied. */
+  readonly refused: string | null;
+  /** True once the command's annotation has been removed. */
+  readonly acknowledged: boolean;
+}
+
+const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
+  // A command from a pull request comment has its own id, which is the same in every run attempt.
+  order === undefined || order.trigger === 'issue_comment' ? null : `${order.number}-${step}`;
+
+/**
+ * Appends the workflow step and the run attempt to a command's id, so that a re-run can find the command that it sent
+ * before.
+ */
+export const buildStepCommandId = (id: string, run: RunAttempt): string =>
+  getWorkflowStepKey(run) === null ? id : `${id}.${getWorkflowStepKey(run)}.${run.attempt ?? 1}`;
+
+/** True if an earlier attempt of this workflow step sent the command, and the command was applied. */
+export const wasCommandSentByEarlierAttempt = (
+  { asked }: { readonly asked: readonly RecordedCommand[] },
+  name: CommandName,
+  run: RunAttempt,
+): boolean =>
+  asked.some((command) => {
+    const [, step, attempt] = command.id?.split('.') ?? [];
+    return (
+      command.name === name &&
+      command.refused === null &&
+      step === getWorkflowStepKey(run) &&
+      Number(attempt) < (run.attempt ?? 1)
+    );
+  });

@@ -1,0 +1,83 @@
+import { ANNOTATION_PREFIX } from '../kube/objects/fencing-tokens.ts';
+import { toCanonicalJson } from '../util/shape.ts';
+import type { Ms } from '../util/units.ts';
+import type { ReleaseCommands } from './external.ts';
+import type { ContainerImage, Plan } from './plan.ts';
+import type { StepRecord } from './rollout.ts';
+
+/**
+ * A pod template annotation that identifies a release. Flagger and Argo Rollouts copy it to the objects that they
+ * create, which shows which release a status refers to.
+ */
+export const REVISION_ANNOTATION = `${ANNOTATION_PREFIX}revision`;
+/** The annotation on the external controller's object that holds the `ReleaseNote`. */
+export const RELEASE_NOTE_ANNOTATION = `${ANNOTATION_PREFIX}release`;
+
+/** The version whose release by Flagger or Argo Rollouts the action follows. */
+export interface FollowedRevision {
+  readonly images: readonly ContainerImage[];
+  /** The value of the revision annotation. If null, the pod template has none, and the images identify the revision. */
+  readonly mark: string | null;
+  /**
+   * Values from the controller's status when the action began to follow the release. The keys depend on the controller.
+   */
+  readonly baseline: Readonly<Record<string, string>>;
+  /**
+   * True if the pod template was applied before `baseline` was read. The baseline may then already describe this
+   * revision.
+   */
+  readonly wasThere: boolean;
+}
+
+/**
+ * The action's own record of a release that Flagger or Argo Rollouts runs: which workflow run owns it, and which
+ * commands it received. The controller needs none of this to continue.
+ */
+export interface ReleaseNote
+  extends ReleaseCommands,
+    Pick<Plan, 'run' | 'fromImages' | 'metrics' | 'judgement' | 'timings' | 'conduct' | 'ahead'> {
+  readonly id: string;
+  /** The workload's name as the user wrote it. */
+  readonly deployment: string;
+  readonly revision: FollowedRevision;
+  readonly startedAt: Ms;
+  /**
+   * When the last job that followed the release ended. It is null while a job follows the release, or if that job was
+   * lost.
+   */
+  readonly leftAt: Ms | null;
+  /** The steps that had been observed when the last job stopped following the release. */
+  readonly steps: readonly StepRecord[];
+  /** The key of the controller status that a sweep last reported to the pull request. */
+  readonly told: string;
+  /** The number of sweeps that failed to report the end of the release to GitHub. */
+  readonly tries: number;
+  /** The notifiers' state for the next job, in the same form as `Rollout.memos`. */
+  readonly memos?: Readonly<Record<string, string>>;
+}
+
+export const isNoteForRevision = (
+  { revision }: ReleaseNote,
+  other: Pick<FollowedRevision, 'images' | 'mark'>,
+): boolean => revision.mark === other.mark && toCanonicalJson(revision.images) === toCanonicalJson(other.images);
+
+export const pickNotifierState = (note: ReleaseNote | null): Pick<ReleaseNote, 'memos'> =>
+  note?.memos === undefined ? {} : { memos: note.memos };
+
+const MAX_RECORDED_COMMANDS = 50;
+
+/**
+ * Merges in the commands that other jobs have recorded in the meantime. For the same id, a rejected entry wins, because
+ * a rejection is known later than the command itself.
+ */
+export const withMergedCommands = (note: ReleaseNote, { asked, stop }: ReleaseCommands): ReleaseNote => {
+  const commands = [...note.asked, ...asked];
+  const byId = new Map(
+    [...commands, ...commands.filter(({ refused }) => refused !== null)].map((command) => [command.id, command]),
+  );
+  return {
+    ...note,
+    asked: [...byId.values()].sort((a, b) => a.at - b.at).slice(-MAX_RECORDED_COMMANDS),
+    stop: note.stop ?? stop,
+  };
+};

@@ -1,0 +1,93 @@
+import type { ObjectRef } from '../kube/objects/objects.ts';
+import type { BasisPoints, Ms } from '../util/units.ts';
+import type { CommandName, RecordedCommand } from './command.ts';
+import type { Reason } from './reason.ts';
+
+/** The external controller (Flagger or Argo Rollouts) that runs a release, as reports name it. */
+export interface PlannedController {
+  readonly title: string;
+  /** The controller's custom resource, which holds the release's steps and status. */
+  readonly object: ObjectRef;
+}
+
+/** A check that the external controller runs itself. Its text fields are untrusted. */
+export interface ControllerCheck {
+  readonly name: string;
+  readonly verdict: 'pass' | 'pending' | 'held' | 'failed' | 'ignored';
+  /** The last measured value. It is null if the controller does not report one, or if the value is not a number. */
+  readonly value: number | null;
+  readonly explanation: string;
+}
+
+/** The current status of one revision, as the external controller reports it. */
+export interface ExternalReleaseStatus {
+  /**
+   * The phase of the release. `unnoticed` means that the controller's status still describes the previous revision.
+   * `stuck` means that the release neither advances nor rolls back.
+   */
+  readonly phase:
+    | 'unnoticed'
+    | 'starting'
+    | 'stepping'
+    | 'promoting'
+    | 'returning'
+    | 'promoted'
+    | 'rolled-back'
+    | 'superseded'
+    | 'stuck';
+  /** The index of the step whose weight is in effect, or -1 if there is none. */
+  readonly step: number;
+  /** The canary weight, or null if the controller does not report it. */
+  readonly weight: BasisPoints | null;
+  readonly wait: 'paused' | 'approval' | null;
+  /**
+   * A clause that describes the controller's current activity or the reason for its wait. It is null if there is
+   * nothing to add to the phase. The text is untrusted.
+   */
+  readonly doing: string | null;
+  readonly reason: Reason | null;
+  readonly checks: readonly ControllerCheck[];
+}
+
+/** The extra information that a report needs about a release which an external controller runs. */
+export interface FollowedReleaseState {
+  /** The controller's latest status. */
+  readonly standing: ExternalReleaseStatus;
+  /** The commands that the controller would accept at the moment. */
+  readonly commands: readonly CommandName[];
+  /**
+   * True if a job observed the release in progress just before this status. Otherwise it is unknown how far the release
+   * got.
+   */
+  readonly wasWatched: boolean;
+}
+
+/** The commands and the abort request that users and jobs have sent to a release. */
+export interface ReleaseCommands {
+  /** The commands that were sent, each with the reason if it was rejected. */
+  readonly asked: readonly RecordedCommand[];
+  /** Why the release must be aborted. Every job that polls it sends the abort until the controller has acted. */
+  readonly stop: Reason | null;
+}
+
+export interface ControllerStep {
+  readonly weight: BasisPoints;
+  readonly intervalMs: Ms;
+  readonly approval: boolean;
+}
+
+export const UNNOTICED_STATUS: ExternalReleaseStatus = {
+  phase: 'unnoticed',
+  step: -1,
+  weight: 0,
+  wait: null,
+  doing: null,
+  reason: null,
+  checks: [],
+};
+
+export const isControllerReleaseOver = ({ phase }: ExternalReleaseStatus): boolean =>
+  phase === 'promoted' || phase === 'rolled-back' || phase === 'superseded';
+
+export const isControllerReleaseInProgress = ({ phase }: ExternalReleaseStatus): boolean =>
+  phase === 'starting' || phase === 'stepping' || phase === 'promoting';

@@ -1,0 +1,142 @@
+// Types for the power analysis and the A/A backtest of a plan. src/analysis computes both from stable's history.
+import type { BasisPoints, Ms } from '../util/units.ts';
+
+/** Estimates from stable's history how often a plan would raise a false alarm, and which regressions it can detect. */
+export interface Forecast {
+  /** The length of the history that was queried. */
+  readonly askedMs: Ms;
+  /** The metrics that use the sequential test, in the plan's order. */
+  readonly metrics: readonly MetricForecast[];
+  /** The A/A backtest, or null if no metric has any history. */
+  readonly placebo: Backtest | null;
+  /** Suggested changes to the plan, based on the first metric that can fail the rollout and has a history. */
+  readonly advice: readonly ForecastAdvice[];
+}
+
+export type MetricForecast = { readonly name: string; readonly dryRun: boolean } & (
+  | {
+      readonly kind: 'unknown';
+      /**
+       * Why the metric has no forecast. `empty` means that the provider has no samples, and `idle` that there were no
+       * requests. `bounds` means that none of a latency histogram's bounds is analysed. `error` carries the provider's
+       * message, which is untrusted text.
+       */
+      readonly why:
+        | { readonly kind: 'empty' | 'idle' | 'bounds' }
+        | { readonly kind: 'error'; readonly message: string };
+    }
+  | MetricPowerAnalysis
+);
+
+export interface MetricPowerAnalysis {
+  readonly kind: 'known';
+  /** The dispersion factor: the approximate number of failures in one burst. */
+  readonly phi: number;
+  readonly tolerance: number;
+  /** The time between the first and the last sample of the history. */
+  readonly ms: Ms;
+  readonly requests: number;
+  readonly requestsPerSecond: number;
+  /**
+   * Stable's historical failure rates. An error metric has one, whose bound is null. A latency metric has one for each
+   * analysed histogram bound, in `unit`.
+   */
+  readonly rates: readonly HistoricalFailureRate[];
+  readonly unit: string | null;
+  /** For each step, how soon a regression that starts with the step is detected before the step ends. */
+  readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Detection[] }[];
+  /** How soon a regression that exists from the start is detected before the last step ends. */
+  readonly whole: readonly Detection[];
+  /** The cost of a release that fails every request, or null if the plan would not detect even that. */
+  readonly cost: TotalFailureCost | null;
+}
+
+export interface HistoricalFailureRate {
+  readonly bound: number | null;
+  readonly failures: number;
+  /** The fraction of requests that failed, from 0 to 1. */
+  readonly failureRatio: number;
+}
+
+/** The size of a regression: a multiple of stable's failure rate, or `all` if every request fails. */
+export type RegressionFactor = number | 'all';
+
+/** How soon the canary analysis detects a regression of a given size. */
+export interface Detection {
+  readonly worse: RegressionFactor;
+  /**
+   * The median time from the regression's first request to its detection. It is null if fewer than half of such
+   * releases are detected in the time available.
+   */
+  readonly ms: Ms | null;
+  /** True if 9 of 10 such regressions are detected in the time available (90% power). */
+  readonly isSure: boolean;
+}
+
+/** The time and the number of canary requests until a release that fails every request is detected. */
+export interface TotalFailureCost {
+  readonly ms: Ms;
+  readonly requests: number;
+  /** The number of failed requests in the worst case, when the scrape comes as late as possible. */
+  readonly mostRequests: number;
+}
+
+/** The result of the A/A backtest, which replays stable's history as if one of its pods were the canary. */
+export type Backtest =
+  /**
+   * The backtest could not run. `pods` means that stable has only one pod. `short` means that no time window had
+   * traffic both on one pod and on the others.
+   */
+  | { readonly kind: 'impossible'; readonly why: 'pods' | 'short' }
+  | {
+      readonly kind: 'replayed';
+      /** The number of stable pods. Each of them plays the canary in turn. */
+      readonly pods: number;
+      readonly windowMs: Ms;
+      /** The number of A/A runs: one for each combination of a time window and a pod that had data in it. */
+      readonly releases: number;
+      readonly rolledBack: number;
+      /** The number of A/A runs in which a suspicious metric extended a step, without a rollback. */
+      readonly held: number;
+      /** For each metric, the number of A/A runs in which it failed. Dry-run metrics are included. */
+      readonly byMetric: Readonly<Record<string, number>>;
+      /**
+       * Settings that would have reduced the false positive rate to 1 in 30 or less. The list is empty unless the rate
+       * was higher.
+       */
+      readonly remedies: readonly BacktestRemedy[];
+    };
+
+export type BacktestRemedy = { readonly rolledBack: number } & (
+  | { readonly kind: 'strict' }
+  | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
+  /** Assumes that the metric's failures come in bursts of `phi` requests. */
+  | { readonly kind: 'phi'; readonly metric: string; readonly phi: number }
+);
+
+/** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
+export type ForecastAdvice =
+  /**
+   * Suggests a different first weight. `now` and `better` are the cost of a total failure before and after the change.
+   */
+  | {
+      readonly kind: 'first-weight';
+      readonly weight: BasisPoints;
+      readonly now: TotalFailureCost;
+      readonly better: TotalFailureCost;
+    }
+  /**
+   * Suggests multiplying every interval by `times`. `now` and `better` are the smallest regression that is detected
+   * with 90% power before and after the change. `now` is null if there is none.
+   */
+  | {
+      readonly kind: 'interval';
+      readonly times: number;
+      readonly firstMs: Ms;
+      readonly now: number | null;
+      readonly better: number;
+    }
+  /** Traffic is too low for any reasonable interval to detect a regression of the size `worse`. */
+  | { readonly kind: 'little-traffic'; readonly worse: number }
+  /** Suggests scraping the pods directly every second, which detects a total failure sooner. */
+  | { readonly kind: 'sooner'; readonly now: TotalFailureCost; readonly better: TotalFailureCost };

@@ -1,0 +1,54 @@
+import type { Ms } from '../util/units.ts';
+
+/**
+ * One line of the rollout's log, as the console and reports show it. The text is plain, and its untrusted parts are not
+ * escaped yet.
+ */
+export interface JournalEntry {
+  readonly at: Ms;
+  /** The heading that the line is grouped under, such as `Prepare`, `Step 2/5: 10%`, `Promote` or `Roll back`. */
+  readonly group: string;
+  /** `debug` lines appear only with step debug logging, and never in a report. */
+  readonly level: 'debug' | 'info' | 'warning' | 'error';
+  readonly text: string;
+}
+
+/** The log that reports include. It is bounded, so that a long rollout cannot fill the runner's memory. */
+export interface Journal {
+  add(entry: JournalEntry): void;
+  /** Returns the oldest and the newest entries. If entries in between were dropped, one line states how many. */
+  entries(): readonly JournalEntry[];
+}
+
+const MAX_HEAD_ENTRIES = 800;
+const MAX_TAIL_ENTRIES = 1_200;
+/** Longer log entries are truncated. No report shows this many characters of one entry. */
+const MAX_ENTRY_LENGTH = 20_000;
+
+export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL_ENTRIES }): Journal => {
+  const first: JournalEntry[] = [];
+  const last: JournalEntry[] = [];
+  let omitted: { readonly count: number; readonly end: JournalEntry } | null = null;
+  return {
+    add: (fullEntry) => {
+      if (fullEntry.level === 'debug') return;
+      const entry =
+        fullEntry.text.length > MAX_ENTRY_LENGTH
+          ? { ...fullEntry, text: `${fullEntry.text.slice(0, MAX_ENTRY_LENGTH)}…` }
+          : fullEntry;
+      if (first.length < limits.first) return void first.push(entry);
+      last.push(entry);
+      const droppedEntry = last.length > limits.last ? last.shift() : undefined;
+      if (droppedEntry !== undefined) omitted = { count: (omitted?.count ?? 0) + 1, end: droppedEntry };
+    },
+    entries: () =>
+      omitted === null ? [...first, ...last] : [...first, buildOmissionEntry(omitted.count, omitted.end), ...last],
+  };
+};
+
+const buildOmissionEntry = (count: number, { at, group }: JournalEntry): JournalEntry => ({
+  at,
+  group,
+  level: 'info',
+  text: `… ${count === 1 ? '1 line' : `${count} lines`} omitted …`,
+});

@@ -1,0 +1,160 @@
+// Types and schemas for the `load` input: the requests that the action generates, and their results.
+import { z } from 'zod';
+import type { Ms, VersionRole } from '../util/units.ts';
+import { evidenceSchema } from './metric.ts';
+import { countSchema, durationSchema, flagSchema, type Infer, instantSchema, textSchema } from './schema.ts';
+
+export const LOAD_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
+export type LoadMethod = (typeof LOAD_METHODS)[number];
+
+/**
+ * True for the load methods that RFC 9110 defines as safe (read-only):
+ * https://www.rfc-editor.org/rfc/rfc9110#name-safe-methods
+ */
+export const isSafeHttpMethod = (method: LoadMethod): boolean => method === 'GET' || method === 'HEAD';
+
+export const MAX_LOAD_REQUESTS = 10;
+/**
+ * The maximum requests per second to each version, summed over all `load` entries. Through the pod proxy, the API
+ * server forwards twice that.
+ */
+export const MAX_LOAD_RATE = { proxy: 25, url: 100 } as const;
+/** Generated requests are sent and compared in rounds of this length. */
+export const LOAD_ROUND_MS: Ms = 1_000;
+
+const plannedRequestSchema = z.object({
+  method: z.enum(LOAD_METHODS),
+  /** The URL path, including the query string. */
+  path: textSchema,
+  /** A port number, or the name of a container port. It is '' if `load-url` is set. */
+  port: textSchema,
+  scheme: z.enum(['http', 'https']),
+  /** The number of requests per second to each version. */
+  rate: z.number().int().min(1).max(MAX_LOAD_RATE.url),
+  /** The expected HTTP status. If null, any status from 200 to 399 passes. */
+  status: countSchema.nullable(),
+  withinMs: durationSchema.max(30_000),
+  /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
+  minSize: countSchema.nullable(),
+  comparesLatency: z.boolean(),
+});
+export type PlannedRequest = Infer<typeof plannedRequestSchema>;
+
+export const sumRequestRates = (requests: readonly { readonly rate: number }[]): number =>
+  requests.reduce((sum, { rate }) => sum + rate, 0);
+
+/**
+ * The saved part of `load`. The URL, headers and bodies are never saved, because they can be secret and more people may
+ * have access to the state.
+ */
+export const plannedLoadSchema = z
+  .object({
+    requests: z.array(plannedRequestSchema).min(1).max(MAX_LOAD_REQUESTS),
+    /** The number of rounds that must be analysed before the canary gets traffic, or more traffic. */
+    rounds: countSchema,
+    hasUrl: flagSchema,
+    hasHeaders: flagSchema,
+  })
+  .refine(
+    ({ requests, hasUrl }) => sumRequestRates(requests) <= MAX_LOAD_RATE[hasUrl ? 'url' : 'proxy'],
+    'is too fast',
+  );
+export type PlannedLoad = Infer<typeof plannedLoadSchema>;
+
+export interface LoadRequest extends Omit<PlannedRequest, 'port' | 'scheme'> {
+  /** The pod port to call. If null, the Service's target port is used. */
+  readonly port: string | null;
+  readonly scheme: 'http' | 'https' | null;
+  readonly body: string | null;
+}
+
+export interface LoadSpec {
+  readonly requests: readonly LoadRequest[];
+  readonly headers: readonly (readonly [name: string, value: string])[];
+  /**
+   * The URL at which users reach the service, without a trailing slash. If null, requests go through the API server's
+   * pod proxy.
+   */
+  readonly url: string | null;
+}
+
+/** Formats a generated request as `GET /api/orders`. The query string is left out, because it can contain a token. */
+export const formatLoadRequest = ({ method, path }: Pick<PlannedRequest, 'method' | 'path'>): string =>
+  `${method} ${path.replace(/\?.*/, '')}`;
+
+export type LoadResponse =
+  | { readonly kind: 'response'; readonly status: number; readonly bytes: number }
+  | { readonly kind: 'timeout' | 'connection-error' };
+
+/** A generated request that did not get past the runner or the API server. It is no evidence about either version. */
+export interface UnsentLoadRequest {
+  readonly kind: 'unsent';
+  readonly why: string;
+  readonly retryAfterMs?: Ms;
+}
+
+export interface LoadResult {
+  /** The index of the request in the plan's `load.requests`. */
+  readonly request: number;
+  readonly arm: VersionRole;
+  readonly response: LoadResponse;
+  readonly ms: Ms;
+  /** How long the pod had been receiving generated requests when this one was sent. */
+  readonly podAgeMs: Ms;
+}
+
+/**
+ * One round of generated requests. It is reported only after all of them have ended, so that a timeout is compared with
+ * the requests of the same round.
+ */
+export interface LoadRound {
+  readonly at: Ms;
+  readonly results: readonly LoadResult[];
+  /** Why some requests could not be sent, or null if all were sent. */
+  readonly trouble: string | null;
+}
+
+/** A generated request that a pod responded to. The pod's own request counters may include it. */
+export interface GeneratedRequest {
+  readonly pod: string;
+  /** The time at which the pod's response to the generated request arrived. */
+  readonly at: Ms;
+  /** The request's sequence number among those that this process sent to the pod, starting at 1. */
+  readonly nth: number;
+  readonly path: string;
+  readonly status: number;
+}
+
+export const LOAD_SIGNALS = ['errors', 'latency', 'size'] as const;
+export type LoadSignal = (typeof LOAD_SIGNALS)[number];
+
+/** Returns the name under which a load signal appears in the `failed-metric` output. */
+export const formatLoadMetricName = (signal: LoadSignal): string => `load: ${signal}`;
+
+const recentValuesSchema = z.array(countSchema).max(100);
+
+const requestStateSchema = z.object({
+  errors: evidenceSchema,
+  latency: evidenceSchema,
+  size: evidenceSchema,
+  /** The latency (`times`, in ms) and the body size (`sizes`, in bytes) of stable's latest successful responses. */
+  times: recentValuesSchema,
+  sizes: recentValuesSchema,
+  /** The canary's most recent error, such as `status 404`. */
+  lastError: textSchema.nullable(),
+});
+export type RequestState = Infer<typeof requestStateSchema>;
+
+export const loadStateSchema = z.object({
+  requests: z.array(requestStateSchema).max(MAX_LOAD_REQUESTS),
+  /** The number of rounds that have been analysed. */
+  rounds: countSchema,
+  /** The start of the latest round in which the canary returned a successful response. */
+  answeredAt: instantSchema.nullable(),
+  /** The canary counts as suspect, because it looked worse than stable, until `rounds` reaches this number. */
+  suspectUntil: countSchema,
+  /** Why the latest round of generated requests could not be analysed, or null if it was. */
+  trouble: textSchema.nullable(),
+  failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: textSchema }).nullable(),
+});
+export type LoadState = Infer<typeof loadStateSchema>;

@@ -1,0 +1,135 @@
+import type { Finding } from '../findings/finding.ts';
+import type { Ms } from '../util/units.ts';
+import type { PlannedApplication } from './application.ts';
+import type { Forecast } from './forecast.ts';
+import type { Plan } from './plan.ts';
+import type { PodDiagnostics } from './pod-diagnostics.ts';
+import type { Reason } from './reason.ts';
+import type { Rollout } from './rollout.ts';
+
+export type ReleaseStatus =
+  | 'promoted'
+  | 'unchanged'
+  | 'planned'
+  | 'paused'
+  | 'accepted'
+  | 'rolled-back'
+  | 'aborted'
+  | 'halted'
+  | 'rejected';
+
+/** How a run ended. The outputs, the exit code and the final report are derived from it. */
+export type RunOutcome =
+  /** The run was rejected before it changed anything. Findings that have a position (`at`) are configuration errors. */
+  | {
+      readonly kind: 'rejected';
+      readonly reason: Reason;
+      readonly findings: readonly Finding[];
+      readonly subject: ReleaseSubject | null;
+    }
+  | {
+      readonly kind: 'unchanged';
+      readonly reason: Reason;
+      readonly subject: ReleaseSubject;
+      /** Warnings about changes that the user may have intended, but that were not released. */
+      readonly findings: readonly Finding[];
+    }
+  /**
+   * The outcome of `status`, of `sweep`, and of a command that was passed to the run holding the lock. `failed` is true
+   * if a sweep could not recover a rollout.
+   */
+  | {
+      readonly kind: 'accepted';
+      readonly reason: Reason;
+      readonly rollouts: readonly RolloutEntry[];
+      readonly failed: boolean;
+    }
+  | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
+  | FirstRelease
+  /**
+   * The rollout has reached a terminal phase. `signs` has the pods' resource usage and logged errors for the report.
+   */
+  | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: PodDiagnostics };
+
+/**
+ * The outcome for a Deployment that did not exist yet. It is created directly from its manifest, because there is no
+ * stable version to compare it with.
+ */
+export interface FirstRelease {
+  readonly kind: 'first-release';
+  /**
+   * With `rolled-back` or `aborted`, the Deployment was deleted again. With `halted`, it still exists and needs manual
+   * action.
+   */
+  readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
+  readonly reason: Reason;
+  readonly subject: ReleaseSubject;
+  readonly rolloutId: string;
+  /** When the first release started and finished, or null if nothing was written. */
+  readonly times: { readonly startedAt: Ms; readonly finishedAt: Ms } | null;
+  readonly findings: readonly Finding[];
+  /** With the status `planned`, the RBAC Role that the release needs, as YAML. */
+  readonly role: string | null;
+  /** Set if a whole application is released without a canary, whether for the first time or later. */
+  readonly application?: PlannedApplication;
+}
+
+/** A rollout in progress, as `status` and `sweep` list it. */
+export interface RolloutEntry {
+  readonly namespace: string;
+  readonly deployment: string;
+  /** The saved rollout. It is null if the state cannot be read, and `note` then explains why. */
+  readonly rollout: Rollout | null;
+  readonly lock: 'held' | 'free';
+  /** The URL of the workflow run that holds the lock, or that held it last. */
+  readonly runUrl: string | null;
+  /** A sentence that explains what a sweep did with the rollout, or why it did nothing. */
+  readonly note: string | null;
+  /** True if a sweep could not recover the rollout. */
+  readonly failed: boolean;
+}
+
+export interface ReleaseSubject {
+  readonly namespace: string | null;
+  readonly deployment: string;
+  readonly images: readonly string[];
+}
+
+/** The content of the report for `command: plan`. */
+export interface PlanDetails {
+  readonly plan: Plan;
+  readonly findings: readonly Finding[];
+  /** The shortest time that a successful rollout takes. */
+  readonly durationMs: number;
+  /** Every object that the rollout would write, with the action and the affected fields. */
+  readonly touches: readonly {
+    readonly object: string;
+    readonly action: 'create' | 'patch' | 'update' | 'delete';
+    readonly fields: readonly string[];
+  }[];
+  /** The RBAC Role that the rollout needs, as YAML. */
+  readonly role: string;
+  /** The Role and RoleBinding for the watchdog's ServiceAccount, as YAML. It is null if no watchdog is configured. */
+  readonly watchdogRole: string | null;
+  /** The peak resource usage of the rollout, or null if it is unknown. */
+  readonly peak: PeakResources | null;
+  /** The forecast from stable's history, or null if no metric uses the sequential test. */
+  readonly foresight: Forecast | null;
+}
+
+/**
+ * The most pods that run at the same time, with their total CPU requests in cores and memory requests in bytes. A value
+ * is null if the pods do not request that resource.
+ */
+export interface PeakResources {
+  readonly pods: number;
+  readonly cpu: number | null;
+  readonly memory: number | null;
+}
+
+/** The container states and up to 20 final log lines of a failed pod. The text is plain and untrusted. */
+export interface PodNote {
+  readonly pod: string;
+  readonly state: string;
+  readonly lines: readonly string[];
+}

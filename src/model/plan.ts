@@ -1,0 +1,472 @@
+// The plan of a rollout and its schema. The action creates and patches the objects that a saved plan lists, so the
+// schema accepts only objects that a rollout may write.
+
+import { z } from 'zod';
+import { COPIED_RESOURCE_KINDS } from '../kube/objects/copied-kinds.ts';
+import {
+  HORIZONTAL_POD_AUTOSCALER,
+  type ObjectRef,
+  type ResourceKind,
+  SCALED_OBJECT,
+  SERVICE,
+} from '../kube/objects/objects.ts';
+import type { Json } from '../util/units.ts';
+import { applicationSchema } from './application.ts';
+import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
+import { cohortSchema, SHELL_SAFE_ADDRESS_PATTERN } from './cohort-text.ts';
+import type { PlannedController } from './external.ts';
+import { plannedLoadSchema } from './load.ts';
+import {
+  basisPointsSchema,
+  containerImageSchema,
+  countSchema,
+  durationSchema,
+  flagSchema,
+  type Infer,
+  jsonSchema,
+  objectNameSchema,
+  pollIntervalSchema,
+  stringMapSchema,
+  textSchema,
+  widenSchemaType,
+} from './schema.ts';
+import { COPIED_KINDS, metricSpecSchema, policySchema, promoteAtSchema, watchdogSchema } from './spec.ts';
+import { stickyCookieSchema } from './sticky.ts';
+import { capabilitiesSchema } from './traffic.ts';
+
+const buildObjectRefSchema = (kind: z.ZodType<string>): z.ZodType<ObjectRef> =>
+  z.object({ apiVersion: textSchema, kind, plural: textSchema, namespace: objectNameSchema, name: objectNameSchema });
+
+const isSameResourceKind = (ref: ResourceKind, { apiVersion, kind, plural }: ResourceKind): boolean =>
+  ref.kind === kind && ref.apiVersion === apiVersion && ref.plural === plural;
+
+const COPIED_RESOURCES: readonly ResourceKind[] = [
+  ...Object.values(COPIED_RESOURCE_KINDS),
+  HORIZONTAL_POD_AUTOSCALER,
+  SERVICE,
+];
+
+const copiedResourceSchema = z.object({
+  ref: buildObjectRefSchema(z.enum([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service'])).refine(
+    (ref) => COPIED_RESOURCES.some((kind) => isSameResourceKind(ref, kind)),
+    'is not a resource that is copied for the canary',
+  ),
+  /** The manifest of the copy to create for the canary, without its fencing tokens. */
+  body: jsonSchema,
+});
+export type CopiedResource = Infer<typeof copiedResourceSchema>;
+
+/** The fields of each kind of autoscaler that a rollout may pin. */
+const PINNABLE_FIELDS: readonly (readonly [ResourceKind, paths: readonly string[]])[] = [
+  [HORIZONTAL_POD_AUTOSCALER, ['/spec/minReplicas', '/spec/maxReplicas']],
+  [SCALED_OBJECT, ['/metadata/annotations/autoscaling.keda.sh~1paused']],
+];
+const isPinnableField = (ref: ResourceKind, path: string): boolean =>
+  PINNABLE_FIELDS.some(([kind, paths]) => isSameResourceKind(ref, kind) && paths.includes(path));
+
+const fieldValueSchema = widenSchemaType<Json>(z.union([textSchema, countSchema, z.null()]));
+const pinnedFieldSchema = z.object({
+  /** The JSON Pointer to the pinned field. */
+  path: textSchema,
+  /**
+   * The field's value before the rollout (`was`) and its pinned value (`held`). A value of null means that the field is
+   * absent.
+   */
+  was: fieldValueSchema,
+  held: fieldValueSchema,
+  /**
+   * Lower values that the field was pinned to before the load grew. The autoscaler keeps one of them until the new
+   * value is written.
+   */
+  earlier: z.array(countSchema).max(10_000).exactOptional(),
+});
+const autoscalerSchema = z
+  .object({
+    ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler', 'ScaledObject'])),
+    fields: z.array(pinnedFieldSchema).min(1).max(2),
+  })
+  .refine(
+    ({ ref, fields }) => fields.every(({ path }) => isPinnableField(ref, path)),
+    'has a field that the action never pins',
+  );
+/** Stable's autoscaler, with the fields that are pinned during the rollout. */
+export type PinnedAutoscaler = Infer<typeof autoscalerSchema>;
+
+const previewPodSchema = z.object({
+  deployment: objectNameSchema,
+  service: objectNameSchema,
+  /** The labels of the preview pod that differ from stable's, with the preview's values. */
+  relabel: stringMapSchema,
+});
+export type PreviewPod = Infer<typeof previewPodSchema>;
+
+/**
+ * A header or cookie rule that routes matching requests to the new version, in addition to the traffic that the weight
+ * sends there.
+ */
+const previewSchema = z.object({
+  cohort: cohortSchema,
+  /**
+   * True if the cohort consists of real users, who get the canary for one step. Unset for testers, who get the new
+   * version during the whole rollout.
+   */
+  match: flagSchema,
+  /**
+   * A separate pod that serves only the testers, so that their requests do not affect the canary analysis. If null, the
+   * canary's pods serve them.
+   */
+  own: previewPodSchema.nullable(),
+  /**
+   * The host and path at which users reach the route, such as `shop.example/pay`, for an example command. Unset if the
+   * route does not specify them.
+   */
+  address: z.string().regex(SHELL_SAFE_ADDRESS_PATTERN).exactOptional(),
+});
+
+const existingCanarySchema = z.object({
+  replicas: countSchema,
+  /** The original images of the containers that are being released. */
+  images: z.array(containerImageSchema).max(100),
+  /**
+   * A label selector that matches the pods of both versions, such as `app=checkout`. If it is '', all pods in the
+   * namespace must be listed.
+   */
+  arms: textSchema,
+});
+/** The user's own canary Deployment as it was before the rollout. */
+export type ExistingCanary = Infer<typeof existingCanarySchema>;
+
+const subsetsSchema = z.object({
+  own: z.array(textSchema),
+  foreign: z.array(textSchema),
+  /** The labels that distinguish stable's pods from the other pods of the Service. */
+  labels: stringMapSchema,
+});
+/**
+ * The names of a Service's subsets that select only stable's pods (`own`) or only other pods (`foreign`). A subset in
+ * neither list selects both.
+ */
+export type ServiceSubsets = Infer<typeof subsetsSchema>;
+
+const revisionStrategySchema = z.object({
+  /** The name of the workload adapter that the plan was made for. */
+  workload: textSchema,
+  /** The name by which users know this kind of workload, for messages. */
+  title: textSchema,
+  /** The name of the revision that is stable. */
+  stable: objectNameSchema,
+  /** The version that was deployed before the rollout. A rollback deploys it again. */
+  before: jsonSchema,
+  /** The version that is deployed as the canary. */
+  released: jsonSchema,
+});
+/**
+ * The plan for a workload, such as a Knative Service, that runs several revisions side by side and creates their pods
+ * itself.
+ */
+export type RevisionStrategy = Infer<typeof revisionStrategySchema>;
+
+const targetFieldsSchema = z.object({
+  rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
+  namespace: objectNameSchema,
+  deployment: objectNameSchema,
+  canaryDeployment: objectNameSchema,
+  /** The name of stable's Service, or null for a workload without one, such as a queue worker. */
+  service: objectNameSchema.nullable(),
+  /** The name of the canary's Service. It is null if none is needed, as with `route: replicas` or a queue worker. */
+  canaryService: objectNameSchema.nullable(),
+  /**
+   * The name of the router adapter, and the user's route objects that it patches. With `route: replicas` there are no
+   * routes.
+   */
+  router: textSchema,
+  routes: z.array(buildObjectRefSchema(textSchema)).max(100),
+  /** The objects that the router creates in the rollout's namespace and deletes afterwards. Unset if there are none. */
+  made: z.array(buildObjectRefSchema(textSchema)).max(100).exactOptional(),
+  /**
+   * The testers or users who get the new version before the first weight is set. Unset if neither `preview` nor `match`
+   * is configured.
+   */
+  preview: previewSchema.exactOptional(),
+  /** True if the canary gets mirrored requests before it gets users. */
+  mirrors: flagSchema,
+  /** The cookie that keeps each client on one version. If unset, each request is routed independently. */
+  sticky: stickyCookieSchema.exactOptional(),
+  /** The labels of the canary's pods that differ from stable's, with the canary's values. */
+  relabel: stringMapSchema,
+  /**
+   * A label selector that matches the pods of both versions. It is set if `relabel` has a label that stable's pods
+   * lack. Otherwise the values of the `relabel` labels distinguish the versions.
+   */
+  arms: textSchema.exactOptional(),
+  images: z.array(containerImageSchema).max(100),
+  /**
+   * The complete pod template of the new version, as stable will get it. If null, stable keeps its own template and
+   * only the images change.
+   */
+  template: jsonSchema,
+  /** The hash of the manifest that `template` comes from. Unset if it does not come from a manifest. */
+  manifest: z.string().max(100).exactOptional(),
+  /**
+   * Copies of the user's objects, such as NetworkPolicies, for the canary's pods. They are created before the pods and
+   * deleted after them.
+   */
+  companions: z.array(copiedResourceSchema).max(100),
+  /** Stable's autoscaler, which is pinned during the rollout. It is null if no autoscaler is pinned. */
+  autoscaler: autoscalerSchema.nullable(),
+  /**
+   * Stable's HorizontalPodAutoscaler, if its `minReplicas` does not need to be pinned at the start. It is pinned later
+   * if the load grows.
+   */
+  hpa: z
+    .object({ ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler'])), minimum: countSchema.nullable() })
+    .refine(({ ref }) => isPinnableField(ref, '/spec/minReplicas'), 'is not an autoscaler')
+    .exactOptional(),
+  /**
+   * Set if the canary Deployment belongs to the user, and is restored afterwards. If null, the rollout creates and
+   * deletes the canary.
+   */
+  pair: existingCanarySchema.nullable(),
+  /**
+   * Set if the Service also selects other pods, and the routes distinguish them by subset. Unset if it selects only
+   * stable's pods.
+   */
+  subsets: subsetsSchema.exactOptional(),
+  /**
+   * With `route: selector`, the selectors that point the user's Service at each version. If unset, the Service's
+   * selector is never changed.
+   */
+  selectors: z.object({ stable: stringMapSchema, canary: stringMapSchema }).exactOptional(),
+  /**
+   * Set if the canary revision becomes the next stable, so that nothing is updated and no traffic shifts back. Unset if
+   * stable is a Deployment that gets updated.
+   */
+  succeeds: revisionStrategySchema.exactOptional(),
+  /** The other objects of the application, if it is released with `helm`, `apply` or `followers`. */
+  application: applicationSchema.exactOptional(),
+  /** The annotations for every object that the rollout creates: the run URL and the commit. */
+  annotations: stringMapSchema,
+});
+
+type CommonTargetFields = Omit<Infer<typeof targetFieldsSchema>, 'pair' | 'succeeds'>;
+
+/**
+ * The kind of workload follows from `pair` and `succeeds`, which are mutually exclusive. The saved state has no
+ * separate field for it.
+ */
+type WorkloadKindFields =
+  | { readonly pair: null; readonly succeeds?: never }
+  | { readonly pair: ExistingCanary; readonly succeeds?: never }
+  | { readonly pair: null; readonly succeeds: RevisionStrategy };
+
+/**
+ * The names and labels of all objects that a rollout touches. They are computed once, before the first write, and saved
+ * in the state.
+ */
+export type Target = CommonTargetFields & WorkloadKindFields;
+
+/** A rollout's target before its router and routes have been chosen. */
+export type UnroutedTarget = Omit<CommonTargetFields, 'router' | 'routes'> & WorkloadKindFields;
+
+const targetSchema = targetFieldsSchema
+  .refine(({ pair, succeeds }) => pair === null || succeeds === undefined, 'names two kinds of workload')
+  .transform((fields) => fields as Target);
+
+const plannedStepSchema = z.object({
+  /** The weight that the user configured (`asked`), and the nearest weight that the router supports (`weight`). */
+  asked: basisPointsSchema,
+  weight: basisPointsSchema,
+  intervalMs: durationSchema,
+  /** The number of canary pods during this step. */
+  canaryReplicas: countSchema,
+  /** True if `canaryReplicas` stays the same when stable is scaled up. */
+  isFixedSize: flagSchema,
+  /** True if the step does not end until it is approved. */
+  approval: z.boolean(),
+  /** The share of requests that is mirrored to the canary. Unset if the step mirrors nothing. */
+  mirror: basisPointsSchema.exactOptional(),
+  /** True if only the `match` cohort is routed to the canary during this step. */
+  match: flagSchema,
+});
+export type PlannedStep = Infer<typeof plannedStepSchema>;
+
+const runSchema = z.object({
+  id: textSchema,
+  url: textSchema.nullable(),
+  commit: textSchema.nullable(),
+  repository: textSchema.nullable(),
+  actor: textSchema.nullable(),
+  /** The only pull request whose comments may send commands to the rollout. */
+  pullRequest: countSchema.nullable(),
+  /**
+   * The cluster's name in reports, whichever run writes them. Unset if the cluster has no name. The input's pattern is
+   * not enforced here, so that a name which a later version allows cannot prevent a rollout from being finished.
+   */
+  cluster: z.string().min(1).max(100).exactOptional(),
+  /** All clusters of the release, grouped by wave. If unset, this cluster gets its own report. */
+  clusters: z.array(z.array(textSchema)).exactOptional(),
+  /** All Deployments that the commit releases, as `namespace/name`. If unset, this Deployment gets its own report. */
+  services: z.array(textSchema).exactOptional(),
+  environment: textSchema.exactOptional(),
+  /** True if the run that ends the rollout must record on GitHub which version is then deployed. */
+  isRecorded: flagSchema,
+  /** `order`, `attempt` and `step` identify the workflow run, its attempt and its step. See `RunAttempt`. */
+  order: z.object({ workflow: textSchema, number: countSchema, trigger: textSchema }).exactOptional(),
+  attempt: countSchema.exactOptional(),
+  step: textSchema.exactOptional(),
+});
+export type RunInfo = Infer<typeof runSchema>;
+
+const timingsSchema = z.object({
+  timeoutMs: durationSchema,
+  readyMs: durationSchema,
+  drainMs: durationSchema,
+  noDataMs: durationSchema,
+  /** The time limit for the router to confirm a new weight. */
+  verifyMs: durationSchema,
+  settleMs: durationSchema,
+  /**
+   * How long the canary's new route entry must remain before the first weight is set, in case a controller reverts it.
+   * It is at least `settleMs`.
+   */
+  standMs: durationSchema,
+  /** The time between two samples of a counter. */
+  counterMs: pollIntervalSchema,
+  /** The time between two queries of the metrics that count requests. */
+  sampleMs: pollIntervalSchema,
+  /**
+   * The length of four scrape intervals. It is the minimum query window, and a query waits until that much time is
+   * available.
+   */
+  minWindowMs: durationSchema,
+  /** How long each step is analysed when traffic shifts back to the updated stable. */
+  returnMs: durationSchema,
+  /** The time between two polls of the cluster during a step. It follows from the budget of API requests. */
+  observeMs: pollIntervalSchema,
+});
+export type Timings = Infer<typeof timingsSchema>;
+
+const ratioSchema = z.number().min(0).max(1);
+const historySchema = z.object({ ms: durationSchema, requestsPerSecond: countSchema, failureRatio: ratioSchema });
+export type StableHistory = Infer<typeof historySchema>;
+
+const calibrationSchema = z.object({
+  /**
+   * True if stable's history was too short to estimate the dispersion. `phi` is then a lower bound, and the estimate is
+   * refined during the steps.
+   */
+  learns: flagSchema,
+  /**
+   * The dispersion factor: the approximate number of failures in one burst. The log-likelihood ratio is divided by it.
+   */
+  phi: z.number().min(1).max(1e6),
+  /** The factor by which the canary's failure rate may exceed stable's. */
+  tolerance: z.number().min(1).max(1e6),
+  /**
+   * For a latency metric, the histogram bounds that are analysed, in ascending order except that an SLO's bound comes
+   * first. It is empty for an error metric.
+   */
+  bounds: z.array(z.number().finite()).max(50),
+  /** This metric's weight in the combined evidence of all metrics that can fail the rollout. */
+  part: ratioSchema,
+  /** Stable's request rate and error rate before the rollout, or null if there was no history. */
+  history: historySchema.nullable(),
+});
+export type Calibration = Infer<typeof calibrationSchema>;
+
+const oddsSchema = z.number().gt(1).finite();
+const modeSchema = z.enum(['decide', 'dry-run']);
+const analysisSchema = z.object({
+  /**
+   * The likelihood ratios against the canary at which the rollout is rolled back (`rollbackOdds`) or the weight stops
+   * rising (`holdOdds`).
+   */
+  rollbackOdds: oddsSchema,
+  holdOdds: oddsSchema,
+  minFailures: countSchema,
+  minRequests: countSchema,
+  /**
+   * True if a step with too little traffic for `minRequests` may end anyway. The last step then needs that many
+   * requests in total. If unset, each step waits for them.
+   */
+  carriesOver: flagSchema,
+  requireEvidence: oddsSchema.nullable(),
+  ignoreFirstMs: durationSchema,
+  mode: modeSchema,
+  /**
+   * Whether pod restarts and failing probes can fail the rollout. Unset in a plan from an earlier version of the
+   * action, which does not analyse them.
+   */
+  pods: modeSchema.exactOptional(),
+  /** The calibration of each metric that uses the sequential test, by metric name. */
+  metrics: z.record(textSchema, calibrationSchema),
+});
+/**
+ * The settings that turn evidence into a verdict. They are fixed before the first request, because the test's false
+ * positive guarantee depends on that.
+ */
+export type PlannedAnalysis = Infer<typeof analysisSchema>;
+
+const directScrapeSchema = z.object({ metrics: z.array(textSchema).max(1000), how: textSchema });
+/**
+ * The metrics for which the action also scrapes the pods directly by default. `how` is a clause that describes the
+ * endpoint, or explains why no metric is scraped.
+ */
+export type DirectScrape = Infer<typeof directScrapeSchema>;
+
+export type PlannedCheck = Infer<typeof plannedCheckSchema>;
+export type ContainerImage = Infer<typeof containerImageSchema>;
+
+export const planSchema = z.object({
+  target: targetSchema,
+  run: runSchema,
+  abilities: capabilitiesSchema,
+  steps: z.array(plannedStepSchema).min(1).max(1000),
+  metrics: z.array(metricSpecSchema).max(1000),
+  fromImages: z.array(containerImageSchema).max(100),
+  /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
+  stableReplicas: countSchema,
+  /**
+   * The hash of stable's pod template at the start, without restart annotations. A different hash means that another
+   * client changed stable.
+   */
+  stableTemplate: textSchema,
+  /** The uid of every existing object that the rollout writes, keyed by the object's reference. */
+  uids: z.record(z.string().max(1024), textSchema),
+  /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
+  original: jsonSchema,
+  timings: timingsSchema,
+  judgement: analysisSchema,
+  conduct: policySchema,
+  watchdog: watchdogSchema.nullable(),
+  promoteAt: promoteAtSchema,
+  /**
+   * The metrics that are also scraped directly from the pods by default. Unset if the `scrape` input decides that, or
+   * if no metric counts requests.
+   */
+  ahead: directScrapeSchema.exactOptional(),
+  /**
+   * The objects that send traffic to stable's pods without passing through the route, such as `Ingress shop/checkout`.
+   */
+  beside: z.array(textSchema).max(100),
+  /** The smoke tests that the canary must pass before it gets users, and at each weight. Unset if there are none. */
+  smoke: z.array(plannedCheckSchema).max(100).exactOptional(),
+  /** The requests that the action generates for both versions. Unset if `load` is not configured. */
+  load: plannedLoadSchema.exactOptional(),
+  /**
+   * The workflow and Job checks that must pass before the canary gets users. Most of them run again at each weight.
+   * Unset if there are none.
+   */
+  workflows: z.array(plannedWorkflowSchema).max(100).exactOptional(),
+});
+
+/** Everything that a rollout will do, as plain data that can be printed, compared, dry-run and saved. */
+export interface Plan extends Infer<typeof planSchema> {
+  /** The external controller that runs the release. Unset if this action runs it. This field is not saved. */
+  readonly engine?: PlannedController;
+  /**
+   * True if the Helm chart contains the route or the autoscaler. It is set during pre-flight, before the plan has its
+   * `application`, and is saved as `application.helm.ownsRoute`.
+   */
+  readonly yieldsToHelm?: true;
+}

@@ -1,0 +1,50 @@
+import type { KubeObject, ResourceKind } from '../kube/objects/objects.ts';
+import { parseResourceQuantity } from '../kube/objects/quantity.ts';
+import { asArray, asRecord } from '../util/shape.ts';
+import type { BasisPoints, VersionRole } from '../util/units.ts';
+
+/**
+ * The resource usage and logged errors of both versions' pods when the steps ended. They appear in the report, and do
+ * not affect the verdict.
+ */
+export interface PodDiagnostics {
+  /** The canary weight when the diagnostics were collected. */
+  readonly weight: BasisPoints;
+  readonly usage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
+  readonly errors: readonly LogErrorGroup[];
+}
+
+/** A group of error log lines that differ only in numbers, ids and quoted values. The text is untrusted. */
+export interface LogErrorGroup {
+  /** The first line of the group, exactly as it was logged. */
+  readonly line: string;
+  readonly count: number;
+  /** True if stable logged no error of this kind. It is null if stable's log could not be read. */
+  readonly isNew: boolean | null;
+}
+
+/** The average usage of one pod: CPU in cores, and memory in bytes. */
+export interface PodResourceUsage {
+  readonly cpu: number;
+  readonly memory: number;
+}
+
+/** The PodMetrics kind, as defined in k8s.io/metrics 0.36.3, pkg/apis/metrics/v1beta1/types.go. */
+export const POD_METRICS: ResourceKind = { apiVersion: 'metrics.k8s.io/v1beta1', kind: 'PodMetrics', plural: 'pods' };
+
+/** Averages the CPU and memory usage in PodMetrics objects. Returns null if no pod has been measured yet. */
+export const computeMeanPodUsage = (podMetrics: readonly KubeObject[]): PodResourceUsage | null => {
+  const pods = podMetrics.flatMap(({ containers }) => {
+    const sumContainerUsage = (resource: string): number =>
+      asArray(containers).reduce<number>(
+        (total, container) =>
+          total + (parseResourceQuantity(asRecord(asRecord(container)['usage'])[resource]) ?? Number.NaN),
+        0,
+      );
+    const usage = { cpu: sumContainerUsage('cpu'), memory: sumContainerUsage('memory') };
+    return usage.cpu >= 0 && usage.memory > 0 ? [usage] : [];
+  });
+  const computeMean = (resource: keyof PodResourceUsage): number =>
+    pods.reduce((total, pod) => total + pod[resource], 0) / pods.length;
+  return pods.length === 0 ? null : { cpu: computeMean('cpu'), memory: computeMean('memory') };
+};

@@ -1,0 +1,94 @@
+import { asBuiltInKind, type ContainerStatus } from '../kube/objects/built-in.ts';
+import { findStatusCondition, isConditionTrue, isReadyConditionTrue } from '../kube/objects/conditions.ts';
+import type { KubeObject } from '../kube/objects/objects.ts';
+import { listContainerStatuses } from '../kube/objects/pods.ts';
+import { asString } from '../util/shape.ts';
+import type { TrackedPod } from './pods-state.ts';
+
+/** The name of the pod analysis in `preset` and in reports. */
+export const PODS_METRIC_NAME = 'pods';
+
+/**
+ * The maximum number of pods that are tracked for each version. The limit exists because they are saved in the rollout
+ * state.
+ */
+export const MAX_TRACKED_PODS = 200;
+
+/** A pod's readiness and container restarts, as the kubelet reports them. */
+export interface PodHealth extends Omit<TrackedPod, 'restarted' | 'isDown'> {
+  /**
+   * Why each container last terminated, such as `OOMKilled` or `exit code 2`. It is '' for a container that never
+   * terminated. The text is untrusted.
+   */
+  readonly ends: readonly string[];
+}
+
+const describeLastTermination = ({ lastState }: ContainerStatus): string => {
+  const { reason, exitCode } = lastState?.terminated ?? {};
+  return reason === 'OOMKilled' ? reason : typeof exitCode === 'number' ? `exit code ${exitCode}` : '';
+};
+
+/** True if the pod's containers may still be running. That includes a terminating pod. */
+export const mayPodBeRunning = (pod: KubeObject): boolean =>
+  !['Failed', 'Succeeded'].includes(asBuiltInKind('Pod', pod).status?.phase ?? '');
+
+/**
+ * False for a pod that was deleted, evicted or shut down with its node. Such a pod is no evidence about its version.
+ */
+const isPodUndisrupted = (pod: KubeObject): boolean =>
+  pod.metadata.deletionTimestamp === undefined &&
+  mayPodBeRunning(pod) &&
+  !isConditionTrue(findStatusCondition(asBuiltInKind('Pod', pod).status, 'DisruptionTarget'));
+
+/** The waiting reasons of a container that is starting normally. */
+const NORMAL_STARTUP_REASONS: readonly string[] = ['ContainerCreating', 'PodInitializing'];
+
+/**
+ * Returns why a container fails to start, or null. The kubelet alternates between a failure and its back-off, so both
+ * are reported under the back-off's name.
+ */
+const findContainerFailureReason = ({ state, lastState, ready }: ContainerStatus): string | null => {
+  const waitingReason = asString(state?.waiting?.reason);
+  if (waitingReason !== null && !NORMAL_STARTUP_REASONS.includes(waitingReason))
+    return waitingReason === 'ErrImagePull' ? 'ImagePullBackOff' : waitingReason.slice(0, 100);
+  const hasCrashed =
+    (state?.terminated?.exitCode ?? 0) !== 0 || (state?.terminated == null && lastState?.terminated != null);
+  return hasCrashed && ready !== true ? 'CrashLoopBackOff' : null;
+};
+
+const findPodFailureReason = (pod: KubeObject): string | null => {
+  const { status } = asBuiltInKind('Pod', pod);
+  if (status?.phase === 'Failed') return 'Failed';
+  if (findStatusCondition(status, 'PodScheduled')?.['reason'] === 'Unschedulable') return 'Unschedulable';
+  const reasons = listContainerStatuses(pod).map(findContainerFailureReason);
+  return reasons.find((reason) => reason !== null) ?? null;
+};
+
+/**
+ * Returns the Kubernetes reason why a workload's pods fail to start, or null if they are ready or starting normally.
+ */
+export const findStartFailureReason = (workload: KubeObject | null, pods: readonly KubeObject[]): string | null => {
+  // A quota or an admission policy rejected the pods, so there are no pods to inspect.
+  if (isConditionTrue(findStatusCondition(workload?.['status'], 'ReplicaFailure'))) return 'ReplicaFailure';
+  const unreadyPods = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReadyConditionTrue(pod));
+  return unreadyPods.map(findPodFailureReason).find((reason) => reason !== null) ?? null;
+};
+
+export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[] =>
+  pods
+    .filter(isPodUndisrupted)
+    .slice(0, MAX_TRACKED_PODS)
+    .map((pod) => {
+      const { metadata, status } = asBuiltInKind('Pod', pod);
+      const containers = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+      // `ContainersReady` is preferred, because losing a node clears only the `Ready` condition of its pods (Kubernetes
+      // 1.36.3, `MarkPodsNotReady` in pkg/controller/util/node/controller_utils.go).
+      const readyCondition = findStatusCondition(status, 'ContainersReady') ?? findStatusCondition(status, 'Ready');
+      return {
+        name: metadata.name,
+        restarts: containers.map((container) => Math.max(0, container.restartCount ?? 0)),
+        ends: containers.map(describeLastTermination),
+        isReady: isConditionTrue(readyCondition),
+        changed: (asString(readyCondition?.['lastTransitionTime']) ?? '').slice(0, 40),
+      };
+    });

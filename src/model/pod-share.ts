@@ -1,0 +1,78 @@
+import { formatWeight } from '../util/format.ts';
+import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../util/units.ts';
+
+/** The default weights for `route: replicas`. They end at 50%, where the canary has as many pods as stable. */
+export const DEFAULT_REPLICA_WEIGHTS: readonly BasisPoints[] = [500, 1000, 2000, 5000];
+
+/**
+ * Returns the canary's share of all pods. It is rounded down, so that converting the share back gives the same number
+ * of pods.
+ */
+export const computePodShare = (canaryPods: number, stablePods: number): BasisPoints =>
+  canaryPods === 0 ? 0 : Math.floor((ALL_TRAFFIC * canaryPods) / (canaryPods + stablePods));
+
+/**
+ * Returns how many canary pods are needed next to stable's pods to reach at least `weight`. Returns null for 100%,
+ * which no number of pods can reach.
+ */
+export const countCanaryPodsForWeight = (weight: BasisPoints, stablePods: number): number | null =>
+  weight >= ALL_TRAFFIC ? null : Math.ceil((weight * stablePods) / (ALL_TRAFFIC - weight));
+
+/** A step of a replica-based split. It replaces all configured steps that need the same number of canary pods. */
+export interface ReplicaStep {
+  /** The weight that the user configured. If several steps were merged, it is the last of their weights. */
+  readonly asked: BasisPoints;
+  /** The earlier weights that need the same number of pods. Their steps are merged into this one. */
+  readonly merged: readonly BasisPoints[];
+  readonly weight: BasisPoints;
+  readonly canaryReplicas: number;
+}
+
+/**
+ * Converts ascending weights into the steps that are possible with this many stable pods. Returns an error message if a
+ * weight cannot be reached.
+ */
+export const toReplicaSteps = (
+  weights: readonly BasisPoints[],
+  stablePods: number,
+): Result<readonly ReplicaStep[], string> => {
+  const steps: ReplicaStep[] = [];
+  for (const configuredWeight of weights) {
+    const canaryReplicas = countCanaryPodsForWeight(configuredWeight, stablePods);
+    if (canaryReplicas === null)
+      return problem(
+        `A weight of ${formatWeight(configuredWeight)} is not possible with a replica-based split, because stable keeps all its pods`,
+      );
+    const lastStep = steps.at(-1);
+    const stepToMerge = lastStep?.canaryReplicas === canaryReplicas ? lastStep : null;
+    if (stepToMerge !== null) steps.pop();
+    const merged = stepToMerge === null ? [] : [...stepToMerge.merged, stepToMerge.asked];
+    steps.push({
+      asked: configuredWeight,
+      merged,
+      weight: computePodShare(canaryReplicas, stablePods),
+      canaryReplicas,
+    });
+  }
+  return ok(steps);
+};
+
+/**
+ * Returns a message if a single canary pod would get more than twice the first weight, or null otherwise. The message
+ * states how many stable pods that weight needs.
+ */
+export const findCoarseFirstWeightProblem = (firstWeight: BasisPoints, stablePods: number): string | null => {
+  const minCanaryPods = countCanaryPodsForWeight(1, stablePods) ?? 1;
+  if (ALL_TRAFFIC * minCanaryPods <= 2 * firstWeight * (minCanaryPods + stablePods)) return null;
+  const neededStablePods = Math.ceil(ALL_TRAFFIC / (2 * firstWeight)) - 1;
+  return (
+    `The first weight is ${formatWeight(firstWeight)}, but one canary pod next to ${stablePods} stable ${stablePods === 1 ? 'pod' : 'pods'} ` +
+    `gets ${formatWeight(computePodShare(1, stablePods))}. That weight needs at least ${neededStablePods} stable pods`
+  );
+};
+
+/** Suggests a `weights` input for a Deployment that has too few pods for the configured first weight. */
+export const suggestReplicaWeights = (stablePods: number): string => {
+  const minPercent = Math.max(1, Math.floor(computePodShare(1, stablePods) / 100));
+  return `\`weights: ${minPercent < 50 ? `${minPercent}, 50` : '50'}\``;
+};

@@ -1,0 +1,90 @@
+import type { Ms } from '../util/units.ts';
+import type { TimeBuckets } from './buckets.ts';
+import type { QueryLanguage } from './query-language.ts';
+
+/**
+ * How a query's result is used. `requests` and `failures` return a count for each time bucket, and a `query` returns
+ * one value for each.
+ */
+export type QueryUse = 'count' | 'value';
+
+export interface ProviderQuery {
+  readonly text: string;
+  readonly use: QueryUse;
+  /** True if this is the `failures` query of its metric. */
+  readonly isFailures?: boolean;
+}
+
+/** The values of the `store-settings` input, with defaults applied. */
+export type ProviderSettings = Readonly<Record<string, string>>;
+
+export interface ProviderSetting {
+  readonly example: string;
+  /**
+   * The pattern that the value must match. The value is inserted into URLs and queries unescaped, so the pattern must
+   * allow no character that is syntax there.
+   */
+  readonly form: RegExp;
+  /** The default value. If unset, the setting is required. A default of '' makes it optional. */
+  readonly default?: string;
+}
+
+/**
+ * Describes a metrics vendor, as far as that is needed to validate a workflow's inputs. `bucketMs` and `delayMs` are
+ * the defaults.
+ */
+export interface ProviderKind extends TimeBuckets {
+  /** The value of the `store` input that selects this provider. */
+  readonly name: string;
+  readonly title: string;
+  /** The provider's finest resolution. A time bucket's length must be a multiple of it. */
+  readonly finestMs: Ms;
+  /**
+   * The only bucket lengths below a minute that the provider accepts. Longer buckets must then be whole minutes. If
+   * unset, any multiple of `finestMs` works.
+   */
+  readonly shortBucketsMs?: readonly Ms[];
+  readonly language: QueryLanguage;
+  /** The provider's own keys in `store-settings`, in addition to `bucket` and `delay`. */
+  readonly settings: Readonly<Record<string, ProviderSetting>>;
+  /** Builds the provider's default URL. If unset, the `store-url` input is required. */
+  readonly url?: (settings: ProviderSettings) => string;
+  /**
+   * True if the provider can be queried with GET requests alone, and can therefore be reached through the API server's
+   * service proxy.
+   */
+  readonly inCluster?: true;
+  /** The HTTP headers that the provider requires on every request. */
+  readonly headers?: readonly string[];
+  /**
+   * The cloud login that the provider implies (`cloud`). `service` and `resource` name the target of the credentials,
+   * if the URL does not reveal it.
+   */
+  readonly login?: {
+    readonly cloud?: 'aws' | 'google' | 'azure';
+    readonly service?: string;
+    readonly resource?: string;
+  };
+  /** The maximum number of queries in one request. */
+  readonly perRequest: number;
+  /** Returns true for a query that must be sent in a request of its own. */
+  readonly isAlone?: (query: ProviderQuery) => boolean;
+  /** Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. */
+  readonly problemOf?: (query: ProviderQuery) => string | null;
+  /**
+   * Returns a warning about a likely mistake in a query, or null. The second argument has the queries of all metrics.
+   */
+  readonly warningOf?: (query: ProviderQuery, allQueries: readonly ProviderQuery[]) => string | null;
+}
+
+/** Groups the queries of one poll into as few requests as the metrics provider allows. */
+export const batchProviderQueries = <Query extends ProviderQuery>(
+  { perRequest, isAlone = () => false }: ProviderKind,
+  queries: readonly Query[],
+): readonly (readonly Query[])[] => {
+  const batchableQueries = queries.filter((query) => !isAlone(query));
+  const batches = Array.from({ length: Math.ceil(batchableQueries.length / perRequest) }, (_, index) =>
+    batchableQueries.slice(index * perRequest, (index + 1) * perRequest),
+  );
+  return [...batches, ...queries.filter(isAlone).map((query) => [query])];
+};

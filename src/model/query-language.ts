@@ -1,0 +1,202 @@
+import { ok, problem, type Result } from '../util/units.ts';
+import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder, type PlaceholderUse } from './placeholders.ts';
+
+/** Describes how a query language quotes strings and matches names, as far as filling in placeholders requires. */
+export interface QueryLanguage {
+  /** The characters that open and close a string. */
+  readonly quotes: string;
+  /** Formats a name for use outside of quotes. Unset if an unquoted name would be parsed as syntax. */
+  readonly bare?: (name: string) => string;
+  /** How the language writes regular expressions. Unset if it has none. */
+  readonly pattern?: {
+    /**
+     * Matches the start of a query that ends inside a regular expression. Its last capture group is the regular
+     * expression so far.
+     */
+    readonly within: RegExp;
+    /** True if the language matches a regular expression against the whole name. Otherwise anchors are added. */
+    readonly isWhole: boolean;
+    readonly example: string;
+  };
+  /**
+   * Formats the regular expression of `{{pods}}` for use outside of quotes. If unset, the placeholder must be quoted.
+   */
+  readonly barePods?: (expression: string) => string;
+  /**
+   * Matches the start of a query that ends at a substring match, where `checkout` would also find `checkout-canary`.
+   */
+  readonly partly?: RegExp;
+  /**
+   * Matches the start of a query, with its strings blanked, that ends inside a string with the language's own `{{…}}`
+   * templates.
+   */
+  readonly templates?: RegExp;
+  /** True if the language supports the `{{target-group}}` placeholder. */
+  readonly hasTargetGroups?: true;
+}
+
+export const TARGET_GROUP_PLACEHOLDER = 'target-group';
+
+/**
+ * Replaces every quoted string with `_` characters of the same length. Keywords keep their offsets, and none is found
+ * inside a string.
+ */
+export const blankQuotedStrings = (text: string, quotes: string): string => {
+  const stringPatterns = [...quotes].map((quote) => `${quote}(?:\\\\.|[^${quote}\\\\])*${quote}`);
+  return quotes === ''
+    ? text
+    : text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
+};
+
+const isInLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string, offset: number): boolean => {
+  const blanked = blankQuotedStrings(text, quotes);
+  return blanked[offset] === '_' && templates?.test(blanked.slice(0, offset)) === true;
+};
+
+/**
+ * Returns every `{{…}}` that the action must fill in, including misspelt ones. The query language's own templates are
+ * skipped.
+ */
+export const findQueryPlaceholders = (language: QueryLanguage, text: string): readonly PlaceholderUse[] =>
+  findPlaceholders(text).filter(({ name, from }) => isPlaceholder(name) || !isInLanguageTemplate(language, text, from));
+
+/**
+ * Returns the offset of each `{{` that is not closed. In `{{{service}},other}`, the first brace belongs to the query
+ * language and is not reported.
+ */
+export const findUnclosedQueryPlaceholders = (language: QueryLanguage, text: string): readonly number[] => {
+  const starts = findPlaceholders(text).map(({ from }) => from);
+  return findUnclosedPlaceholders(text).filter(
+    (at) => !starts.includes(at + 1) && !isInLanguageTemplate(language, text, at),
+  );
+};
+
+interface PlaceholderContext {
+  readonly before: string;
+  readonly after: string;
+  readonly isQuoted: boolean;
+  /**
+   * The part of the enclosing regular expression that precedes the placeholder, or null if the placeholder is not
+   * inside one.
+   */
+  readonly pattern: string | null;
+}
+
+const getPlaceholderContext = (
+  { quotes, pattern }: QueryLanguage,
+  text: string,
+  { from, to }: PlaceholderUse,
+): PlaceholderContext => ({
+  before: text.slice(0, from),
+  after: text.slice(to),
+  isQuoted: blankQuotedStrings(text, quotes)[from] === '_',
+  pattern: pattern?.within.exec(text.slice(0, from))?.at(-1) ?? null,
+});
+
+const LEADING_WILDCARD_PATTERN = /^[-_]?[*%]/;
+const OPEN_ENDED_REGEX_PATTERN = /^\)?[-_]?\(?(?:\.[*+]|\[|\\+[wS])|^-["'`/]/;
+
+/**
+ * Matches a character that cannot continue a name. A prefix or substring match that ends with it still finds only the
+ * whole name.
+ */
+const NAME_DELIMITER_PATTERN = /^(?:[./:,]|\\"|\s+["'`])/;
+/** Matches an opening quote that directly follows an operator which compares literally. */
+const LITERAL_COMPARISON_PATTERN = /(?:(?<![~|])[=:]|\blike)\s*["'`]$/i;
+/**
+ * The placeholders whose value differs between the versions. The canary's value contains a hyphen, which is an operator
+ * outside of quotes.
+ */
+const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
+
+/** Returns why a placeholder cannot work at its position in the query, or null if it may work. */
+export const findPlaceholderError = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
+  const { before, isQuoted, pattern } = getPlaceholderContext(language, text, use);
+  const placeholderText = `\`{{${use.name}}}\``;
+  if (pattern !== null) return null;
+  if (use.name !== 'pods')
+    return !isQuoted && language.bare === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name)
+      ? `${placeholderText} must be quoted`
+      : null;
+  if (!isQuoted && language.barePods !== undefined) return null;
+  if (language.pattern === undefined)
+    return `${placeholderText} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
+  return !isQuoted || LITERAL_COMPARISON_PATTERN.test(before)
+    ? `${placeholderText} is a regular expression. Use it as in \`${language.pattern.example}\``
+    : null;
+};
+
+/**
+ * Returns why a placeholder probably does not have the intended effect, or null. This is only a warning, because the
+ * surrounding query is not parsed.
+ */
+export const findPlaceholderWarning = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
+  const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
+  const placeholderText = `\`{{${use.name}}}\``;
+  const example = `\`${language.pattern?.example}\``;
+  if (use.name === 'pods')
+    return pattern === null && isQuoted
+      ? `${placeholderText} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`
+      : null;
+  if (!VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name))
+    return use.name !== 'window' && pattern === null && !isQuoted && language.bare === undefined
+      ? `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`
+      : null;
+  const isPrefix =
+    LEADING_WILDCARD_PATTERN.test(after) ||
+    (language.partly?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
+  const alternative = language.pattern === undefined ? '' : `, or write ${example}`;
+  return (pattern === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after))
+    ? `${placeholderText} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${alternative}`
+    : null;
+};
+
+/**
+ * The characters allowed in Kubernetes names and target groups, and in the regular expression for pods. None of them
+ * ends a string in any query language.
+ */
+const SAFE_NAME_PATTERN = /^[\w./-]*$/;
+const SAFE_PODS_REGEX_PATTERN = /^[\w.()|[\]{}-]+$/;
+
+const formatPlaceholderValue = (
+  language: QueryLanguage,
+  context: PlaceholderContext,
+  name: string,
+  value: string,
+): string => {
+  if (context.pattern === null) {
+    const formatUnquoted = name === 'pods' ? language.barePods : language.bare;
+    if (context.isQuoted) return name === 'pods' ? `(${value})` : value;
+    return formatUnquoted?.(value) ?? value;
+  }
+  const expression = name === 'pods' ? `(${value})` : value.replaceAll('.', '[.]');
+  if (language.pattern?.isWhole === true) return expression;
+  const isFirst = /^(?:.*\|)?\(*$/s.test(context.pattern);
+  const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(context.after);
+  return `${isFirst ? '^' : ''}${expression}${isLast ? '$' : ''}`;
+};
+
+/**
+ * Fills in the placeholders of a query for a metrics provider. The query may come from a saved state, so it is
+ * validated again.
+ */
+export const bindProviderQuery = (
+  language: QueryLanguage,
+  text: string,
+  values: Readonly<Record<string, string>>,
+): Result<string, string> => {
+  let [result, offset] = ['', 0];
+  for (const use of findQueryPlaceholders(language, text)) {
+    const value = Object.hasOwn(values, use.name) ? values[use.name] : undefined;
+    if (value === undefined) return problem('the query has an unknown placeholder');
+    if (!(use.name === 'pods' ? SAFE_PODS_REGEX_PATTERN : SAFE_NAME_PATTERN).test(value))
+      return problem(`the value of \`{{${use.name}}}\` would change the structure of the query`);
+    const error = findPlaceholderError(language, text, use);
+    if (error !== null) return problem(error);
+    result +=
+      text.slice(offset, use.from) +
+      formatPlaceholderValue(language, getPlaceholderContext(language, text, use), use.name, value);
+    offset = use.to;
+  }
+  return ok(result + text.slice(offset));
+};

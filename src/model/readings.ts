@@ -1,0 +1,66 @@
+import type { Ms } from '../util/units.ts';
+
+/**
+ * Request counts by HTTP route, with keys of the form `KIND ROUTE`. The kind is `requests`, `failed`, an HTTP status,
+ * `sum` (the total latency) or `>BOUND` (requests slower than a histogram bound). The route is untrusted text, and is
+ * '' if the series have no route label.
+ */
+export type RouteCounts = Readonly<Record<string, number>>;
+
+export const REQUESTS_KEY = 'requests';
+export const FAILED_KEY = 'failed';
+export const LATENCY_SUM_KEY = 'sum';
+
+/** The counter increases of one scrape target between two scrapes. */
+export interface ScrapeReading {
+  readonly pod: string | null;
+  readonly from: Ms;
+  readonly to: Ms;
+  readonly requests: number;
+  /** For each stream of the metric, the number of failed requests, or of requests slower than the stream's bound. */
+  readonly failures: readonly number[];
+  readonly counts: RouteCounts;
+}
+
+export const toRouteCountKey = (kind: string, route: string): string => `${kind} ${route}`;
+
+export const parseRouteCountKey = (key: string): readonly [what: string, route: string] => {
+  const separatorIndex = key.indexOf(' ');
+  return [key.slice(0, separatorIndex), key.slice(separatorIndex + 1)];
+};
+
+export const getRouteCount = (counts: RouteCounts, kind: string, route: string): number =>
+  counts[toRouteCountKey(kind, route)] ?? 0;
+
+export const sumMatchingRouteCounts = (
+  counts: RouteCounts,
+  matches: (kind: string, route: string) => boolean,
+): number =>
+  Object.entries(counts).reduce((sum, [key, count]) => (matches(...parseRouteCountKey(key)) ? sum + count : sum), 0);
+
+/** Sums one kind of count over all HTTP routes. */
+export const sumOverRoutes = (counts: RouteCounts, kind: string): number =>
+  sumMatchingRouteCounts(counts, (countKind) => countKind === kind);
+
+export const listCountedRoutes = (counts: RouteCounts): readonly string[] =>
+  Object.keys(counts)
+    .map(parseRouteCountKey)
+    .flatMap(([kind, route]) => (kind === REQUESTS_KEY ? [route] : []));
+
+export const addRouteCounts = (countsList: readonly RouteCounts[]): RouteCounts => {
+  const sum: Record<string, number> = {};
+  for (const counts of countsList)
+    for (const [key, count] of Object.entries(counts)) sum[key] = (sum[key] ?? 0) + count;
+  return sum;
+};
+
+export const scaleRouteCounts = (counts: RouteCounts, factor: number): RouteCounts =>
+  Object.fromEntries(Object.entries(counts).map(([key, count]) => [key, count * factor]));
+
+export const toLatencyBoundCountKey = (bound: number): string => `>${bound}`;
+
+/** Returns the histogram bounds that occur in the counts, in ascending order. */
+export const listCountedLatencyBounds = (counts: RouteCounts): readonly number[] =>
+  [
+    ...new Set(Object.keys(counts).flatMap((key) => (key.startsWith('>') ? [Number.parseFloat(key.slice(1))] : []))),
+  ].sort((a, b) => a - b);

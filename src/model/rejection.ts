@@ -1,0 +1,45 @@
+import type { RuleId } from '../findings/catalog/index.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import type { ConfigFinding } from '../findings/position.ts';
+import type { ReleaseSubject, RunOutcome } from './outcome.ts';
+import type { ReasonCode } from './reason.ts';
+
+/** Builds the outcome of a run that was rejected before it changed anything. `text` explains why in one sentence. */
+export const buildRejection = (code: ReasonCode, text: string, subject: ReleaseSubject | null = null): RunOutcome => ({
+  kind: 'rejected',
+  reason: { code, text, metric: null },
+  findings: [],
+  subject,
+});
+
+/**
+ * Rejects a run whose kubeconfig gives no usable cluster connection. If the cause is known, `advice` keeps the user
+ * from debugging the network.
+ */
+export const buildKubeconfigRejection = (problem: {
+  readonly rule: RuleId;
+  readonly message: string;
+  readonly advice?: string;
+}): RunOutcome =>
+  buildRejectionFromFindings([createFinding(problem.rule, 'kubeconfig', problem.message, problem.advice)], null);
+
+/** Rejects a run because of errors in the inputs or the config file. */
+export const buildInvalidConfigRejection = (findings: readonly ConfigFinding[]): RunOutcome => {
+  const text = `${findings.length} configuration ${findings.length === 1 ? 'error' : 'errors'}`;
+  return { kind: 'rejected', reason: { code: 'invalid-config', text, metric: null }, findings, subject: null };
+};
+
+/** Rejects a run because of pre-flight findings. The first error becomes the reason. */
+export const buildRejectionFromFindings = (
+  findings: readonly Finding[],
+  subject: ReleaseSubject | null,
+): RunOutcome => {
+  const firstError = findings.find(({ severity }) => severity === 'error');
+  const text = firstError?.message ?? 'Rejected without a reason';
+  return {
+    kind: 'rejected',
+    reason: { code: firstError?.code ?? 'internal-error', text, metric: null },
+    findings,
+    subject,
+  };
+};

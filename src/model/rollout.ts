@@ -1,0 +1,491 @@
+import { z } from 'zod';
+import type { Json, Ms } from '../util/units.ts';
+import { type ApplicationProgress, type ApplicationStep, applicationProgressSchema } from './application.ts';
+import { requestedCheckSchema, type SmokeOutcome, type WorkflowOutcome } from './checks.ts';
+import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
+import type { FollowedReleaseState } from './external.ts';
+import { type LoadRound, loadStateSchema } from './load.ts';
+import {
+  bypassCountSchema,
+  type EvidenceStream,
+  type MetricState,
+  type MetricVerdict,
+  metricStateSchema,
+  type RequestCounts,
+  type SuspectedCounterReset,
+  verdictSchema,
+} from './metric.ts';
+import {
+  imageDigestsSchema,
+  type Observation,
+  observationSchema,
+  type StageProgress,
+  type VersionStatus,
+} from './observation.ts';
+import { type ContainerImage, type Plan, planSchema } from './plan.ts';
+import { podsStateSchema } from './pods-state.ts';
+import { type Reason, type ReasonCode, reasonCodeSchema, reasonSchema } from './reason.ts';
+import type { Sample, SampleRequest } from './sample.ts';
+import {
+  basisPointsSchema,
+  buildPerVersionSchema,
+  countSchema,
+  durationSchema,
+  elapsedSchema,
+  type Infer,
+  instantSchema,
+  textSchema,
+  widenSchemaType,
+} from './schema.ts';
+import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
+
+// Types and schemas for the state of a rollout, and for the events and effects of its state machine.
+
+/**
+ * The stages that make up the phases of a rollout. The files in `machine/phases/` define which stages each phase has,
+ * and in which order.
+ */
+const STAGE_NAMES = [
+  // Stages of the `preparing` phase.
+  'claim',
+  'prepare-application',
+  'hold-autoscaler',
+  'canary-service',
+  'companions',
+  'scraped-services',
+  'pin',
+  'preview',
+  'canary',
+  'smoke',
+  'preview-ready',
+  'open-preview',
+  'watchdog',
+  'route-entry',
+  'settle',
+  'load',
+  'workflows',
+  // Stages of the `progressing` phase.
+  'scale',
+  'end-cohort',
+  'shift',
+  'bake',
+  // Stages of the `promoting` phase.
+  'capacity',
+  'all-traffic',
+  'commit',
+  'yield-traffic',
+  'yield-route',
+  'yield-autoscaler',
+  'read-stable',
+  'await-stable',
+  'update-stable',
+  'without-canary',
+  'without-stable',
+  'stable-ready',
+  'revert-stable',
+  'return-some',
+  'return-all',
+  'keep-canary',
+  'keep-capacity',
+  // Stages of the `rolling-back` phase.
+  'way-back',
+  'withdraw',
+  'hold-canary',
+  // Cleanup stages, which end both a promotion and a rollback.
+  'drain',
+  'restore-route',
+  'remove-preview',
+  'remove-canary',
+  'give-back',
+  'remove-service',
+  'remove-companions',
+  'release-autoscaler',
+  'finish-application',
+  'clean-up-application',
+  'unclaim',
+] as const;
+type StageName = (typeof STAGE_NAMES)[number];
+
+export type {
+  EvidenceStream,
+  MetricState,
+  MetricVerdict,
+  Observation,
+  RequestCounts,
+  StageName,
+  StageProgress,
+  SuspectedCounterReset,
+  VersionStatus,
+};
+
+// --- phases and stages ------------------------------------------------------
+
+const openPhaseSchema = z.enum(['preparing', 'progressing', 'promoting', 'rolling-back']);
+const phaseSchema = z.enum([...openPhaseSchema.options, 'promoted', 'rolled-back', 'halted', 'left']);
+export type Phase = Infer<typeof phaseSchema>;
+export type OpenPhase = Infer<typeof openPhaseSchema>;
+export type TerminalPhase = Exclude<Phase, OpenPhase>;
+
+/** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
+export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
+
+const stageSchema = z.object({
+  name: z.enum(STAGE_NAMES),
+  since: instantSchema,
+  /** Whether this stage's write has succeeded yet, and when. */
+  write: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('none') }),
+    z.object({ kind: z.literal('done'), at: instantSchema }),
+  ]),
+  /**
+   * True if the last poll started after this stage began and after its write got a response. The order of events
+   * decides this, not their timestamps.
+   */
+  isSeen: z.boolean().default(false),
+  attempts: countSchema,
+  /** The error message of the stage's last failed attempt. */
+  trouble: textSchema.nullable(),
+  troubleCode: reasonCodeSchema.nullable(),
+  /** The earliest time for the next attempt. */
+  retryAt: z.union([instantSchema, z.literal(RETRY_NEVER)]),
+  /** When the desired traffic split was verified. A step's interval starts at this time. */
+  verifiedAt: instantSchema.nullable(),
+  /**
+   * The part of the step's interval that has elapsed, excluding waits (`heldMs`), and the time up to which it was
+   * counted (`countedUntil`).
+   */
+  heldMs: elapsedSchema,
+  countedUntil: instantSchema,
+});
+export type Stage = Infer<typeof stageSchema>;
+
+/** An operation that a workload adapter performs and reports progress on. */
+export type WorkloadStage =
+  | { readonly kind: 'canary-service' }
+  /** Pins the traffic to the stable revision, so that deploying a new revision does not move it. */
+  | { readonly kind: 'pin' }
+  | { readonly kind: 'canary'; readonly replicas: number }
+  /** Creates or deletes the pod and the Service that serve the preview to testers. */
+  | { readonly kind: 'preview' | 'remove-preview' }
+  /** Deploys the previous version again, to replace the canary revision. */
+  | { readonly kind: 'withdraw' }
+  | { readonly kind: 'update-stable' }
+  /** If stable has the new version, restores its old images or the pod template with this hash. */
+  | { readonly kind: 'revert-stable'; readonly images: readonly ContainerImage[]; readonly template: string }
+  | { readonly kind: 'remove-canary' }
+  /**
+   * Restores the replica count of the user's own canary Deployment. Its images are reset to the original ones
+   * (`found`), or stay at the new version (`released`).
+   */
+  | { readonly kind: 'give-back'; readonly images: 'found' | 'released' }
+  | { readonly kind: 'remove-service' }
+  /**
+   * Creates the canary's copies of the user's objects. With `services: true` only Services are copied, and with `false`
+   * only the other kinds. If unset, all are copied.
+   */
+  | { readonly kind: 'companions'; readonly services?: boolean }
+  | { readonly kind: 'remove-companions' }
+  | { readonly kind: 'hold-autoscaler' | 'raise-autoscaler' | 'release-autoscaler' };
+
+/**
+ * The purpose of a write. The reconciler reads the cluster, and uses the adapters to turn the intent into API requests.
+ */
+export type WriteIntent =
+  | { readonly kind: 'claim' }
+  /**
+   * Writes only the holder's fencing token, because a takeover past the point of no return must not re-enable rollback.
+   */
+  | { readonly kind: 'hold' }
+  /** Starts the watchdog Job, which returns traffic to stable if the runner dies. */
+  | { readonly kind: 'watchdog' }
+  | { readonly kind: 'workload'; readonly stage: WorkloadStage }
+  | { readonly kind: 'application'; readonly step: ApplicationStep }
+  | { readonly kind: 'traffic'; readonly want: Traffic }
+  | { readonly kind: 'way-back' }
+  | { readonly kind: 'last-resort' }
+  /** Removes the rollback tokens, starting with the canary Service's. This is the point of no return. */
+  | { readonly kind: 'commit' }
+  | { readonly kind: 'restore-route' }
+  | { readonly kind: 'unclaim' };
+
+const waitSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('evidence'), metric: textSchema, why: textSchema }),
+  z.object({ kind: z.literal('no-data'), metric: textSchema, since: instantSchema, why: textSchema }),
+  z.object({ kind: z.literal('paused'), by: textSchema, since: instantSchema }),
+  z.object({ kind: z.literal('approval'), since: instantSchema }),
+]);
+export type Wait = Infer<typeof waitSchema>;
+
+// --- the rollout ------------------------------------------------------------
+
+const stepMetricSchema = z.object({
+  name: textSchema,
+  verdict: verdictSchema.shape.kind,
+  /** For each version, the failure ratio (0 to 1) or the value of the `query`. */
+  canary: z.number().nullable(),
+  stable: z.number().nullable(),
+  unit: textSchema.nullable(),
+  requests: buildPerVersionSchema(countSchema).nullable(),
+  failures: buildPerVersionSchema(countSchema).nullable(),
+  odds: z.number().nullable(),
+  explanation: textSchema,
+});
+export type StepMetric = Infer<typeof stepMetricSchema>;
+
+const stepRecordSchema = z.object({
+  weight: basisPointsSchema,
+  intervalMs: durationSchema,
+  startedAt: instantSchema,
+  verifiedAt: instantSchema.nullable(),
+  endedAt: instantSchema.nullable(),
+  /** How long the weight was held, excluding waits. */
+  heldMs: elapsedSchema,
+  verification: verificationLevelSchema.nullable(),
+  /** The canary's measured share of the traffic, in basis points. */
+  observedShare: z.number().nullable(),
+  verdict: z.enum(['running', 'passed', 'failed', 'aborted', 'skipped']),
+  metrics: z.array(stepMetricSchema).max(1000),
+});
+/** The record of one step for the report. It is updated while the step runs, and closed when the step ends. */
+export type StepRecord = Infer<typeof stepRecordSchema>;
+
+const trafficStateSchema = z.object({
+  /** The desired traffic split. Changing it is how the state machine shifts traffic. */
+  wanted: trafficSchema,
+  /** The traffic split that was last verified, and the verification level that it reached (`rung`). */
+  verified: trafficSchema.nullable(),
+  rung: verificationLevelSchema.nullable(),
+  /** When the canary could first receive a user's request, or null if it never could. */
+  firstAt: instantSchema.nullable(),
+  /**
+   * During a rollback: when the request that returns traffic to stable was sent, when it succeeded, and how often it
+   * was rejected.
+   */
+  wayBackSentAt: instantSchema.nullable(),
+  wayBackDoneAt: instantSchema.nullable(),
+  wayBackRefusals: countSchema,
+});
+
+const recordedCommandSchema = widenSchemaType<RecordedCommand>(
+  z.object({
+    name: z.enum(ROLLOUT_COMMANDS),
+    rolloutId: textSchema.nullable(),
+    by: textSchema.nullable(),
+    id: textSchema.nullable(),
+    raw: textSchema,
+    at: instantSchema,
+    refused: textSchema.nullable(),
+    acknowledged: z.boolean(),
+  }),
+);
+
+export const rolloutSchema = z.object({
+  schemaVersion: z.literal(1),
+  plan: widenSchemaType<Plan>(planSchema),
+  phase: phaseSchema,
+  stage: stageSchema,
+  /** The index of the current or most recent step, or -1 before the first step. */
+  step: z.number().int().min(-1),
+  traffic: trafficStateSchema,
+  metrics: z.array(widenSchemaType<MetricState>(metricStateSchema)).max(1000),
+  steps: z.array(stepRecordSchema).max(1000),
+  waits: z.array(waitSchema).max(1000),
+  /**
+   * The total time by which suspicious metrics have extended the steps (`suspectedMs`), and the time up to which it was
+   * counted (`suspectedUntil`). The total has a limit.
+   */
+  suspectedMs: elapsedSchema,
+  suspectedUntil: instantSchema,
+  /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
+  reason: reasonSchema.nullable(),
+  observation: widenSchemaType<Observation>(observationSchema).nullable(),
+  /** When the last poll of the cluster finished, whether or not it succeeded. */
+  lookedAt: instantSchema,
+  /**
+   * The point of no return: when the removal of the rollback tokens was requested. From then on, traffic is never
+   * returned automatically to a version without ready endpoints.
+   */
+  committedAt: instantSchema.nullable(),
+  startedAt: instantSchema,
+  finishedAt: instantSchema.nullable(),
+  warnings: z.array(textSchema).max(1000),
+  /** True once the warning about decreasing counters has been added, so that it appears only once. */
+  countersFell: z.literal(true).exactOptional(),
+  /** True once the route has been restored a second time. There is no third attempt. */
+  restoredAgain: z.literal(true).exactOptional(),
+  /**
+   * The pre-flight warnings from the start of the rollout. Unset in a state from a version of the action that did not
+   * record them.
+   */
+  findings: z
+    .array(
+      z.object({
+        rule: textSchema,
+        where: textSchema,
+        message: textSchema,
+        severity: z.literal('note').exactOptional(),
+      }),
+    )
+    .max(1000)
+    .exactOptional(),
+  /**
+   * Set while the rollout is paused. The weight stays, and is still analysed while a job runs. `by` names the cause,
+   * such as `octocat`, `until: 20` or `the cancelled run`, and is untrusted text.
+   */
+  paused: z.object({ by: textSchema, since: instantSchema }).nullable(),
+  /** The approval of the current step: when it was requested (`since`), and who gave it (`by`). */
+  approval: z.object({ step: countSchema, since: instantSchema, by: textSchema.nullable() }).nullable(),
+  /** True after a `promote` command, which skips the remaining steps. */
+  skipsSteps: z.boolean(),
+  /**
+   * Every command that the rollout received, oldest first. The list is an audit trail, and ensures that each command
+   * takes effect only once.
+   */
+  asked: z.array(recordedCommandSchema).max(1000),
+  /** True once the rollout has stopped at `until`. When it is resumed, it continues past that point. */
+  untilReached: z.boolean(),
+  /** For a halted or paused rollout, the phase in which a command or a new run resumes it. */
+  reopensAs: openPhaseSchema.nullable(),
+  /**
+   * With `on-failure: hold`, the period for which the failed canary is kept. It is null if the canary must not be kept.
+   */
+  held: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
+  /**
+   * Why the rollout halted past the point of no return. It is set while the job that reopened the halted rollout runs.
+   */
+  haltedBy: reasonSchema.exactOptional(),
+  /** The image digests that the canary analysis began with. Unset until a canary pod has been seen ready. */
+  analysed: imageDigestsSchema.exactOptional(),
+  /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
+  resizeAt: instantSchema.exactOptional(),
+  /**
+   * True while a promotion is being undone past the point of no return. Traffic returns to a stable without the new
+   * version, nothing is analysed, and the rollout ends as rolled back.
+   */
+  undoes: z.boolean(),
+  /**
+   * True while `sweep` re-checks a paused rollout. It samples the metrics once, then pauses again. Unrelated to the
+   * `checks` input.
+   */
+  checks: z.boolean(),
+  /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
+  unwatched: z.array(z.object({ from: instantSchema, to: instantSchema })).max(1000),
+  /**
+   * The requests that still reached stable while the canary had all routed traffic. It is null if they were not
+   * counted.
+   */
+  outside: bypassCountSchema.nullable(),
+  /** The total time that the rollout was paused between jobs. It does not count towards `timeout`. */
+  leftMs: elapsedSchema,
+  /**
+   * The latest result of the smoke tests. `why` is the failure message, or null if they passed. Unset if none has run.
+   */
+  smoked: z.object({ at: instantSchema, why: textSchema.nullable() }).exactOptional(),
+  /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
+  workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
+  /**
+   * The notifiers' state for the next job: which notifications were sent, and where each message is. Unset if no
+   * notifications are configured.
+   */
+  memos: z.record(textSchema, textSchema).exactOptional(),
+  /** The analysis of the generated requests. Unset until the first ones have been sent. */
+  load: loadStateSchema.exactOptional(),
+  /** The restarts and failing probes of both versions. Unset until the pods have been read. */
+  pods: podsStateSchema.exactOptional(),
+  /** The progress of a whole application's tasks. Unset until a task has run. */
+  application: applicationProgressSchema.exactOptional(),
+  /** The effects in progress (`open`), which are never saved, and the id for the next effect (`nextEffect`). */
+  open: widenSchemaType<readonly Effect[]>(z.tuple([])),
+  nextEffect: countSchema,
+  /**
+   * `revision` increases with every change that must be saved before the next forward write. `savedRevision` is the
+   * last one that was saved.
+   */
+  revision: countSchema,
+  savedRevision: countSchema,
+  savedAt: instantSchema,
+});
+
+export interface Rollout extends Infer<typeof rolloutSchema> {
+  /** The latest status from the external controller, if the plan has one. This field is not saved. */
+  readonly followed?: FollowedReleaseState;
+}
+
+export type UnanalysedPeriod = Rollout['unwatched'][number];
+
+// --- events and effects -----------------------------------------------------
+
+/** The result of running part of an application's step. The write is repeated once this progress has been saved. */
+export interface ApplicationAdvance {
+  readonly progress: ApplicationProgress;
+  readonly waitingFor: string | null;
+  /** Stable's pod template, as Helm wrote it. */
+  readonly template?: Json;
+  /** Why stable cannot be updated. If set, the promotion is undone. */
+  readonly undoes?: Reason;
+}
+
+export type WriteOutcome =
+  | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
+  /**
+   * The write was rejected. `final` is true if a retry cannot help, for example because the fencing token is gone, the
+   * request is invalid or an RBAC permission is missing.
+   */
+  | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
+  | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };
+
+export type RolloutEvent = { readonly now: Ms } & (
+  | { readonly kind: 'started' }
+  | { readonly kind: 'observed'; readonly effect: number; readonly observation: Observation }
+  | { readonly kind: 'observe-failed'; readonly effect: number; readonly code: ReasonCode; readonly reason: string }
+  | { readonly kind: 'written'; readonly effect: number; readonly outcome: WriteOutcome }
+  | { readonly kind: 'saved'; readonly effect: number; readonly revision: number }
+  | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
+  | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
+  | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }
+  | { readonly kind: 'loaded'; readonly effect: number; readonly rounds: readonly LoadRound[] }
+  | { readonly kind: 'workflow-seen'; readonly effect: number; readonly outcome: WorkflowOutcome }
+  | { readonly kind: 'woke'; readonly effect: number }
+  | { readonly kind: 'commanded'; readonly command: RolloutCommand }
+  | { readonly kind: 'acknowledged'; readonly effect: number; readonly done: boolean }
+  | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
+  /** The number of ready canary pods has just dropped. */
+  | { readonly kind: 'pods-lost' }
+  | { readonly kind: 'lock-lost'; readonly how: string }
+);
+
+/**
+ * An action that the reconciler must perform, such as a write, a poll or a timer. An effect is opened once, has an id,
+ * and ends with the event that carries this id.
+ */
+export type Effect = { readonly id: number; readonly since: Ms } & (
+  | {
+      readonly kind: 'write';
+      readonly intent: WriteIntent;
+      readonly lane: 'forward' | 'way-back';
+      /**
+       * True if the stage ended while this write was in flight. During a rollback, the write's response causes the
+       * rollback patch to be sent again.
+       */
+      readonly superseded: boolean;
+    }
+  | {
+      readonly kind: 'observe';
+      readonly want: Traffic;
+      readonly stage: WorkloadStage | null;
+      readonly depth: 'light' | 'full' | 'pods';
+    }
+  | ({ readonly kind: 'query' } & SampleRequest)
+  | { readonly kind: 'save'; readonly revision: number }
+  /** Raises `minReplicas` of stable's autoscaler, independently of the stage's own write. */
+  | { readonly kind: 'resize'; readonly replicas: number }
+  /** Runs the smoke tests from the `checks` input against the canary. */
+  | { readonly kind: 'smoke' }
+  /** Sends one round of generated requests. `share` is the canary's share of them, from 0 to 1. */
+  | { readonly kind: 'load'; readonly share: number }
+  /** Starts, finds, polls or cancels the run of a workflow check. */
+  | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
+  /** Removes the annotation of a command that has been handled and saved. */
+  | { readonly kind: 'acknowledge'; readonly command: RolloutCommand }
+  | { readonly kind: 'wake'; readonly at: Ms }
+);

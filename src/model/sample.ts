@@ -1,0 +1,134 @@
+import type { ListRef } from '../kube/objects/objects.ts';
+import type { Ms, VersionRole } from '../util/units.ts';
+import type { PlannedProvider } from './buckets.ts';
+import type { MetricEndpoint } from './endpoint.ts';
+import type { GeneratedRequest } from './load.ts';
+import type { ReasonCode } from './reason.ts';
+import type { Placeholder } from './spec.ts';
+
+/**
+ * The series of one cumulative counter. Its points are raw samples, never rates. They are ordered oldest first, and
+ * have the provider's own timestamps in epoch ms.
+ */
+export interface Series {
+  /**
+   * A unique id that stays the same over time. It consists of the series' labels, without the metric name and without
+   * replica labels.
+   */
+  readonly id: string;
+  /** The value of the `pod` label, or null if the series has none. */
+  readonly pod: string | null;
+  readonly points: readonly (readonly [at: Ms, value: number])[];
+}
+
+/**
+ * A histogram bucket's series, which counts the requests that took at most `bound` in the histogram's unit. A bound of
+ * Infinity counts all requests. `id` omits the `le` label, so all buckets of a histogram share it.
+ */
+export interface BucketSeries extends Series {
+  readonly bound: number;
+}
+
+/**
+ * Parses the labels from the id of a series that came from Prometheus or from a pod. The ids of other sources yield no
+ * labels.
+ */
+export const parseSeriesLabels = (id: string): ReadonlyMap<string, string> =>
+  new Map(id.startsWith('[[') ? (JSON.parse(id) as [string, string][]) : []);
+
+/** A metrics provider's response for one metric and one version in one poll. */
+export type Sample = {
+  readonly metric: string;
+  readonly arm: VersionRole;
+  /** True if the pods were also scraped directly. The next poll then returns new data, however soon it happens. */
+  readonly isAhead?: true;
+  /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
+  readonly generated?: readonly GeneratedRequest[];
+} & (
+  | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
+  /** The buckets of a latency histogram. `sums` has the histogram's `_sum` series, if the provider has them. */
+  | { readonly kind: 'buckets'; readonly buckets: readonly BucketSeries[]; readonly sums?: readonly Series[] }
+  | {
+      readonly kind: 'value';
+      readonly value: number;
+      readonly at: Ms;
+      /** A clause that describes an assumption which was needed to get a value. Unset if there was none. */
+      readonly assumed?: string;
+      /**
+       * The result of the query with shortened ranges (`cut`). Unset if there is no such query, or if it excludes no
+       * data.
+       */
+      readonly cut?: Sample;
+    }
+  | { readonly kind: 'no-data'; readonly why: 'empty' | 'nan' | 'stale' | 'several' }
+  | { readonly kind: 'error'; readonly code: ReasonCode; readonly message: string; readonly retryAfterMs: Ms | null }
+);
+
+/**
+ * A query whose ranges were shortened so that none starts before `at`. `earlier` has the range selectors for the
+ * excluded part, which ends at `at`.
+ */
+export interface ShortenedQuery {
+  readonly query: string;
+  readonly at: Ms;
+  readonly earlier: readonly string[];
+}
+
+/**
+ * A metric's query for one version, with its placeholders filled in, ready for a metrics provider. `pods` specifies how
+ * to list the version's pods.
+ */
+export type BoundQuery = {
+  readonly metric: string;
+  readonly arm: VersionRole;
+  readonly replicaLabels: readonly string[];
+  readonly pods: ListRef;
+  readonly endpoint?: MetricEndpoint;
+  /**
+   * Set if the query is for a provider with time buckets. That provider fills in `values` itself, by the rules of its
+   * own query language.
+   */
+  readonly store?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
+} /** With `named`, the ids of the `requests` series are their label pairs as JSON, including `__name__`. */ & (
+  | { readonly kind: 'counted'; readonly requests: string; readonly failures: string; readonly named?: true }
+  /** A latency query. `bound` is a bucket boundary that the histogram should have, in the histogram's unit. */
+  | { readonly kind: 'latency'; readonly histogram: string; readonly bound?: number | null }
+  /**
+   * A `query` metric. With `counters`, the provider returns the counters that the query reads instead of its value.
+   * With `points`, it returns the samples of every series that the query reads.
+   */
+  | {
+      readonly kind: 'measured';
+      readonly query: string;
+      readonly counters?: true;
+      readonly points?: true;
+      readonly cut?: ShortenedQuery;
+      /**
+       * Selectors that show when the version is scraped, best first. They are used if the query's own selectors return
+       * no series.
+       */
+      readonly targets?: readonly string[];
+      /**
+       * True if the query's default value, such as `or vector(0)`, is ignored until one of `targets` has been scraped
+       * twice.
+       */
+      readonly needsTarget?: true;
+      /** True during a rollout if the query's `min` is above 0, so that a value of 0 cannot pass. */
+      readonly failsAtZero?: true;
+      /** The thresholds that will apply to the canary. They are set for the pre-flight validation of the query. */
+      readonly limits?: {
+        readonly min: number | null;
+        readonly max: number | null;
+        readonly maxIncrease?: number | null;
+      };
+    }
+);
+
+/** The metrics to query in one poll, with the query window and the start of the time range. */
+export interface SampleRequest {
+  readonly metrics: readonly string[];
+  readonly windowMs: Ms;
+  readonly from: Ms;
+  /** True if the poll reads the pods' scrape times instead of the metrics' values. */
+  readonly points?: true;
+}

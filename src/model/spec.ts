@@ -1,0 +1,431 @@
+import { z } from 'zod';
+import { ATTACHED_POLICY_KINDS } from '../kube/objects/attached-kinds.ts';
+import type { KubeObject, ObjectRef } from '../kube/objects/objects.ts';
+import type { BasisPoints, Json, Ms } from '../util/units.ts';
+import type { ApplicationSpec } from './application.ts';
+import { plannedProviderSchema } from './buckets.ts';
+import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
+import type { CommandName } from './command.ts';
+import { metricEndpointSchema } from './endpoint.ts';
+import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
+import type { LoadSpec } from './load.ts';
+import type { SourcesSpec } from './providers-spec.ts';
+import {
+  basisPointsSchema,
+  countSchema,
+  durationSchema,
+  type Infer,
+  objectNameSchema,
+  pollIntervalSchema,
+  textSchema,
+  widenSchemaType,
+} from './schema.ts';
+import { type Signal, signalsSchema } from './signals.ts';
+import type { Cohort } from './traffic.ts';
+
+/**
+ * The user's configuration, validated and with defaults applied. Values that depend on the cluster are not resolved
+ * yet.
+ */
+export interface Spec extends FollowedSpec {
+  readonly command: 'run' | 'plan' | 'rollback';
+  /**
+   * The new images, in the order of the input. The list is empty for `rollback`, which releases stable's previous
+   * version. If `container` is null, the Deployment must have exactly one container.
+   */
+  readonly images: readonly ImageChange[];
+  /** The manifest with the new version's complete pod template, or null if only images are released. */
+  readonly manifest: Manifest | null;
+  /** The inputs for releasing a whole application. If unset, only the Deployment is released. */
+  readonly application?: ApplicationSpec;
+  /**
+   * The objects of the Helm chart. It is set once a Helm release has been planned, for the pre-flight checks of its
+   * Deployment.
+   */
+  readonly chart?: PlannedChart;
+  readonly deployment: string;
+  /** The name of the workload adapter to use. If unset, the workload is a Deployment. */
+  readonly workload?: string;
+  /** An existing Deployment to use as the canary. If null, the action creates one. */
+  readonly canaryDeployment: string | null;
+  /** The Deployment's namespace. If null, the namespace of the kubeconfig context is used. */
+  readonly namespace: string | null;
+  /** The name of stable's Service. If null, the Service is found by the labels of stable's pods. */
+  readonly service: string | null;
+  /** The route to split. If null, it is detected, provided that exactly one object routes to the Service. */
+  readonly route: RouteChoice | null;
+  /** The steps of the rollout, with ascending weights. There is at least one. */
+  readonly steps: readonly StepSpec[];
+  /**
+   * True for a blue-green release with default weights and no `route`. If no route points to the Service, `route:
+   * selector` is used.
+   */
+  readonly fallsBackToSelector?: true;
+  /**
+   * The configured number of canary pods, as a fixed size or as a minimum. If unset, the canary gets its weight's share
+   * of stable's pod count.
+   */
+  readonly canarySize?: { readonly replicas: number; readonly isFixed: boolean };
+  /** True with `skip-analysis`. `steps` is then a single short step, and nothing is analysed. */
+  readonly skipsAnalysis?: true;
+  readonly metrics: readonly ConfiguredMetric[];
+  readonly sources: SourcesSpec;
+  /** The settings of the canary analysis. */
+  readonly judgement: AnalysisSpec;
+  readonly timeoutMs: Ms;
+  readonly readyTimeoutMs: Ms;
+  readonly drainMs: Ms;
+  readonly noDataTimeoutMs: Ms;
+  readonly podLogs: 'summary' | 'comment' | 'off' | 'auto';
+  readonly failOnRollback: boolean;
+  /** How long to wait for another rollout of the same Deployment to finish. */
+  readonly lockWaitMs: Ms;
+  /** Whether to resume or roll back an earlier rollout of the same images whose runner died. */
+  readonly onExpired: 'resume' | 'rollback';
+  /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
+  readonly conduct: RolloutPolicy;
+  /** The watchdog's settings, or null if no watchdog is configured. */
+  readonly watchdog: WatchdogSpec | null;
+  readonly surroundings: ClusterOptionsSpec;
+  /** The HTTP smoke tests from the `checks` input. */
+  readonly smoke: readonly SmokeCheck[];
+  /** The requests that the action generates for both versions. Unset if `load` is not configured. */
+  readonly load?: LoadSpec;
+  /** The share of requests that is mirrored to the canary before it gets users. If unset, nothing is mirrored. */
+  readonly mirror?: BasisPoints;
+  /** True if a cookie keeps each client on one version. */
+  readonly sticky?: true;
+  /**
+   * The header or cookie with which testers get the new version, before and during the weighted steps. Unset if there
+   * is no preview.
+   */
+  readonly preview?: Cohort;
+  /**
+   * The header or cookie of the only users who get the canary during the step at weight 0. Unset if `match` is not
+   * configured.
+   */
+  readonly match?: Cohort;
+  /** The workflow checks from the `checks` input. Unset if there are none. */
+  readonly workflows?: readonly WorkflowCheck[];
+  readonly jobs?: readonly JobCheck[];
+}
+
+export const promoteAtSchema = z.enum(['all-traffic', 'last-step']);
+
+/** The options that concern the cluster around the release, such as which objects are copied for the canary. */
+export interface ClusterOptionsSpec {
+  /** The pre-flight errors to downgrade to warnings, by the names in `Finding.allow`. */
+  readonly allow: readonly string[];
+  /** The kinds of objects that are copied for the canary. */
+  readonly copy: readonly CopiedKind[];
+  /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
+  readonly promoteAt: Infer<typeof promoteAtSchema>;
+}
+
+/** The kinds of objects that can be copied for the canary. */
+export const COPIED_KINDS = [
+  'NetworkPolicy',
+  'PodDisruptionBudget',
+  'ServiceMonitor',
+  'PodMonitor',
+  'PodMonitoring',
+  'VMServiceScrape',
+  'VMPodScrape',
+  'DestinationRule',
+  'ApisixUpstream',
+  ...ATTACHED_POLICY_KINDS,
+] as const;
+export type CopiedKind = (typeof COPIED_KINDS)[number];
+
+/** A manifest file in the workspace that defines the new version. */
+export interface Manifest {
+  /** The file's path in the workspace, for messages. */
+  readonly file: string;
+  /** The Deployment from the manifest, with `image` applied. */
+  readonly deployment: { readonly [member: string]: Json };
+  /** The namespace in the manifest, or null if it specifies none. */
+  readonly namespace: string | null;
+  /** The positions in the file of those Deployment fields that the API server may reject. */
+  readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
+  /** The other objects in the manifest file, which are not released. */
+  readonly others: readonly ManifestObject[];
+}
+
+/** A position in a file. Lines and columns start at 1. */
+export interface FilePosition {
+  readonly line: number;
+  readonly column: number;
+}
+
+export interface ManifestObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly namespace: string | null;
+  readonly name: string;
+  readonly line: number;
+  /**
+   * For a ConfigMap or a Service, the fields that can be compared with the live object. It is null for all other kinds.
+   */
+  readonly content: { readonly [member: string]: Json } | null;
+}
+
+/** The objects that Helm writes at promotion. */
+export interface PlannedChart {
+  readonly objects: readonly ObjectRef[];
+  /** The stable Deployment as it will be after the Helm upgrade. Unset if that is unknown. */
+  readonly deployment?: KubeObject;
+  /** True if Helm runs with `--force`, which replaces each object instead of patching it. */
+  readonly replacesObjects: boolean;
+}
+
+const untilSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('weight'), weight: basisPointsSchema }),
+  z.object({ kind: z.literal('promotion') }),
+]);
+export type Until = Infer<typeof untilSchema>;
+
+const approvalSchema = z.object({
+  /** The logins that may approve, in lower case. If the list is empty, any user who can send commands may approve. */
+  approvers: z.array(textSchema).max(1000),
+  /** True if the user who started the rollout may also approve it. */
+  selfApproval: z.boolean(),
+  timeoutMs: durationSchema,
+});
+
+export const policySchema = z.object({
+  /** The point at which the job ends and leaves the rollout `paused`. If null, the job runs the rollout to its end. */
+  until: untilSchema.nullable(),
+  /** How long the rollout may stay paused, whether during a run or between two runs. */
+  holdMs: durationSchema,
+  onCancel: z.enum(['rollback', 'keep']),
+  /** With `hold`, a failed canary is kept without traffic. If unset, it is deleted. */
+  onFailure: z.literal('hold').exactOptional(),
+  approval: approvalSchema,
+});
+/** How a rollout handles pauses, approvals, cancellation and a failed canary. */
+export type RolloutPolicy = Infer<typeof policySchema>;
+
+export const watchdogSchema = z.object({
+  /** An image that contains kubectl and a shell, pinned by digest. */
+  image: textSchema,
+  serviceAccount: objectNameSchema,
+  afterMs: durationSchema,
+});
+/**
+ * The settings of the watchdog, a Job that returns traffic to stable once the runner has not renewed its Lease for
+ * `afterMs`.
+ */
+export type WatchdogSpec = Infer<typeof watchdogSchema>;
+
+/** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
+export interface ControlSpec extends FollowedControlSpec {
+  /** The application inputs, in case this command has to finish the release of a whole application. */
+  readonly application?: ApplicationSpec;
+  readonly command: CommandName | 'status' | 'sweep';
+  /** The Deployment to act on. With `status` and `sweep`, null means every rollout in the namespace. */
+  readonly deployment: string | null;
+  /**
+   * The namespace to act in. If null, the kubeconfig context's namespace is used. With `status` and `sweep`, `*` means
+   * all namespaces.
+   */
+  readonly namespace: string | null;
+  /** The metrics settings for a rollout that this command has to take over. */
+  readonly sources: SourcesSpec;
+  /** With `resume`, the point at which the job pauses the rollout again. If null, the job sets no such point. */
+  readonly until: Until | null;
+  readonly load?: LoadSpec;
+  readonly jobs?: readonly JobCheck[];
+  readonly podLogs: Spec['podLogs'];
+  readonly failOnRollback: boolean;
+}
+
+export interface ImageChange {
+  readonly container: string | null;
+  readonly image: string;
+}
+
+export type RouteChoice =
+  | { readonly kind: 'replicas' }
+  | { readonly kind: 'selector' }
+  /** Routes that the user listed as `KIND/NAME`, with the kind in lower case, as in `httproute/checkout`. */
+  | { readonly kind: 'objects'; readonly routes: readonly NamedRoute[] };
+
+export interface NamedRoute {
+  readonly kind: string;
+  readonly name: string;
+  /** The route's namespace. If unset, it is the Deployment's namespace. */
+  readonly namespace?: string;
+}
+
+export interface StepSpec {
+  readonly weight: BasisPoints;
+  readonly intervalMs: Ms;
+  /** True if the step's weight is held and analysed until a user approves it. */
+  readonly approval: boolean;
+}
+
+export type MetricSpec = CountedSpec | LatencySpec | MeasuredSpec;
+
+/** An entry of `metrics`. Presets are expanded once the cluster and the metrics provider are known. */
+export type ConfiguredMetric = MetricSpec | PresetSpec;
+
+const commonMetricSchema = z.object({
+  name: textSchema,
+  onNoData: z.enum(['wait', 'fail', 'ignore']),
+  /** True if the metric is analysed and reported, but can never hold or fail the rollout. */
+  dryRun: z.boolean(),
+  /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
+  replicaLabels: z.array(textSchema).max(100),
+  endpoint: metricEndpointSchema.exactOptional(),
+  /**
+   * The provider with time buckets that evaluates this metric, in its own query language. Unset for all other metrics.
+   */
+  store: plannedProviderSchema.exactOptional(),
+});
+
+/** A ratio that is used as a threshold. It excludes 0 and 1, at which the log-likelihood ratio would be infinite. */
+const ratioLimitSchema = z.number().gt(0).lt(1);
+const querySchema = z.string().max(64 * 1024);
+
+/**
+ * The common fields of the metrics that use the sequential test. They count requests, of which some fail or are too
+ * slow.
+ */
+const evidenceMetricSchema = commonMetricSchema.extend({
+  /**
+   * Above this failure ratio, the canary is rolled back if it is also worse than stable. While both versions are above
+   * it, the weight does not rise.
+   */
+  ceiling: ratioLimitSchema.nullable(),
+  /** The failure ratio below which the canary is never rolled back. */
+  floor: ratioLimitSchema.nullable(),
+  /**
+   * The SLO from which `ceiling` is derived. The ceiling is `burnRate` times the error budget of the objective, such as
+   * 0.999.
+   */
+  slo: z.object({ objective: ratioLimitSchema, burnRate: z.number().positive().finite() }).nullable(),
+});
+
+const countedMetricSchema = evidenceMetricSchema.extend({
+  kind: z.literal('counted'),
+  requests: querySchema,
+  failures: querySchema,
+  /** Separate selectors for the canary, if its series have different labels than stable's. */
+  canary: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
+  /**
+   * How a preset interprets this metric's series. Unset if the user wrote the selectors, or if the action at commit
+   * 8f64e29 made the plan.
+   */
+  signals: signalsSchema.exactOptional(),
+});
+/** An error metric, defined by two selectors of cumulative counters that may contain placeholders. */
+export type CountedSpec = Infer<typeof countedMetricSchema>;
+
+const latencyMetricSchema = evidenceMetricSchema.extend({
+  kind: z.literal('latency'),
+  histogram: querySchema,
+  /** A separate histogram selector for the canary, if its series have different labels than stable's. */
+  canaryHistogram: querySchema.exactOptional(),
+  /**
+   * How a preset interprets this metric's series. Unset if the user wrote the selector, or if an early version of the
+   * action made the plan.
+   */
+  signals: signalsSchema.exactOptional(),
+  /**
+   * The latency limit, which must be one of the histogram's bucket bounds, in its unit. If null, informative bounds are
+   * chosen from stable's history.
+   */
+  bound: z.number().finite().nullable(),
+  unit: textSchema.nullable(),
+});
+/**
+ * A latency metric, defined by a selector for the `_bucket` series of a classic histogram. Requests slower than a bound
+ * count as failures.
+ */
+export type LatencySpec = Infer<typeof latencyMetricSchema>;
+
+const measuredMetricSchema = commonMetricSchema.extend({
+  kind: z.literal('measured'),
+  query: querySchema,
+  min: z.number().nullable(),
+  max: z.number().nullable(),
+  /** How far the canary's value may exceed stable's, as a fraction. 0.2 means 20% above stable. */
+  maxIncrease: z.number().nullable(),
+  /** How far the canary's value may fall below stable's, as a fraction. 0.2 means 20% below stable. */
+  maxDecrease: z.number().exactOptional(),
+  unit: textSchema.nullable(),
+  /** The number of failed measurements that one step tolerates. */
+  failureLimit: countSchema,
+  /**
+   * The number of failed measurements in the whole rollout that triggers a rollback. The weight does not rise while
+   * measurements fail. If null, this limit is off.
+   */
+  failedChecks: countSchema.nullable(),
+  everyMs: pollIntervalSchema,
+});
+
+export const metricSpecSchema = widenSchemaType<MetricSpec>(
+  z.discriminatedUnion('kind', [countedMetricSchema, latencyMetricSchema, measuredMetricSchema]),
+);
+
+/**
+ * A `metrics` entry with `auto` or the name of a preset. It expands into the preset's metrics, which are each named
+ * `NAME: …`.
+ */
+export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
+  readonly kind: 'preset';
+  readonly preset: string;
+  /** The latency limit for the preset, in `boundUnit` if that is set, and otherwise in the histogram's unit. */
+  readonly bound: number | null;
+  readonly boundUnit?: 's';
+  /** The preset's signals that the user turned off. Unset if all are on. */
+  readonly off?: readonly Signal[];
+}
+
+/** A `query` metric: a PromQL expression with placeholders that returns one number. At least one threshold is set. */
+export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
+  /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
+  readonly written?: { readonly min?: string; readonly max?: string };
+  /** Checks of the query against stable's data. Pre-flight runs them and then removes them from the spec. */
+  readonly stableChecks?: readonly StableCheck[];
+}
+
+/** True if the query has a threshold relative to stable. */
+export const hasRelativeThreshold = ({
+  maxIncrease,
+  maxDecrease,
+}: Pick<MeasuredSpec, 'maxIncrease' | 'maxDecrease'>): boolean => maxIncrease !== null || maxDecrease !== undefined;
+
+/** A possible mistake in a query or its thresholds, which only stable's data can confirm. */
+export interface StableCheck {
+  /**
+   * The condition that confirms the mistake: stable's value lies in this interval, or this other query returns no data.
+   */
+  readonly when: { readonly above: number; readonly upTo: number | null } | { readonly isEmpty: string };
+  readonly severity: 'error' | 'warning';
+  readonly message: string;
+  readonly advice: string | null;
+}
+
+/** The user's settings for the canary analysis, which determine how evidence becomes a verdict. */
+export interface AnalysisSpec {
+  readonly odds: 'strict' | 'balanced' | 'fast';
+  /**
+   * Before promotion, the evidence must rule out that the canary is this many times worse than stable. If null, no such
+   * evidence is required.
+   */
+  readonly requireEvidence: number | null;
+  /** The warm-up period: a pod's requests are not analysed for this long after the pod is first seen. */
+  readonly ignoreFirstMs: Ms;
+  /** The minimum number of canary requests that a step needs. */
+  readonly minRequests: number;
+  /** True if the user set `min-requests`. It then applies to every step, however low the traffic is. */
+  readonly isPerStep?: true;
+  readonly mode: 'decide' | 'dry-run';
+  /** The mode of the `preset: pods` entry, if `metrics` has one. */
+  readonly pods?: 'decide' | 'dry-run';
+}
+
+/** The names of the placeholders that queries may use, without their braces. */
+export const PLACEHOLDERS = ['namespace', 'deployment', 'service', 'route', 'arm', 'pods', 'window'] as const;
+export type Placeholder = (typeof PLACEHOLDERS)[number];

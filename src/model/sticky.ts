@@ -1,0 +1,29 @@
+import { createHash } from 'node:crypto';
+import { z } from 'zod';
+import type { Ms } from '../util/units.ts';
+import { COHORT_NAME_PATTERN } from './cohort-text.ts';
+import { countSchema, type Infer } from './schema.ts';
+
+export const stickyCookieSchema = z.object({
+  name: z.string().regex(COHORT_NAME_PATTERN),
+  /** The cookie's lifetime in seconds. */
+  maxAge: countSchema,
+});
+/** The cookie that keeps a client on one version (`sticky: true`). */
+export type StickyCookie = Infer<typeof stickyCookieSchema>;
+
+/** The longest time that a rollout can stay paused between two jobs. */
+const MAX_HOLD_MS: Ms = 24 * 3_600_000;
+
+/**
+ * Builds the session affinity cookie. Each rollout gets its own cookie name, so that cookies from an earlier rollout
+ * have no effect. The cookie outlives the rollout, because a client that loses it may switch versions. It does expire,
+ * because browsers would otherwise collect one for each release.
+ */
+export const buildStickyCookie = (
+  { rolloutId, deployment }: { readonly rolloutId: string; readonly deployment: string },
+  timeoutMs: Ms,
+): StickyCookie => ({
+  name: `canary-${createHash('sha256').update(`${deployment}/${rolloutId}`).digest('hex').slice(0, 10)}`,
+  maxAge: Math.ceil((timeoutMs + MAX_HOLD_MS) / 1000),
+});

@@ -1,0 +1,92 @@
+import { z } from 'zod';
+import type { BasisPoints } from '../util/units.ts';
+import { cohortSchema } from './cohort-text.ts';
+import { reasonCodeSchema } from './reason.ts';
+import { basisPointsSchema, countSchema, durationSchema, flagSchema, type Infer, textSchema } from './schema.ts';
+
+export type { Cohort } from './cohort-text.ts';
+
+export const trafficSchema = z.object({
+  canary: basisPointsSchema,
+  cohort: cohortSchema.nullable(),
+  mirror: basisPointsSchema,
+  /** True if a cookie keeps each client on its version. */
+  sticky: flagSchema,
+});
+/** A desired or actual traffic split: the canary's weight, the cohort rule and the mirrored share. */
+export type Traffic = Infer<typeof trafficSchema>;
+
+/** True if two traffic splits are equal. A poll's result is valid only for the split that it was made for. */
+export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
+  a.canary === b.canary &&
+  a.mirror === b.mirror &&
+  a.sticky === b.sticky &&
+  a.cohort?.kind === b.cohort?.kind &&
+  a.cohort?.name === b.cohort?.name &&
+  a.cohort?.value === b.cohort?.value;
+
+export const toWeightOnlyTraffic = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
+
+export const verificationLevelSchema = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
+/**
+ * How certain it is that a weight is in effect:
+ * - V0: written, and a read of the route shows it.
+ * - V1: accepted, according to the route's status.
+ * - V2: programmed in the data plane.
+ * - V3: confirmed by metrics.
+ * - V4: drained, so that the old path has no traffic.
+ */
+export type VerificationLevel = Infer<typeof verificationLevelSchema>;
+
+const levelWithoutTrafficSchema = verificationLevelSchema.extract(['V0', 'V1', 'V2']);
+
+export const verificationSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('reached'), rung: levelWithoutTrafficSchema }),
+  /**
+   * The router has not confirmed the split yet. `taken` is true if it has applied the weights but reports another
+   * problem, such as a missing backend.
+   */
+  z.object({ kind: z.literal('pending'), waitingFor: textSchema, taken: z.boolean().optional() }),
+  /** The router reports that it will not apply the split. */
+  z.object({ kind: z.literal('refused'), code: reasonCodeSchema, reason: textSchema }),
+]);
+export type Verification = Infer<typeof verificationSchema>;
+
+const stableRequirementSchema = z.object({
+  /** The controller's name, for messages. */
+  controller: textSchema,
+  /** The HTTP status that every request gets while stable has no ready pod. */
+  status: countSchema,
+  /** A clause that names a controller setting which lifts the requirement, and which the action cannot read. */
+  unless: textSchema.exactOptional(),
+});
+/** Describes how an ingress controller fails while stable has no ready pod. */
+export type StableRequirement = Infer<typeof stableRequirementSchema>;
+
+export const capabilitiesSchema = z.object({
+  /** How traffic is split: by a proxy for each request (`requests`), or by the number of pods (`pods`). */
+  unit: z.enum(['requests', 'pods']),
+  /** The smallest difference between two weights that the router supports. */
+  granularity: basisPointsSchema,
+  /** The highest verification level that the router can reach without traffic. */
+  rung: levelWithoutTrafficSchema,
+  /** How long the data plane may need to apply a write, if the router reports no status. */
+  settleMs: durationSchema,
+  /** True if the route may have a backend with weight 0 for a running canary. */
+  zeroWeightEntry: z.boolean(),
+  /** True if the canary can take all traffic while stable is updated. Otherwise stable is updated in place. */
+  allTraffic: z.boolean(),
+  /**
+   * Set if the controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null if only
+   * some controllers of this router have that limit, and the route's status names a different one.
+   */
+  needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
+  header: z.boolean(),
+  cookie: z.boolean(),
+  mirror: z.boolean(),
+});
+/**
+ * The features and limits of a router, as data. The plan, the pre-flight checks, the docs tables and the tests read
+ * them.
+ */
+export type RouterCapabilities = Infer<typeof capabilitiesSchema>;

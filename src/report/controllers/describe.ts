@@ -1,0 +1,61 @@
+import { UNNOTICED_STATUS } from '../../model/external.ts';
+import type { JournalEntry } from '../../model/journal.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import { formatWeight } from '../../util/format.ts';
+
+/**
+ * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with
+ * its name.
+ */
+export const describeControllerStatus = ({ plan, followed, paused }: Rollout): string => {
+  const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED_STATUS;
+  const activity = {
+    unnoticed: 'has not picked it up yet',
+    starting: 'is starting the canary',
+    stepping: weight === null ? 'is running its analysis' : `is at ${formatWeight(weight)}`,
+    promoting: 'is promoting it',
+    returning: 'is shifting traffic back to stable',
+    promoted: 'has promoted it',
+    'rolled-back': 'has rolled it back',
+    superseded: 'is releasing another version',
+    stuck: 'is not making progress',
+  }[phase];
+  const waitText = paused !== null ? `, paused by ${paused.by}` : wait === 'approval' ? ', waiting for approval' : '';
+  return `${plan.engine?.title ?? ''} ${activity}${waitText}${doing === null ? '' : `: ${doing}`}`;
+};
+
+const getLogGroupTitle = ({ phase, step, plan }: Rollout): string => {
+  if (phase === 'promoting' || phase === 'promoted') return 'promote';
+  if (phase === 'rolling-back' || phase === 'rolled-back') return 'roll back';
+  const plannedStep = plan.steps[step];
+  return plannedStep === undefined
+    ? 'prepare'
+    : `step ${step + 1} of ${plan.steps.length}: ${formatWeight(plannedStep.weight)}`;
+};
+
+type LogLine = Pick<JournalEntry, 'level' | 'text'>;
+
+const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => [
+  ...(rollout.reason === null ? [] : [{ level: 'info', text: rollout.reason.text } as const]),
+  { level: 'info', text: describeControllerStatus(rollout) },
+  ...rollout.warnings.map((text): LogLine => ({ level: 'warning', text })),
+];
+
+/** Builds journal entries for the changes between two polls of an external controller's release. */
+export const buildControllerJournalEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {
+  const previousTexts = before === null ? [] : listReleaseStatusLines(before).map(({ text }) => text);
+  const commandLines = after.asked
+    .filter(({ id }) => before?.asked.some((command) => command.id === id) !== true)
+    .map(
+      ({ name, by, refused }): LogLine => ({
+        level: 'info',
+        text: `${by ?? 'someone with cluster access'} requested ${name}${refused === null ? '' : `; refused: ${refused}`}`,
+      }),
+    );
+  const newLines = listReleaseStatusLines(after).filter(({ text }) => !previousTexts.includes(text));
+  return [...commandLines, ...newLines].map((line) => ({
+    ...line,
+    at: after.lookedAt,
+    group: getLogGroupTitle(after),
+  }));
+};

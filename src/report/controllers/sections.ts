@@ -1,0 +1,175 @@
+import { markdownTable } from 'markdown-table';
+import { getNextStepAfterRollback } from '../../findings/advice-by-reason.ts';
+import { formatObjectRef, getApiGroup } from '../../kube/objects/objects.ts';
+import type { ControllerCheck, PlannedController } from '../../model/external.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import { formatWeight } from '../../util/format.ts';
+import type { Ms } from '../../util/units.ts';
+import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
+import { renderMetricDetails } from '../details.ts';
+import { buildReportSection, type ReportSection } from '../document.ts';
+import { describeUserImpact } from '../harm.ts';
+import {
+  boldText,
+  type InlineText,
+  inlineCode,
+  inlineText,
+  inlineTextToMarkdown,
+  joinInlineText,
+  messageToInlineText,
+} from '../inline.ts';
+import { formatUtcTimeToMinute } from '../numbers.ts';
+import { renderDryRunResults, renderRolloutSubjectLine } from '../sections.ts';
+import { formatOldAndNewVersion } from '../subject.ts';
+import { renderStepTable } from '../table.ts';
+
+const MAX_CHECKS_SHOWN = 30;
+const VERDICT_ICONS: Readonly<Record<ControllerCheck['verdict'], string>> = {
+  pass: '✅',
+  pending: '⚪',
+  held: '⏸️',
+  failed: '❌',
+  ignored: '⏭️',
+};
+
+const renderControllerChecksTable = (checks: readonly ControllerCheck[], title: string): string | null => {
+  const rows = checks
+    .slice(0, MAX_CHECKS_SHOWN)
+    .map(({ verdict, name, explanation }) => [
+      inlineText`${VERDICT_ICONS[verdict]}`,
+      inlineCode(name),
+      messageToInlineText(explanation),
+    ]);
+  if (rows.length === 0) return null;
+  const header = [inlineText``, inlineText`${title} check`, inlineText`Result`];
+  return markdownTable(
+    [header, ...rows].map((row) => row.map(inlineTextToMarkdown)),
+    { align: ['c', 'l', 'l'], alignDelimiters: false },
+  );
+};
+
+/**
+ * Explains that the external controller runs the steps and checks, and which of the workflow's metrics can also abort
+ * the release.
+ */
+export const describeControllerRole = ({ metrics }: Plan, { title, object }: PlannedController): InlineText => {
+  const workflowMetricsNote =
+    metrics.length === 0
+      ? inlineText``
+      : inlineText` While a job follows it, ${joinInlineText(
+          metrics.map(({ name }) => inlineCode(name)),
+          ', ',
+        )} from the workflow can also abort it.`;
+  return inlineText`${title} runs the steps and checks of ${inlineCode(formatObjectRef(object))}.${workflowMetricsNote}`;
+};
+
+const formatNextStepAdvice = (text: string | null): InlineText | null =>
+  text === null ? null : inlineText`${boldText(inlineText`What to do next`)}: ${messageToInlineText(text)}.`;
+
+const describeControllerRollback = (rollout: Rollout, title: string): readonly (InlineText | null)[] => {
+  const { reason, plan, metrics } = rollout;
+  if (reason === null || reason.code === 'superseded') return [];
+  return [
+    plan.metrics.some(({ name }) => name === reason.metric) ? inlineText`${messageToInlineText(reason.text)}.` : null,
+    inlineText`${title} reports all traffic on ${formatOldAndNewVersion(plan).from} again. The pod template keeps the new version until the next release.`,
+    metrics.some(({ sampledAt }) => sampledAt !== null) ? describeUserImpact(rollout) : null,
+    formatNextStepAdvice(getNextStepAfterRollback(reason)),
+  ];
+};
+
+const describeControllerRelease = (rollout: Rollout, { title }: PlannedController): readonly (InlineText | null)[] => {
+  const { weight = null, phase, doing = null } = rollout.followed?.standing ?? {};
+  switch (rollout.phase) {
+    case 'rolled-back':
+      return describeControllerRollback(rollout, title);
+    case 'left':
+      return [
+        inlineText`A job with ${inlineCode('command: sweep')} updates this report. A job with ${inlineCode('command: resume')} follows the release again.`,
+      ];
+    case 'halted':
+      return [
+        weight === null ? null : inlineText`At the last poll the canary had ${formatWeight(weight)} of the traffic.`,
+        doing === null ? null : inlineText`Last status: ${messageToInlineText(doing)}.`,
+        formatNextStepAdvice(
+          phase === 'promoted'
+            ? 'Release the previous image'
+            : `Fix the problem that blocks ${title}. The next sweep reports the outcome`,
+        ),
+      ];
+    default:
+      return rollout.metrics.flatMap(({ name, noDataWhy }) =>
+        noDataWhy === null || rollout.finishedAt !== null
+          ? []
+          : [inlineText`${inlineCode(name)} is not being analysed: ${messageToInlineText(noDataWhy)}.`],
+      );
+  }
+};
+
+const describeUnmonitoredPeriod = ({ unwatched: [gap], followed, phase }: Rollout, now: Ms): InlineText | null => {
+  if (followed?.wasWatched === false && (phase === 'promoted' || phase === 'rolled-back'))
+    return inlineText`No job was following the release when it ended. The result was read at ${formatUtcTimeToMinute(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
+  return gap === undefined
+    ? null
+    : inlineText`No job followed it from ${formatUtcTimeToMinute(gap.from, now)} to ${formatUtcTimeToMinute(gap.to, now)}.`;
+};
+
+/** Offers only the commands that the external controller would currently accept. */
+const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedController): string | null => {
+  const [firstCommand, ...otherCommands] =
+    rollout.phase === 'rolling-back' ? [] : (rollout.followed?.commands ?? []).toReversed();
+  if (firstCommand === undefined) return null;
+  const { rolloutId } = rollout.plan.target;
+  const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${getApiGroup(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;
+  const parts = [
+    inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand)}`,
+    ...(otherCommands.length === 0 ? [] : [inlineText`also ${joinInlineText(otherCommands.map(inlineCode), ', ')}`]),
+    ...([object.namespace, object.name, rolloutId].every(isShellSafeResourceName)
+      ? [inlineText`with kubectl${rollout.finishedAt === null ? '' : ', at the next sweep'}: ${inlineCode(kubectl)}`]
+      : []),
+  ];
+  return `<sub>${inlineTextToMarkdown(joinInlineText(parts, ' · '))}</sub>`;
+};
+
+/**
+ * An external controller keeps going after the job has ended. Its rollout is therefore shown as progressing instead of
+ * paused, and without pending metrics.
+ */
+const toUnmonitoredRollout = (rollout: Rollout): Rollout => ({
+  ...rollout,
+  phase: 'progressing',
+  steps: rollout.steps.map((step) => ({
+    ...step,
+    metrics: step.metrics.filter(({ verdict }) => verdict !== 'pending'),
+  })),
+});
+
+/** Builds the always-visible report sections for a release that an external controller runs. */
+export const buildControllerReleaseSections = (
+  rollout: Rollout,
+  controller: PlannedController,
+  now: Ms,
+): readonly (ReportSection | null)[] => {
+  const lines = [
+    ...describeControllerRelease(rollout, controller),
+    describeUnmonitoredPeriod(rollout, now),
+    describeControllerRole(rollout.plan, controller),
+  ];
+  const displayedRollout: Rollout = rollout.phase === 'left' ? toUnmonitoredRollout(rollout) : rollout;
+  const hasSteps = rollout.plan.steps.length > 0 && (rollout.steps.length > 0 || rollout.phase !== 'rolled-back');
+  return [
+    buildReportSection(null, [renderRolloutSubjectLine(rollout, now)]),
+    buildReportSection(null, [
+      ...lines.filter((line) => line !== null).map(inlineTextToMarkdown),
+      ...renderDryRunResults(rollout),
+    ]),
+    buildReportSection(null, [
+      hasSteps ? renderStepTable(displayedRollout) : null,
+      renderControllerChecksTable(rollout.followed?.standing.checks ?? [], controller.title),
+      renderControllerCommandsHint(rollout, controller),
+    ]),
+  ];
+};
+
+export const buildControllerAnalysisSection = (rollout: Rollout): ReportSection | null =>
+  buildReportSection(inlineText`Analysis details`, renderMetricDetails(rollout));

@@ -1,0 +1,189 @@
+// Gives one job access to the application: its inputs, and the manifests or Helm release that they name.
+import { createFinding, type Finding } from '../findings/finding.ts';
+import type { KubeObject } from '../kube/objects/objects.ts';
+import type { ApplicationSpec, GeneratedDocument } from '../model/application.ts';
+import type { Tools } from '../ports/application.ts';
+import type { Clock } from '../ports/clock.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import { type Ms, ok, problem } from '../util/units.ts';
+import { loadHelmChart, readRollbackHooks, reloadChartWithGeneratedValues, withGeneratedValues } from './chart.ts';
+import { createHelmClient, type HelmClient } from './helm/client.ts';
+import { parseHelmCommand } from './helm/command.ts';
+import type { HelmRelease } from './helm/release.ts';
+import { createSecretMasker, type SecretMasker } from './secrets.ts';
+import {
+  computeReleaseDigest,
+  loadManifests,
+  parseSourceObjects,
+  type ReleaseSource,
+  type ResultOrFindings,
+  separateMigrations,
+} from './source.ts';
+import type { SourceReader } from './source-reader.ts';
+
+/**
+ * Records when this process first saw a Helm revision as pending, and when it last saw that Helm still had something to
+ * wait for.
+ */
+export interface PendingWatch {
+  readonly firstSeenAt: Ms;
+  readonly lastBusyAt: Ms;
+}
+
+export interface InstalledRevision {
+  readonly release: HelmRelease;
+  readonly objects: readonly KubeObject[];
+  /** The hooks that Helm runs when it rolls back to this revision. */
+  readonly rollbackHooks: readonly KubeObject[];
+}
+
+export interface Application {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  /** Undefined if the job has none of the application inputs, as in a sweep. */
+  readonly spec: ApplicationSpec | undefined;
+  readonly secrets: SecretMasker;
+  readonly tools: Tools;
+  /** The pending Helm revisions that this process is watching, keyed by the name of their release record. */
+  readonly pendingRevisions: Map<string, PendingWatch>;
+  /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
+  findNamespace(deployment: string): Promise<string | null>;
+  /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
+  helm(namespace: string): ResultOrFindings<HelmClient> | null;
+  /**
+   * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet.
+   * `images` has moving tags already resolved.
+   */
+  source(namespace: string, isInstall?: boolean, images?: readonly string[]): Promise<ResultOrFindings<ReleaseSource>>;
+  /**
+   * Renders the fetched chart again for planning. A chart can look up cluster objects, which may have changed while
+   * this run waited.
+   */
+  renderForPlan(helm: HelmClient, namespace: string, isInstall: boolean): Promise<ResultOrFindings<ReleaseSource>>;
+  /** Replaces the matching documents of the cached source with these generated ones. */
+  useGenerated(documents: readonly GeneratedDocument[]): Promise<ResultOrFindings<ReleaseSource>>;
+  revision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
+}
+
+export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'tools'> {
+  /** The name of the kubeconfig context in use. */
+  readonly context: string | null;
+  /** Writes a line only to the job's log, never to a report. */
+  readonly logOnly: (text: string) => void;
+}
+
+const NO_INPUTS_FINDING: Finding = createFinding(
+  'apply-unreadable',
+  'apply',
+  'This job has no `helm`, `apply` or `migrations` input',
+);
+
+export const createApplication = ({
+  cluster,
+  clock,
+  spec,
+  tools,
+  context,
+  logOnly,
+}: ApplicationOptions): Application => {
+  const command = spec?.helm == null ? null : parseHelmCommand(spec.helm, tools.environment, context);
+  const secrets = createSecretMasker();
+  if (command?.ok) secrets.addCommand(command.value);
+  const clients = new Map<string, HelmClient>();
+  const revisions = new Map<number, InstalledRevision>();
+  let cachedSource: ReleaseSource | null = null;
+  let lastToolError = '';
+
+  /**
+   * This is the only place that outputs the error text of an external tool such as Helm. A repeated error is logged
+   * once.
+   */
+  const logToolError = (tool: string, error: string): void => {
+    const text = `${tool} failed: ${secrets.hideInToolError(error)}`;
+    if (text !== lastToolError) logOnly(text);
+    lastToolError = text;
+  };
+  const reader: SourceReader = { tools, secrets, logToolError };
+
+  const getHelmClient: Application['helm'] = (namespace) => {
+    if (!command?.ok) return command;
+    const client = clients.get(namespace) ?? createHelmClient({ ...reader, command: command.value, namespace });
+    clients.set(namespace, client);
+    return ok(client);
+  };
+
+  const cacheSource = (sourceResult: ResultOrFindings<ReleaseSource>): ResultOrFindings<ReleaseSource> => {
+    if (sourceResult.ok) cachedSource = sourceResult.value;
+    return sourceResult;
+  };
+
+  const loadSource = async (
+    namespace: string,
+    isInstall: boolean,
+    images: readonly string[],
+  ): Promise<ResultOrFindings<ReleaseSource>> => {
+    if (spec === undefined) return problem([NO_INPUTS_FINDING]);
+    const client = getHelmClient(namespace);
+    if (client !== null) return client.ok ? loadHelmChart(reader, spec, client.value, isInstall) : client;
+    if (spec.apply.length > 0) return loadManifests(reader, spec);
+    const splitResult = await separateMigrations(reader, spec, [], { images });
+    return splitResult.ok
+      ? ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) })
+      : splitResult;
+  };
+
+  const getSource: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
+    cachedSource === null ? cacheSource(await loadSource(namespace, isInstall, images)) : ok(cachedSource);
+
+  const renderForPlan: Application['renderForPlan'] = async (client, namespace, isInstall) => {
+    const earlierSource = await getSource(namespace, isInstall);
+    if (!earlierSource.ok || spec === undefined) return earlierSource;
+    return cacheSource(await reloadChartWithGeneratedValues(reader, spec, client, isInstall, earlierSource.value));
+  };
+
+  const applyGeneratedDocuments: Application['useGenerated'] = async (documents) =>
+    cachedSource === null || spec === undefined
+      ? problem([NO_INPUTS_FINDING])
+      : cacheSource(await withGeneratedValues(reader, spec, cachedSource, documents));
+
+  const findDeploymentNamespace: Application['findNamespace'] = async (deployment) => {
+    if (command !== null) return command.ok ? command.value.namespace : null;
+    const sourceResult = spec === undefined || spec.apply.length === 0 ? null : await getSource('');
+    const objects = sourceResult?.ok ? sourceResult.value.objects : [];
+    return (
+      objects.find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === deployment)?.metadata.namespace ??
+      null
+    );
+  };
+
+  const getInstalledRevision: Application['revision'] = async (client, number) => {
+    const cachedRevision = revisions.get(number);
+    if (cachedRevision !== undefined) return ok(cachedRevision);
+    const release = await client.revision(number);
+    if (!release.ok) return problem([release.problem]);
+    const objects = await parseSourceObjects(reader, 'helm', `revision ${number}`, release.value.manifest, {
+      mayRound: true,
+    });
+    if (!objects.ok) return objects;
+    const rollbackHooks = await readRollbackHooks(reader, release.value);
+    const installedRevision = { release: release.value, objects: objects.value, rollbackHooks };
+    revisions.set(number, installedRevision);
+    return ok(installedRevision);
+  };
+
+  const pendingRevisions = new Map<string, PendingWatch>();
+  return {
+    cluster,
+    clock,
+    spec,
+    secrets,
+    tools,
+    pendingRevisions,
+    findNamespace: findDeploymentNamespace,
+    helm: getHelmClient,
+    source: getSource,
+    renderForPlan,
+    useGenerated: applyGeneratedDocuments,
+    revision: getInstalledRevision,
+  };
+};

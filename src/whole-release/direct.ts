@@ -1,0 +1,81 @@
+// Runs a release that needs no canary: a first install, or changes that do not affect stable's pods. No state is saved.
+// If the run is killed, the next run applies the remaining differences.
+import { type ApplicationProgress, type ApplicationStep, NO_APPLICATION_PROGRESS } from '../model/application.ts';
+import type { Reason } from '../model/reason.ts';
+import type { LockLossCheck } from '../rollout/reconciler/lease.ts';
+import { sleepIgnoringCancellation } from '../rollout/reconciler/retry.ts';
+import type { Ms } from '../util/units.ts';
+import { appendRemainingTasks } from './driver.ts';
+import { buildWriteReleaseRecordTask } from './tasks/objects.ts';
+import { listTasksForStep } from './tasks/steps.ts';
+import { runTasksUntilBlocked, type TaskContext } from './tasks/task.ts';
+
+export interface DirectReleaseOptions {
+  readonly cancelled: AbortSignal;
+  readonly lockLoss: LockLossCheck;
+  readonly timeoutMs: Ms;
+  readonly warn: (text: string) => void;
+}
+
+const POLL_INTERVAL_MS: Ms = 1_000;
+const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
+
+/** Runs the tasks of one release step. Returns null if the step completed, and otherwise the reason why it stopped. */
+const runApplicationStep = async (
+  context: TaskContext,
+  step: ApplicationStep,
+  options: DirectReleaseOptions,
+  giveUpAt: Ms,
+  isRolledBack = false,
+): Promise<Reason | null> => {
+  const { clock } = context.application;
+  const tasks = listTasksForStep(context, step, NO_APPLICATION_PROGRESS, isRolledBack);
+  let [progress, lastResponseAt]: [ApplicationProgress, Ms] = [NO_APPLICATION_PROGRESS, clock.now()];
+  const isCancelled = (): boolean => options.cancelled.aborted && step !== 'clean-up';
+  for (;;) {
+    const lockLossMessage = await options.lockLoss();
+    if (lockLossMessage !== null) return { code: 'lock-lost', text: lockLossMessage, metric: null };
+    const { result, remainingTasks, ...taskRun } = await runTasksUntilBlocked(
+      context,
+      tasks,
+      progress,
+      () => !isCancelled(),
+    );
+    const buildStopReason = (code: Reason['code'], text: string): Reason =>
+      appendRemainingTasks({ code, text, metric: null }, remainingTasks);
+    progress = taskRun.progress;
+    if (result.kind === 'failed') return appendRemainingTasks(result.reason, remainingTasks);
+    if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
+    if (remainingTasks.length === 0) return null;
+    if (isCancelled()) return buildStopReason('cancelled', 'The workflow run was cancelled');
+    if (result.kind === 'done') continue;
+    if (result.kind === 'waiting') lastResponseAt = clock.now();
+    if (clock.now() - lastResponseAt >= API_OUTAGE_TIMEOUT_MS)
+      return buildStopReason('cluster-unreachable', result.why);
+    if (clock.now() >= giveUpAt)
+      return buildStopReason('timeout', `\`timeout\` expired while waiting for ${result.why}`);
+    await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+  }
+};
+
+/**
+ * Returns null if everything is applied and ready. `isRolledBack` is true if the release failed before it changed any
+ * existing object.
+ */
+export const applyWithoutCanary = async (
+  context: TaskContext,
+  options: DirectReleaseOptions,
+): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
+  const giveUpAt = context.application.clock.now() + options.timeoutMs;
+  const prepareFailure = await runApplicationStep(context, 'prepare', options, giveUpAt);
+  const upgradeFailure = prepareFailure ?? (await runApplicationStep(context, 'promote', options, giveUpAt));
+  const reason = upgradeFailure ?? (await runApplicationStep(context, 'finish', options, giveUpAt));
+  // Records the failure, so that the next release does not use a failed first install as its stable baseline.
+  if (prepareFailure === null && upgradeFailure !== null && upgradeFailure.code !== 'lock-lost')
+    await buildWriteReleaseRecordTask(context, false).run(0);
+  // The objects of a failed first release are kept, because they may hold data that its migration wrote.
+  const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
+  const cleanUpFailure = await runApplicationStep(context, 'clean-up', options, Number.POSITIVE_INFINITY, isRolledBack);
+  if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);
+  return reason === null ? null : { reason, isRolledBack };
+};

@@ -1,0 +1,115 @@
+// Runs an application's release steps on behalf of the reconciler, which saves their progress.
+import { hasHashedEnvValues, withEnvValuesRestored } from '../kube/objects/env-digests.ts';
+import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
+import { type ApplicationProgress, type ApplicationStep, NO_APPLICATION_PROGRESS } from '../model/application.ts';
+import type { Reason } from '../model/reason.ts';
+import type { Rollout, WriteOutcome } from '../model/rollout.ts';
+import type { ApplicationDriver } from '../ports/application.ts';
+import { asRecord, toCanonicalJson } from '../util/shape.ts';
+import type { Json } from '../util/units.ts';
+import type { Application } from './application.ts';
+import { getWorkloadPodTemplate } from './objects/workloads.ts';
+import { buildMigrationStartKey } from './tasks/migrations.ts';
+import {
+  describeMissingFiles,
+  findMatchingHelmClient,
+  findMatchingReleaseSource,
+  runWithReleaseObjects,
+} from './tasks/release-files.ts';
+import { listTasksForStep } from './tasks/steps.ts';
+import { runTasksUntilBlocked, TASK_DONE, type Task, type TaskContext, type TaskRunResult } from './tasks/task.ts';
+
+const MAX_LISTED_TASKS = 20;
+
+/** Appends to a failure's text the tasks that were not run because of it. */
+export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
+  const taskTitles = remainingTasks.flatMap(({ title }) => title ?? []);
+  const moreSuffix = taskTitles.length > MAX_LISTED_TASKS ? `, and ${taskTitles.length - MAX_LISTED_TASKS} more` : '';
+  return taskTitles.length === 0
+    ? reason
+    : {
+        ...reason,
+        text: `${reason.text}. Still due: ${taskTitles.slice(0, MAX_LISTED_TASKS).join(', ')}${moreSuffix}`,
+      };
+};
+
+const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTasks }: TaskRunResult): WriteOutcome => {
+  const buildDoneOutcome = (progress: ApplicationProgress, extraFields = {}, note?: string): WriteOutcome => ({
+    kind: 'done',
+    notes: note === undefined ? [] : [note],
+    advanced: { progress, waitingFor: null, ...extraFields },
+  });
+  if (result.kind === 'done')
+    return buildDoneOutcome(progress, result.template === undefined ? {} : { template: result.template }, result.note);
+  if (result.kind === 'waiting') return buildDoneOutcome(progress, { waitingFor: result.why });
+  if (result.kind === 'unreachable') return { kind: 'failed', code: 'cluster-unreachable', reason: result.why };
+  const { reason } = result;
+  // Traffic is already back on stable, so the rollout still cleans up and releases its lock despite this failure.
+  if (step === 'finish')
+    return buildDoneOutcome({
+      ...progress,
+      done: [...progress.done, 'record'],
+      failure: appendRemainingTasks({ ...reason, code: 'release-incomplete' }, remainingTasks),
+    });
+  if (step === 'clean-up' || step === 'revert')
+    return buildDoneOutcome(
+      { ...progress, done: [...progress.done, remainingTasks[0]?.key ?? ''] },
+      {},
+      `Could not ${remainingTasks[0]?.title ?? 'clean up'}. ${reason.text}`,
+    );
+  return result.undoes
+    ? buildDoneOutcome(progress, { undoes: reason })
+    : { kind: 'refused', code: reason.code, reason: reason.text, final: true };
+};
+
+export const createApplicationDriver = (application: Application): ApplicationDriver => {
+  const buildTaskContext = ({ plan: rollout }: Rollout, log: TaskContext['log']): TaskContext | null => {
+    const { application: plan, namespace, deployment, rolloutId } = rollout.target;
+    const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
+    return plan === undefined
+      ? null
+      : { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, log };
+  };
+  return {
+    advance: async (rollout, step, { isWanted, log }) => {
+      const context = buildTaskContext(rollout, log);
+      if (context === null) return null;
+      const progress = rollout.application ?? NO_APPLICATION_PROGRESS;
+      const tasks = listTasksForStep(context, step, progress, rollout.phase === 'rolling-back' || rollout.undoes);
+      if (tasks.every(({ key }) => progress.done.includes(key))) return null;
+      const taskRun = await runTasksUntilBlocked(context, tasks, progress, isWanted);
+      const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
+      return isStuck
+        ? { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' }
+        : toWriteOutcome(step, taskRun);
+    },
+    restoreEnv: async (rollout) => {
+      const [context, savedTemplate] = [buildTaskContext(rollout, () => undefined), rollout.plan.target.template];
+      if (context === null || !hasHashedEnvValues(savedTemplate)) return null;
+      let template = savedTemplate;
+      await runWithReleaseObjects(context, (objects) => {
+        template = withEnvValuesRestored(asRecord(savedTemplate), objects.map(getWorkloadPodTemplate)) as Json;
+        return TASK_DONE;
+      });
+      const advanced = { progress: rollout.application ?? NO_APPLICATION_PROGRESS, waitingFor: null, template };
+      return toCanonicalJson(template) === toCanonicalJson(savedTemplate)
+        ? null
+        : { kind: 'done', notes: [], advanced };
+    },
+    lacks: async (rollout) => {
+      const context = buildTaskContext(rollout, () => undefined);
+      if (context === null || context.plan.undoes !== undefined) return null;
+      const { via, helm, migrations } = context.plan;
+      if (
+        via === 'followers' &&
+        migrations.every((migration) => rollout.application?.done.includes(buildMigrationStartKey(migration)))
+      )
+        return null;
+      const hasFiles =
+        helm?.rollbackTo === undefined
+          ? (await findMatchingReleaseSource(context)) !== null
+          : findMatchingHelmClient(context) !== null;
+      return hasFiles ? null : `${describeMissingFiles(context)}. Add the input, and check out the same commit`;
+    },
+  };
+};

@@ -1,0 +1,146 @@
+// A chart that calls `randAlphaNum` or `genCA` renders different values each time. A database that starts before the
+// canary and the app that Helm upgrades afterwards must get the same values, so the first rendering of such objects is
+// reused.
+
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { GeneratedDocument } from '../../model/application.ts';
+import type { Tools } from '../../ports/application.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import { readManifestObjects } from '../objects/convert.ts';
+import { withStringDataEncoded } from '../objects/secret-data.ts';
+import { toYamlSafeJson } from './inputs.ts';
+import type { HelmRelease } from './release.ts';
+
+/** Matches the `---` line that Helm puts between documents. The capture group keeps it in the result of a split. */
+const DOCUMENT_SEPARATOR = /(^---[ \t]*\r?\n)/m;
+
+interface RenderedDocument {
+  readonly text: string;
+  readonly isHook: boolean;
+}
+
+/**
+ * Parses one rendered document with the same options as the whole manifest. Returns null if it contains no valid
+ * object.
+ */
+export const parseRenderedDocument = async (tools: Tools, text: string): Promise<KubeObject | null> => {
+  const parsed = await readManifestObjects(tools, '', text, { mayRound: true });
+  return parsed.ok ? (parsed.value[0] ?? null) : null;
+};
+
+const mapReleaseDocuments = (release: HelmRelease, map: (document: RenderedDocument) => string): HelmRelease => ({
+  ...release,
+  manifest: release.manifest
+    .split(DOCUMENT_SEPARATOR)
+    .map((text) => (DOCUMENT_SEPARATOR.test(text) ? text : map({ text, isHook: false })))
+    .join(''),
+  hooks: release.hooks.map((hook) => ({
+    ...hook,
+    manifest: map({ text: asString(hook['manifest']) ?? '', isHook: true }),
+  })),
+});
+
+const listReleaseDocuments = (release: HelmRelease): readonly RenderedDocument[] => {
+  const documents: RenderedDocument[] = [];
+  mapReleaseDocuments(release, (document) => {
+    documents.push(document);
+    return document.text;
+  });
+  return documents;
+};
+
+/**
+ * Finds the documents of `release` that contain a named object and whose text is not in `otherDocuments`. The result is
+ * keyed by object id.
+ */
+const findDifferingDocuments = async (
+  tools: Tools,
+  release: HelmRelease,
+  otherDocuments: readonly { readonly text: string }[],
+): Promise<ReadonlyMap<string, { readonly text: string; readonly object: KubeObject }>> => {
+  const otherTexts = new Set(otherDocuments.map(({ text }) => text));
+  const differingDocuments = new Map<string, { text: string; object: KubeObject }>();
+  for (const { text, isHook } of listReleaseDocuments(release)) {
+    const object = otherTexts.has(text) ? null : await parseRenderedDocument(tools, text);
+    if (object === null || !object.metadata.name) continue;
+    const { namespace, name } = object.metadata;
+    differingDocuments.set([isHook ? 'hook' : 'object', object.kind, namespace ?? '', name].join('/'), {
+      text,
+      object,
+    });
+  }
+  return differingDocuments;
+};
+
+/**
+ * Annotations are ignored because many charts use a random annotation to restart their pods, and nothing else depends
+ * on its value.
+ */
+const serializeWithoutAnnotations = (object: KubeObject): string =>
+  JSON.stringify(object, (key, value: unknown) => (key === 'annotations' ? undefined : value));
+
+/** Returns a Secret's data in base64, as the API server stores it. */
+const readSecretData = (secret: KubeObject): Readonly<Record<string, unknown>> =>
+  secret.kind === 'Secret' ? asRecord(withStringDataEncoded(secret)['data']) : {};
+
+/** Finds the documents of `release` that differ in a second rendering of the same chart and values. */
+export const findDocumentsWithGeneratedValues = async (
+  tools: Tools,
+  release: HelmRelease,
+  secondRender: HelmRelease,
+): Promise<readonly GeneratedDocument[]> => {
+  const secondDocuments = await findDifferingDocuments(tools, secondRender, listReleaseDocuments(release));
+  const generated: GeneratedDocument[] = [];
+  for (const [id, { text, object }] of await findDifferingDocuments(
+    tools,
+    release,
+    listReleaseDocuments(secondRender),
+  )) {
+    const secondObject = secondDocuments.get(id)?.object;
+    if (secondObject === undefined || serializeWithoutAnnotations(object) === serializeWithoutAnnotations(secondObject))
+      continue;
+    const data = readSecretData(object);
+    const secondData = readSecretData(secondObject);
+    generated.push({ id, text, keys: Object.keys(data).filter((key) => data[key] !== secondData[key]) });
+  }
+  return generated;
+};
+
+/**
+ * Substitutes the saved generated documents into a later rendering. Returns the same object if it already has their
+ * content.
+ */
+export const withGeneratedDocuments = async (
+  tools: Tools,
+  release: HelmRelease,
+  generated: readonly GeneratedDocument[],
+): Promise<HelmRelease> => {
+  if (generated.length === 0) return release;
+  const replacements = new Map<string, string>();
+  for (const [id, { text, object }] of await findDifferingDocuments(tools, release, generated)) {
+    const keptText = generated.find((document) => document.id === id)?.text;
+    if (
+      keptText === undefined ||
+      toCanonicalJson(await parseRenderedDocument(tools, keptText)) === toCanonicalJson(object)
+    )
+      continue;
+    replacements.set(text, keptText.endsWith('\n') ? keptText : `${keptText}\n`);
+  }
+  return replacements.size === 0 ? release : mapReleaseDocuments(release, ({ text }) => replacements.get(text) ?? text);
+};
+
+/** Returns the Secret's document with each generated key set to its value in the live Secret. */
+export const withLiveSecretValues = (
+  document: GeneratedDocument,
+  secret: KubeObject,
+  live: KubeObject,
+): GeneratedDocument => {
+  const liveData = readSecretData(live);
+  const liveEntries = document.keys.filter((key) => key in liveData).map((key) => [key, liveData[key]]);
+  const data = { ...readSecretData(secret), ...Object.fromEntries(liveEntries) };
+  // The leading comment is required, because a manifest that starts with `{` would be read as a JSON stream.
+  return {
+    ...document,
+    text: `# With the generated values of the live Secret\n${toYamlSafeJson({ ...secret, stringData: undefined, data })}\n`,
+  };
+};

@@ -1,0 +1,31 @@
+// The release record is an annotation on stable that lists the objects of the last application release. It contains
+// only their names, and outlives the rollout.
+import { ANNOTATION_PREFIX, computeShortHash } from '../../kube/objects/fencing-tokens.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { withoutRestartMarkers } from '../../kube/objects/restarts.ts';
+import { type ReleaseRecord, releaseRecordSchema } from '../../model/application.ts';
+import { parseJson, toCanonicalJson } from '../../util/shape.ts';
+import { getObjectAnnotation } from './apply.ts';
+import { getWorkloadPodTemplate } from './workloads.ts';
+
+export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
+/**
+ * This annotation holds the Helm revision that a run was about to create. If that revision is still pending, the run
+ * was killed.
+ */
+export const HELM_REVISION_ANNOTATION = `${ANNOTATION_PREFIX}helm-revision`;
+/** This pod template annotation restarts the pods when only their ConfigMaps or Secrets change. */
+export const CONFIG_VERSION_ANNOTATION = `${ANNOTATION_PREFIX}config-version`;
+
+export const computePodTemplateDigest = (workload: KubeObject | null): string =>
+  computeShortHash(toCanonicalJson(withoutRestartMarkers(getWorkloadPodTemplate(workload))));
+
+/** Returns null if stable has no release record, or has since been deployed by other means. */
+export const readReleaseRecord = (stable: KubeObject | null): ReleaseRecord | null => {
+  const { data } = releaseRecordSchema.safeParse(
+    parseJson(getObjectAnnotation(stable, RELEASE_RECORD_ANNOTATION) ?? ''),
+  );
+  return data !== undefined && (data.template === undefined || data.template === computePodTemplateDigest(stable))
+    ? data
+    : null;
+};

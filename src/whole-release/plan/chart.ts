@@ -1,0 +1,210 @@
+// Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
+// earlier revision.
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../kube/objects/objects.ts';
+import type { GeneratedDocument } from '../../model/application.ts';
+import { mapInBatches } from '../../util/batches.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
+import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
+import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
+import { findHelmRollbackTarget, type HelmRevision, isRevisionPending } from '../helm/history.ts';
+import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
+import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
+import type { HelmRelease } from '../helm/release.ts';
+import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
+import { threeWayMerge } from '../objects/merge.ts';
+import { hasKeepResourcePolicy, isHookRetainedOnRollback, selectObjectsToRetain } from '../objects/retention.ts';
+import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
+import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
+import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import type { Deletions } from './prune.ts';
+
+export const buildPendingRevisionFinding = (
+  { command: { release, storage } }: HelmClient,
+  namespace: string,
+  { number, status }: HelmRevision,
+): Finding =>
+  createFinding(
+    'helm-release-pending',
+    'helm',
+    `Revision ${number} of the Helm release ${release} is in ${status}`,
+    `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
+  );
+
+type RenderedSource = ReleaseSource & Pick<DesiredRelease, 'rendered' | 'warnings'> & { readonly rollbackTo?: number };
+
+const loadRollbackRevision = async (
+  { application, rolloutId }: PlanningContext,
+  helm: HelmClient,
+  history: readonly HelmRevision[],
+): Promise<ResultOrFindings<RenderedSource>> => {
+  const target = findHelmRollbackTarget(history);
+  if (target === undefined) {
+    const message = `The Helm release ${helm.command.release} has no earlier successful revision`;
+    return problem([
+      createFinding('rollback-no-helm-revision', 'helm', message, 'Release the earlier version with `command: run`'),
+    ]);
+  }
+  const revision = await application.revision(helm, target.number);
+  if (!revision.ok) return revision;
+  const { objects, release } = revision.value;
+  return ok({
+    objects,
+    migrations: [],
+    digest: computeReleaseDigest(rolloutId),
+    rendered: release,
+    rollbackTo: target.number,
+  });
+};
+
+/** True if a release that was rolled back created the object, and the deployed revision does not contain it. */
+const isLeftOverFromRollback = (namespace: string, installed: readonly KubeObject[], live: KubeObject): boolean =>
+  getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined &&
+  !installed.some((object) => isSameKubeObject(namespace, object, live));
+
+/**
+ * Reuses the generated values of a Secret left by a rolled-back release, because that release's database was
+ * initialised with that password.
+ */
+const renderChartForPlan = async (
+  { application, namespace, signal }: PlanningContext,
+  helm: HelmClient,
+  isInstall: boolean,
+  installed: readonly KubeObject[],
+): Promise<ResultOrFindings<RenderedSource>> => {
+  const source = await application.renderForPlan(helm, namespace, isInstall);
+  if (!source.ok || source.value.chart === undefined) return source;
+  const warnings: Finding[] = [];
+  const documents = await mapInBatches(source.value.chart.generated, async (document): Promise<GeneratedDocument> => {
+    const secret = document.keys.length === 0 ? null : await parseRenderedDocument(application.tools, document.text);
+    if (secret === null || !document.id.startsWith('object/')) return document;
+    const ref = createObjectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
+    const live = await application.cluster.read(ref, signal);
+    if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
+    const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
+    warnings.push(createFinding('helm-generated-value', 'helm', message, 'Make the chart keep them with `lookup`'));
+    return withLiveSecretValues(document, secret, live.value);
+  });
+  const pinnedSource = await application.useGenerated(documents);
+  if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
+  return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release, warnings });
+};
+
+/**
+ * The values count as content because Helm stores them, and a later `--reuse-values` may need one that no template
+ * reads yet.
+ */
+const serializeReleaseContent = (release: HelmRelease | undefined): string =>
+  toCanonicalJson([release?.manifest, release?.hooks.map(({ manifest }) => manifest), release?.config]);
+
+export const readDesiredHelmRelease = async (
+  planning: PlanningContext,
+  helm: HelmClient,
+): Promise<ResultOrFindings<DesiredRelease>> => {
+  const { application, spec, namespace } = planning;
+  const history = await helm.history();
+  if (!history.ok) return problem([history.problem]);
+  const latestRevision = history.value.at(-1);
+  if (latestRevision !== undefined && isRevisionPending(latestRevision))
+    return problem([buildPendingRevisionFinding(helm, namespace, latestRevision)]);
+  const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
+  const currentRevision =
+    deployedRevision === undefined ? ok(null) : await application.revision(helm, deployedRevision.number);
+  if (!currentRevision.ok) return currentRevision;
+  const installed = currentRevision.value?.objects ?? [];
+  const source =
+    spec.command === 'rollback'
+      ? await loadRollbackRevision(planning, helm, history.value)
+      : await renderChartForPlan(planning, helm, latestRevision === undefined, installed);
+  if (!source.ok) return source;
+
+  // The rollback that `--atomic` triggers runs the deployed revision's hooks, and only `--no-hooks` prevents that.
+  const mayLoseHook =
+    helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS) &&
+    currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
+  const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
+  const { rendered, rollbackTo, chart } = desiredSource;
+  const isUnchanged =
+    latestRevision === deployedRevision &&
+    rollbackTo === undefined &&
+    rendered !== undefined &&
+    serializeReleaseContent(rendered) === serializeReleaseContent(currentRevision.value?.release);
+  return ok({
+    ...desiredSource,
+    via: 'helm',
+    helm: {
+      release: helm.command.release,
+      revision: latestRevision?.number ?? 0,
+      timeoutMs: helm.command.timeoutMs,
+      ...(rollbackTo !== undefined && { rollbackTo }),
+      ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
+      ...(rendered?.isServerSide && { isServerSide: true }),
+      ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
+    },
+    installed,
+    wasServerSide: currentRevision.value?.release.isServerSide === true,
+    isDue: !isUnchanged,
+    isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
+    merge: (desired, live) =>
+      threeWayMerge(installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {}, desired, live),
+  });
+};
+
+/** Lists the objects of the deployed revision that Helm will delete. A rollback keeps objects that may hold data. */
+export const planHelmDeletions = async (
+  { application, namespace, signal }: PlanningContext,
+  { installed = [], objects, migrations, helm }: DesiredRelease,
+  locate: ObjectLocator,
+): Promise<Deletions> => {
+  const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
+  const refs = installed
+    .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
+    .flatMap((object) => locate(object) ?? []);
+  const results = await mapInBatches(refs, async (ref) => ({
+    ref,
+    answer: await application.cluster.read(ref, signal),
+  }));
+  const existingObjects = results.flatMap(({ answer }) => (answer.kind === 'ok' ? [answer.value] : []));
+  const retainedObjects =
+    helm?.rollbackTo === undefined
+      ? existingObjects.filter(hasKeepResourcePolicy)
+      : selectObjectsToRetain(existingObjects);
+  const deleted: ObjectRef[] = [];
+  const keptRefs: ObjectRef[] = [];
+  for (const { ref, answer } of results) {
+    if (answer.kind === 'ok' && retainedObjects.includes(answer.value)) keptRefs.push(ref);
+    else if (answer.kind !== 'missing') deleted.push(ref);
+  }
+  if (helm?.rollbackTo === undefined || keptRefs.length === 0) return { deleted, warnings: [] };
+  const message = `The rollback does not delete ${formatObjectNames(keptRefs)}, because data may be lost with them`;
+  const advice = `If they are no longer needed, run:\n${formatDeleteCommands(keptRefs)}`;
+  return { deleted, warnings: [createFinding('rollback-incomplete', 'command', message, advice)] };
+};
+
+export const checkServerSideApplyConflicts = async (
+  { application, namespace }: PlanningContext,
+  { helm: helmPlan, wasServerSide }: DesiredRelease,
+  items: readonly PlannedObject[],
+): Promise<readonly Finding[]> => {
+  const helm = application.helm(namespace);
+  if (!helm?.ok || helmPlan?.isServerSide !== true) return [];
+  const candidates = items.flatMap(({ ref, live, desired }) =>
+    live === null ? [] : [{ ref, live, desired: withNameAndNamespace(desired, ref) }],
+  );
+  const isMigrating = wasServerSide !== true || helmPlan.rollbackTo !== undefined;
+  const findings: Finding[] = [];
+  for (const { ref, live, conflicts } of await findServerSideApplyConflicts(
+    application.cluster,
+    helm.value.command,
+    namespace,
+    candidates,
+  )) {
+    const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, isMigrating);
+    if (remainingConflicts.length > 0) findings.push(buildFieldConflictFinding(ref, remainingConflicts));
+  }
+  return findings;
+};

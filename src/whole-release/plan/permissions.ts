@@ -1,0 +1,173 @@
+// Computes the RBAC permissions needed to release the objects of an application.
+import {
+  CONFIG_MAP,
+  getApiGroup,
+  HORIZONTAL_POD_AUTOSCALER,
+  JOB,
+  type ObjectRef,
+  type Permission,
+  POD,
+  REPLICA_SET,
+  type ResourceKind,
+  SECRET,
+} from '../../kube/objects/objects.ts';
+import { toConditionalPermission } from '../../kube/objects/rbac.ts';
+import type { PlannedMigration } from '../../model/application.ts';
+import { mayOwnVolumeClaims } from '../objects/retention.ts';
+import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
+import { VOLUME_CLAIM } from '../tasks/delete.ts';
+import { buildObjectPermission, createObjectLocator, type PlannedObject } from './compare.ts';
+import type { DesiredRelease, PlanningContext } from './planning.ts';
+import { PRUNED_KINDS } from './prune.ts';
+
+type NamespacedKind = ResourceKind & { readonly namespace?: string };
+
+const WRITE_VERBS = ['create', 'patch', 'delete'];
+
+const buildKindPermission = (type: NamespacedKind, verbs: readonly string[], why: string): Permission => ({
+  group: getApiGroup(type),
+  resource: type.plural,
+  verbs,
+  why,
+  ...(type.namespace !== undefined && { namespace: type.namespace }),
+});
+
+const ROLLBACK_KEY_PERMISSION: Permission = {
+  ...buildKindPermission(SECRET, [], 'encrypt the content that `command: rollback` restores'),
+  optional: ['get', 'create'],
+};
+const LIST_CLAIMS_PERMISSION: Permission = {
+  ...buildKindPermission(VOLUME_CLAIM, [], 'keep objects that own a volume claim'),
+  optional: ['list'],
+};
+
+/**
+ * Helm cannot render a chart without access to its Secrets. Until then the chart's kinds are unknown, so the first
+ * suggested Role covers these common ones.
+ */
+const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
+  ...PRUNED_KINDS,
+  HORIZONTAL_POD_AUTOSCALER,
+  { apiVersion: 'v1', kind: 'ServiceAccount', plural: 'serviceaccounts' },
+  VOLUME_CLAIM,
+  { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', plural: 'poddisruptionbudgets' },
+];
+
+/**
+ * Lists the namespaced kinds in the chart or manifests, or returns null if those cannot be loaded. Cluster-scoped kinds
+ * are left out because a Role cannot grant them.
+ */
+const listNamespacedKinds = async (planning: PlanningContext): Promise<readonly NamespacedKind[] | null> => {
+  const source = await planning.application.source(planning.namespace);
+  if (!source.ok) return null;
+  const objects = [...source.value.objects, ...source.value.migrations.map(({ object }) => object)];
+  const locate = await createObjectLocator(planning, objects);
+  return locate.ok
+    ? objects.flatMap((object) => locate.value(object) ?? []).filter(({ namespace }) => namespace !== '')
+    : null;
+};
+
+const listFollowerPermissions = (text: string | null): readonly Permission[] => {
+  if (text === null) return [];
+  const words = text.split(/[\s,]+/).map((entry) => entry.split('/')[0]?.toLowerCase().split('.')[0]);
+  const namedKinds = FOLLOWER_KINDS.filter(({ kind, plural, short }) =>
+    [kind.toLowerCase(), plural, short].some((word) => words.includes(word)),
+  );
+  return namedKinds.length > 0 && !/[=(!]/.test(text)
+    ? namedKinds.map((type) => buildKindPermission(type, ['get', 'patch'], 'update `followers`'))
+    : FOLLOWER_KINDS.flatMap((type) => [
+        buildKindPermission(type, ['list'], 'find `followers`'),
+        toConditionalPermission(buildKindPermission(type, ['get', 'patch'], ''), `if a follower is a ${type.kind}`),
+      ]);
+};
+
+/**
+ * Lists, by kind, the permissions that any release of the application may need. Unlike the plan, this works without
+ * access to the cluster's objects.
+ */
+export const listApplicationPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
+  const { application, namespace } = planning;
+  if (application.spec === undefined) return [];
+  const { followers, prune } = application.spec;
+  const helm = application.helm(namespace);
+  const waitsForWorkloads = helm?.ok === true && helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
+  const verbs = [...WRITE_VERBS, ...(waitsForWorkloads ? ['list', 'watch'] : [])];
+  const kinds = await listNamespacedKinds(planning);
+  const prunedKinds = prune === null ? [] : [...PRUNED_KINDS, ...(kinds ?? [])];
+  return [
+    ...(helm === null
+      ? []
+      : [buildKindPermission(SECRET, ['get', 'list', 'create', 'update', 'delete'], "keep Helm's history")]),
+    ...(kinds ?? []).flatMap((type) => [
+      buildKindPermission(type, ['get'], 'compare the objects of the application'),
+      toConditionalPermission(buildKindPermission(type, verbs, ''), `if a release changes ${type.plural}`),
+      ...(type.kind === JOB.kind
+        ? [buildKindPermission({ ...type, ...POD }, ['list'], 'report failed migrations')]
+        : []),
+    ]),
+    ...(kinds === null && helm !== null ? COMMON_CHART_KINDS : []).map((type) =>
+      toConditionalPermission(buildKindPermission(type, ['get', ...verbs], ''), `if the chart has ${type.plural}`),
+    ),
+    ...prunedKinds.flatMap((type) => [
+      buildKindPermission(type, ['list'], 'find objects to `prune`'),
+      toConditionalPermission(buildKindPermission(type, ['get', 'delete'], ''), `if \`prune\` deletes ${type.plural}`),
+    ]),
+    ...(application.spec.apply.length > 0 ? [ROLLBACK_KEY_PERMISSION] : []),
+    ...(prune !== null || kinds?.some(mayOwnVolumeClaims) ? [LIST_CLAIMS_PERMISSION] : []),
+    ...listFollowerPermissions(followers),
+  ];
+};
+
+/** Helm stores its history in Secrets. Helm 4 also patches every object, and watches them with `--wait`. */
+const listHelmPermissions = (
+  { application, namespace }: PlanningContext,
+  { rendered }: DesiredRelease,
+  refs: readonly ObjectRef[],
+): readonly Permission[] => {
+  const helm = application.helm(namespace);
+  if (!helm?.ok) return [];
+  const waitsForWorkloads = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
+  const verbs = rendered?.isServerSide ? ['patch', ...(waitsForWorkloads ? ['list', 'watch'] : [])] : [];
+  return [
+    ...refs.map((ref) => buildObjectPermission(ref, verbs)),
+    ...(waitsForWorkloads ? [buildObjectPermission({ ...REPLICA_SET, namespace }, ['list'])] : []),
+    { ...buildObjectPermission({ ...SECRET, namespace }, ['list']), optional: ['get', 'create', 'update', 'delete'] },
+  ];
+};
+
+const buildPlannedObjectPermission = ({ ref, live, request }: PlannedObject): Permission => {
+  if (request === null) return buildObjectPermission(ref, ['get']);
+  // A new object also needs `patch`, to remove the action's annotation from it later.
+  if (live === null) return buildObjectPermission(ref, ['get', 'create', 'patch']);
+  // ConfigMaps and Secrets also need `create` and `delete`, for the canary's copy.
+  const isConfig = ref.plural === CONFIG_MAP.plural || ref.plural === SECRET.plural;
+  return buildObjectPermission(ref, isConfig ? ['get', 'create', 'patch', 'delete'] : ['get', 'patch']);
+};
+
+interface PlannedObjects {
+  readonly items: readonly PlannedObject[];
+  readonly deleted: readonly ObjectRef[];
+  readonly migrations: readonly PlannedMigration[];
+  /** References to all objects and migrations of the release. */
+  readonly refs: readonly ObjectRef[];
+}
+
+/** Lists the RBAC permissions needed for the changes of one planned release. */
+export const listPlanPermissions = (
+  planning: PlanningContext,
+  desiredRelease: DesiredRelease,
+  { items, deleted, migrations, refs }: PlannedObjects,
+): readonly Permission[] => {
+  const permissions = [
+    ...items.map(buildPlannedObjectPermission),
+    ...deleted.map((ref) => buildObjectPermission(ref, ['get', 'delete'])),
+  ];
+  for (const { ref } of migrations) {
+    permissions.push(buildObjectPermission(ref, ['get', 'create', 'patch', 'delete']));
+    if (isJobKind(ref)) permissions.push(buildObjectPermission({ ...POD, namespace: ref.namespace }, ['list']));
+  }
+  if (desiredRelease.via === 'apply') permissions.push(ROLLBACK_KEY_PERMISSION);
+  if ((desiredRelease.via === 'apply' && deleted.length > 0) || migrations.some(({ ref }) => mayOwnVolumeClaims(ref)))
+    permissions.push(LIST_CLAIMS_PERMISSION);
+  return [...permissions, ...listHelmPermissions(planning, desiredRelease, refs)];
+};

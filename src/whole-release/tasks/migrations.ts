@@ -1,0 +1,309 @@
+// Runs a migration Job or a Helm hook exactly once. A running migration is never stopped.
+import { findStatusCondition } from '../../kube/objects/conditions.ts';
+import { withReferencesToConfigCopies } from '../../kube/objects/config-names.ts';
+import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
+import type { KubeObject, WriteRequest } from '../../kube/objects/objects.ts';
+import type { PlannedMigration } from '../../model/application.ts';
+import { formatDuration } from '../../util/format.ts';
+import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import type { Ms } from '../../util/units.ts';
+import { buildWriteAsHelm } from '../helm/ownership.ts';
+import {
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  withAddedAnnotations,
+} from '../objects/apply.ts';
+import { getWorkloadPodSpec, isJobKind, withWorkloadPodSpec } from '../objects/workloads.ts';
+import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import type { SourceMigration } from '../source.ts';
+import { deleteObjectIfSafe, findReasonToKeepObject } from './delete.ts';
+import { withReleaseOwnership } from './early-objects.ts';
+import { isJobOrPod, type RunState, readMigrationRunState } from './job-state.ts';
+import { type LiveObject, runWithLiveObjectsExcept } from './keep.ts';
+import { runWithReleaseSource } from './release-files.ts';
+import {
+  buildTaskKey,
+  createTaskFailure,
+  runWithLiveObject,
+  TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskResult,
+  writeWithConflictRetry,
+} from './task.ts';
+
+const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
+/**
+ * This annotation marks a Job that reads the canary's config copies. Such a Job differs from its manifest, so `kubectl
+ * apply` could not update it.
+ */
+const READS_COPIES_ANNOTATION = `${ANNOTATION_PREFIX}reads-copies`;
+/**
+ * A Job that has just ended is not replaced for this long. It may belong to another service's run, which polls every
+ * second and needs to read its result.
+ */
+const RESULT_READ_GRACE_MS: Ms = 5_000;
+
+const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boolean =>
+  getObjectAnnotation(live, MIGRATION_ANNOTATION) === mark;
+
+/** Removes the Job's `ttlSecondsAfterFinished`, so that Kubernetes cannot delete the Job before its result is saved. */
+const buildMigrationManifest = (
+  context: TaskContext,
+  { ref, mark }: PlannedMigration,
+  { object, origin }: SourceMigration,
+): KubeObject => {
+  const baseObject =
+    origin === 'release'
+      ? withReleaseOwnership(context, withNameAndNamespace(object, ref))
+      : withNameAndNamespace(object, ref);
+  const annotatedObject = withAddedAnnotations(baseObject, {
+    [MIGRATION_ANNOTATION]: mark,
+    [CREATED_BY_ANNOTATION]: context.rolloutId,
+  });
+  if (!isJobKind(ref)) return annotatedObject;
+  const { ttlSecondsAfterFinished: _ttl, ...spec } = asRecord(annotatedObject['spec']);
+  const job = { ...annotatedObject, spec };
+  const podSpec =
+    context.plan.via === 'helm'
+      ? getWorkloadPodSpec(job)
+      : withReferencesToConfigCopies(getWorkloadPodSpec(job), context.plan.copies);
+  return toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))
+    ? job
+    : withAddedAnnotations(withWorkloadPodSpec(job, podSpec), { [READS_COPIES_ANNOTATION]: 'true' });
+};
+
+/**
+ * Helm 4 applies a hook such as a CRD in place, and would fail on fields owned by another manager, so such hooks are
+ * written as Helm.
+ */
+const buildMigrationWriteRequest = (
+  context: TaskContext,
+  { ref }: PlannedMigration,
+  manifest: KubeObject,
+  live: KubeObject | null,
+): WriteRequest | null =>
+  isJobOrPod(ref)
+    ? buildCreateObjectRequest(ref, manifest)
+    : buildWriteAsHelm(ref, manifest, live, context.plan.helm?.isServerSide === true);
+
+const waitOrTimeOut = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
+  elapsedMs < limitMs
+    ? { kind: 'waiting', why }
+    : createTaskFailure('migration-failed', `Timed out waiting for ${why}`);
+
+const hasJobJustEnded = (job: KubeObject, now: Ms): boolean =>
+  ['Complete', 'Failed', 'FailureTarget'].some((type) => {
+    const ageMs = now - Date.parse(asString(findStatusCondition(job['status'], type)?.['lastTransitionTime']) ?? '');
+    return Math.abs(ageMs) < RESULT_READ_GRACE_MS;
+  });
+
+const shouldDeleteByHookPolicy = ({ deleteOn }: PlannedMigration, { state }: RunState): boolean =>
+  (state === 'failed' && deleteOn.includes('failed')) || (state === 'passed' && deleteOn.includes('succeeded'));
+
+/** Handles an existing Job or Pod that has the migration's name. Returns null if it should be replaced. */
+const checkExistingMigrationRun = async (
+  context: TaskContext,
+  migration: PlannedMigration,
+  live: KubeObject,
+  elapsedMs: Ms,
+): Promise<TaskResult | null> => {
+  const { ref, replaces } = migration;
+  const run = await readMigrationRunState(context.application, live);
+  const isThisRollout = getObjectAnnotation(live, CREATED_BY_ANNOTATION) === context.rolloutId;
+  if (belongsToMigration(live, migration) && (isThisRollout || run.state === 'passed' || run.isRunning))
+    return TASK_DONE;
+  if (run.isRunning)
+    return waitOrTimeOut(
+      migration.timeoutMs ?? context.readyMs,
+      elapsedMs,
+      `the earlier ${formatObjectName(ref)}, which is still running`,
+    );
+  if (!isThisRollout && hasJobJustEnded(live, context.application.clock.now()))
+    return { kind: 'waiting', why: `the earlier ${formatObjectName(ref)}, which has just ended` };
+  if (replaces || shouldDeleteByHookPolicy(migration, run)) return null;
+  const command = `kubectl delete ${ref.kind.toLowerCase()} ${ref.name} --namespace ${ref.namespace}`;
+  return createTaskFailure(
+    'migration-failed',
+    `${formatObjectName(ref)} exists already, and its hook-delete-policy does not let Helm replace it. Add \`before-hook-creation\` to the policy, or run \`${command}\``,
+  );
+};
+
+const startMigration = (context: TaskContext, migration: PlannedMigration, elapsedMs: Ms): Promise<TaskResult> => {
+  const { ref, index, replaces } = migration;
+  const name = formatObjectName(ref);
+  const waitForEarlierDeletion = (): TaskResult =>
+    waitOrTimeOut(migration.timeoutMs ?? context.readyMs, elapsedMs, `the deletion of the earlier ${name}`);
+  const runWithMigrationManifest = (use: (manifest: KubeObject) => Promise<TaskResult>): Promise<TaskResult> =>
+    runWithReleaseSource(context, ({ migrations }) => {
+      const source = migrations[index];
+      if (source === undefined) return createTaskFailure('release-incomplete', `The release no longer has ${name}`);
+      return use(buildMigrationManifest(context, migration, source));
+    });
+  const createMigrationObject = (manifest: KubeObject): Promise<TaskResult> =>
+    writeWithConflictRetry(
+      context,
+      ref,
+      (live) =>
+        live === null ? buildMigrationWriteRequest(context, migration, manifest, null) : waitForEarlierDeletion(),
+      `${isJobOrPod(ref) ? 'Running' : 'Creating'} ${name}`,
+    );
+
+  return runWithLiveObject(context, ref, async (earlierObject) => {
+    if (earlierObject === null) return runWithMigrationManifest(createMigrationObject);
+    if (earlierObject.metadata.deletionTimestamp !== undefined) return waitForEarlierDeletion();
+    if (isJobOrPod(ref)) {
+      const result = await checkExistingMigrationRun(context, migration, earlierObject, elapsedMs);
+      if (result !== null) return result;
+    } else {
+      if (!replaces || belongsToMigration(earlierObject, migration)) return TASK_DONE;
+      const reason = await findReasonToKeepObject(context.application, earlierObject);
+      // An existing volume or claim is left unchanged, because nearly all of its spec is immutable.
+      if (reason !== null && ref.kind.startsWith('PersistentVolume')) return TASK_DONE;
+      if (reason !== null) {
+        const logLine = `Updated the hook ${name} instead of replacing it, because ${reason}`;
+        return runWithMigrationManifest((manifest) =>
+          writeWithConflictRetry(
+            context,
+            ref,
+            (live) => buildMigrationWriteRequest(context, migration, manifest, live),
+            logLine,
+          ),
+        );
+      }
+    }
+    return runWithMigrationManifest(async (manifest) => {
+      const isEarlierObject = (live: KubeObject): boolean => live.metadata.uid === earlierObject.metadata.uid;
+      const deleteResult = await deleteObjectIfSafe(context, {
+        ref,
+        shouldDelete: isEarlierObject,
+        verb: 'Deleted the earlier',
+      });
+      return deleteResult.kind === 'done' ? createMigrationObject(manifest) : deleteResult;
+    });
+  });
+};
+
+const waitForMigrationEnd = (context: TaskContext, migration: PlannedMigration, elapsedMs: Ms): Promise<TaskResult> => {
+  const { ref, timeoutMs, deleteOn } = migration;
+  const name = formatObjectName(ref);
+  return runWithLiveObject(context, ref, async (live) => {
+    if (live === null) return createTaskFailure('migration-failed', `${name} was deleted before it finished`);
+    if (!belongsToMigration(live, migration))
+      return createTaskFailure(
+        'migration-failed',
+        `${name} was replaced by another ${ref.kind} of that name before its result was read`,
+      );
+    const { state, why, isRunning } = await readMigrationRunState(context.application, live);
+    const cause = why === null ? '' : ` (${context.application.secrets.hideValues(why)})`;
+    if (state === 'passed') {
+      context.log(`${name} completed`);
+      return TASK_DONE;
+    }
+    if (state === 'failed') {
+      const logs = `. See \`kubectl logs ${ref.kind.toLowerCase()}/${ref.name} --namespace ${ref.namespace}\``;
+      return createTaskFailure(
+        'migration-failed',
+        `${name} ${why ?? 'failed'}${deleteOn.includes('failed') ? '' : logs}`,
+      );
+    }
+    if (state === 'unasked' || (!isRunning && elapsedMs >= (timeoutMs ?? context.readyMs)))
+      return createTaskFailure('migration-failed', `${name} did not start${cause}`);
+    if (timeoutMs !== undefined && elapsedMs >= timeoutMs)
+      return createTaskFailure(
+        'migration-failed',
+        `${name} did not finish within Helm's \`--timeout\` of ${formatDuration(timeoutMs)}${cause}`,
+      );
+    return { kind: 'waiting', why: `${name}${cause}` };
+  });
+};
+
+/**
+ * Waits for hooks from an earlier release that are still running, because Helm would delete them when it runs the hooks
+ * itself.
+ */
+export const buildAwaitEarlierHooksTask = (context: TaskContext, timeoutMs: Ms): Task => {
+  const waitForRunningHooks = async (hooks: readonly LiveObject[], elapsedMs: Ms): Promise<TaskResult> => {
+    for (const { ref, live } of hooks) {
+      const { isRunning } = await readMigrationRunState(context.application, live);
+      if (isRunning)
+        return waitOrTimeOut(timeoutMs, elapsedMs, `the earlier ${formatObjectName(ref)}, which is still running`);
+    }
+    return TASK_DONE;
+  };
+  return {
+    key: 'await-earlier-hooks',
+    run: (elapsedMs) =>
+      runWithReleaseSource(context, ({ chart }) => {
+        const jobs = chart?.hooks.map(({ object }) => object).filter(isJobOrPod) ?? [];
+        return runWithLiveObjectsExcept(context, jobs, [], (hooks) => waitForRunningHooks(hooks, elapsedMs));
+      }),
+  };
+};
+
+export const buildMigrationStartKey = ({ ref, when }: PlannedMigration): string => buildTaskKey(`start-${when}`, ref);
+
+export const listMigrationTasks = (context: TaskContext, migration: PlannedMigration): readonly Task[] => {
+  const { ref, when } = migration;
+  const startTask: Task = {
+    key: buildMigrationStartKey(migration),
+    title: `run ${ref.kind} ${ref.name}`,
+    isSavedFirst: true,
+    run: (elapsedMs) => startMigration(context, migration, elapsedMs),
+  };
+  return isJobOrPod(ref)
+    ? [
+        startTask,
+        {
+          key: buildTaskKey(`await-${when}`, ref),
+          run: (elapsedMs) => waitForMigrationEnd(context, migration, elapsedMs),
+        },
+      ]
+    : [startTask];
+};
+
+/**
+ * Applies a migration's delete policy and restores its TTL. The state is saved first, so that a later run does not
+ * mistake the deleted Job for a lost one.
+ */
+export const buildMigrationCleanupTask = (
+  context: TaskContext,
+  migration: PlannedMigration,
+  step: string,
+  isPromoted = false,
+): Task => {
+  const { ref, ttl } = migration;
+  const shouldDeleteMigration = async (live: KubeObject): Promise<boolean> => {
+    // Helm never deletes a CRD because of a hook policy (pkg/action/hooks.go), so keeping one needs no note.
+    if (!belongsToMigration(live, migration) || ref.kind === 'CustomResourceDefinition') return false;
+    const run = await readMigrationRunState(context.application, live);
+    const readsCopies = getObjectAnnotation(live, READS_COPIES_ANNOTATION) !== undefined;
+    return shouldDeleteByHookPolicy(migration, run) || (run.state === 'passed' && isPromoted && readsCopies);
+  };
+  const buildRestoreTtlRequest = (live: KubeObject | null): WriteRequest | null => {
+    if (live === null || !belongsToMigration(live, migration) || live.metadata.deletionTimestamp !== undefined)
+      return null;
+    return buildMergePatchRequest(ref, live, {
+      ...live,
+      spec: { ...asRecord(live['spec']), ttlSecondsAfterFinished: ttl },
+    });
+  };
+  return {
+    key: buildTaskKey(`tidy-${step}-${migration.when}`, ref),
+    ...(step !== 'clean-up' && { isSavedFirst: true }),
+    run: async () => {
+      const deleteResult = await deleteObjectIfSafe(context, {
+        ref,
+        shouldDelete: shouldDeleteMigration,
+        verb: 'Deleted',
+      });
+      // The clean-up step repeats this task, and reports an object that could not be deleted.
+      if (deleteResult.kind === 'done' && step !== 'clean-up' && ttl === undefined) return TASK_DONE;
+      return deleteResult === TASK_DONE && ttl !== undefined
+        ? writeWithConflictRetry(context, ref, buildRestoreTtlRequest)
+        : deleteResult;
+    },
+  };
+};

@@ -1,0 +1,142 @@
+// Provides tasks with the content of their release. The saved state has only object names, so the content comes from
+// this job's own inputs, which must match those that the rollout was planned with.
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../kube/objects/objects.ts';
+import { type GeneratedDocument, generatedDocumentsSchema } from '../../model/application.ts';
+import { asRecord, asString, parseJson } from '../../util/shape.ts';
+import type { HelmClient } from '../helm/client.ts';
+import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
+import { hasSameReleaseDigest, type ReleaseSource, withHooksAsMigrations } from '../source.ts';
+import {
+  createTaskFailure,
+  runWithLiveObject,
+  type Task,
+  type TaskContext,
+  type TaskResult,
+  writeWithConflictRetry,
+} from './task.ts';
+
+type ReleaseContext = Pick<TaskContext, 'application' | 'plan' | 'stable'>;
+
+const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
+
+export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): string =>
+  `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
+
+/** Helm is run only by a job whose own `helm` input names this release. Returns null for any other job. */
+export const findMatchingHelmClient = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
+  const helm = application.helm(stable.namespace);
+  return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
+};
+
+/** Returns null if this job does not have the same chart or manifests as the planned release. */
+export const findMatchingReleaseSource = async ({
+  application,
+  plan,
+  stable,
+}: ReleaseContext): Promise<ReleaseSource | null> => {
+  const source = await application.source(stable.namespace, plan.helm?.revision === 0);
+  return source.ok && hasSameReleaseDigest(source.value, plan.digest) ? source.value : null;
+};
+
+/**
+ * Refers to the Secret in which a rollout stores the values that its chart generated, for a job that continues the
+ * rollout.
+ */
+export const buildGeneratedValuesSecretRef = ({ stable, rolloutId }: TaskContext): ObjectRef =>
+  createObjectRef(
+    SECRET,
+    stable.namespace,
+    truncateNameWithHash(`${stable.name}-canary-generated-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
+  );
+
+export const shouldSaveGeneratedValues = ({ plan, rollout }: TaskContext): boolean =>
+  rollout !== null && plan.helm?.hasGenerated === true;
+
+const parseGeneratedValuesSecret = (secret: KubeObject): readonly GeneratedDocument[] | null => {
+  try {
+    const gzipped = Buffer.from(asString(asRecord(secret['data'])['documents']) ?? '', 'base64');
+    const text = gunzipSync(gzipped, { maxOutputLength: MAX_GENERATED_BYTES }).toString();
+    return generatedDocumentsSchema.parse(parseJson(text));
+  } catch {
+    return null;
+  }
+};
+
+/** A job that took over before the Secret was created renders the chart again to find the generated values. */
+export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
+  const { application, stable, rolloutId } = context;
+  const ref = buildGeneratedValuesSecretRef(context);
+  const createGeneratedValuesSecret = (): Promise<TaskResult> =>
+    writeWithConflictRetry(context, ref, async (live) => {
+      if (live !== null) return null;
+      const helm = findMatchingHelmClient(context);
+      let source = await findMatchingReleaseSource(context);
+      if (source === null || helm === null)
+        return createTaskFailure('release-incomplete', describeMissingFiles(context));
+      if (source.chart?.generated.length === 0) {
+        const renderResult = await application.renderForPlan(helm, stable.namespace, false);
+        if (renderResult.ok) source = renderResult.value;
+      }
+      const documents = gzipSync(JSON.stringify(source.chart?.generated ?? [])).toString('base64');
+      const metadata = {
+        name: ref.name,
+        namespace: ref.namespace,
+        labels: { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE },
+        annotations: { [CREATED_BY_ANNOTATION]: rolloutId },
+      };
+      return buildCreateObjectRequest(ref, { apiVersion: 'v1', kind: 'Secret', metadata, data: { documents } });
+    });
+  return { key: 'save-generated', run: createGeneratedValuesSecret };
+};
+
+/** The source passed to `use` has the values that the chart generated when the rollout started. */
+export const runWithReleaseSource = async (
+  context: TaskContext,
+  use: (source: ReleaseSource) => TaskResult | Promise<TaskResult>,
+): Promise<TaskResult> => {
+  const source = await findMatchingReleaseSource(context);
+  if (source === null) return createTaskFailure('release-incomplete', describeMissingFiles(context));
+  const useSourceAsPlanned = (loadedSource: ReleaseSource): TaskResult | Promise<TaskResult> =>
+    use(context.plan.helm?.guardsHooks ? withHooksAsMigrations(loadedSource) : loadedSource);
+  if (!shouldSaveGeneratedValues(context)) return useSourceAsPlanned(source);
+  const ref = buildGeneratedValuesSecretRef(context);
+  return runWithLiveObject(context, ref, async (secret) => {
+    const documents = secret === null ? null : parseGeneratedValuesSecret(secret);
+    const pinnedSource = documents === null ? null : await context.application.useGenerated(documents);
+    if (pinnedSource?.ok) return useSourceAsPlanned(pinnedSource.value);
+    return createTaskFailure(
+      'release-incomplete',
+      `Secret ${ref.name}, which has the values that the chart generated, was deleted or changed`,
+    );
+  });
+};
+
+/** Passes `use` the objects from the release's files or, for a Helm rollback, from the target revision. */
+export const runWithReleaseObjects = async (
+  context: TaskContext,
+  use: (objects: readonly KubeObject[]) => TaskResult | Promise<TaskResult>,
+): Promise<TaskResult> => {
+  const rollbackRevision = context.plan.helm?.rollbackTo;
+  if (rollbackRevision === undefined) return runWithReleaseSource(context, ({ objects }) => use(objects));
+  const helm = findMatchingHelmClient(context);
+  const revision = helm === null ? null : await context.application.revision(helm, rollbackRevision);
+  return revision?.ok
+    ? use(revision.value.objects)
+    : createTaskFailure('release-incomplete', describeMissingFiles(context));
+};
+
+export const findObjectByRef = (
+  objects: readonly KubeObject[],
+  ref: ObjectRef,
+  namespace: string,
+): KubeObject | undefined =>
+  objects.findLast(
+    ({ apiVersion, kind, metadata }) =>
+      apiVersion === ref.apiVersion &&
+      kind === ref.kind &&
+      (metadata.name ? metadata.name === ref.name : ref.name.startsWith(String(asRecord(metadata)['generateName']))) &&
+      (ref.namespace === '' || (metadata.namespace || namespace) === ref.namespace),
+  );

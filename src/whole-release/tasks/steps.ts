@@ -1,0 +1,181 @@
+// Lists the tasks of each step of an application release, in order.
+import { isSameConfigMapOrSecret } from '../../kube/objects/config-names.ts';
+import type { ObjectRef } from '../../kube/objects/objects.ts';
+import type {
+  ApplicationChange,
+  ApplicationProgress,
+  ApplicationStep,
+  ConfigCopy,
+  PlannedMigration,
+} from '../../model/application.ts';
+import { isRollingWorkloadKind } from '../objects/workloads.ts';
+import { buildCreateBeforeCanaryTask, buildMarkReleasedTask, buildReportLeftoversTask } from './early-objects.ts';
+import { buildFieldHandOverTask } from './hand-over.ts';
+import { buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
+import { isJobOrPod } from './job-state.ts';
+import { buildRemoveKeepPolicyTask } from './keep.ts';
+import {
+  buildAwaitEarlierHooksTask,
+  buildMigrationCleanupTask,
+  buildMigrationStartKey,
+  listMigrationTasks,
+} from './migrations.ts';
+import {
+  buildApplyChangeTask,
+  buildAwaitReadyTask,
+  buildConfigRef,
+  buildCreateConfigCopyTask,
+  buildDeleteCopyTask,
+  buildPromoteConfigCopyTask,
+  buildRevertConfigTask,
+  buildWriteReleaseRecordTask,
+} from './objects.ts';
+import {
+  buildGeneratedValuesSecretRef,
+  buildSaveGeneratedValuesTask,
+  shouldSaveGeneratedValues,
+} from './release-files.ts';
+import { buildCreateRollbackKeyTask } from './rollback-key.ts';
+import { buildTaskKey, type Task, type TaskContext } from './task.ts';
+
+const listChangesInPhases = (
+  { plan }: TaskContext,
+  ...when: readonly ApplicationChange['when'][]
+): readonly ApplicationChange[] => plan.changes.filter((change) => when.includes(change.when));
+
+const listCanaryConfigCopies = (context: TaskContext): readonly ConfigCopy[] =>
+  context.plan.copies.filter((copy) =>
+    listChangesInPhases(context, 'canary').some(({ ref }) => isSameConfigMapOrSecret(copy, ref)),
+  );
+
+const listMigrationPhaseTasks = (context: TaskContext, when: PlannedMigration['when']): readonly Task[] => {
+  const migrations = context.plan.migrations.filter((migration) => migration.when === when);
+  const hooks = migrations.filter(({ isHook }) => isHook);
+  return [
+    ...migrations.flatMap((migration) => listMigrationTasks(context, migration)),
+    ...hooks.map((hook) => buildMigrationCleanupTask(context, hook, 'hooks')),
+  ];
+};
+
+const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly ObjectRef[] => {
+  const refs = changes
+    .filter(({ ref, action }) => isRollingWorkloadKind(ref) && action !== 'delete')
+    .map(({ ref }) => ref);
+  return [...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values()];
+};
+
+/** Lists the tasks that hand the chart objects written by the rollout back to Helm. */
+const listFieldHandOverTasks = (context: TaskContext, step: string): readonly Task[] => {
+  if (context.plan.helm === undefined) return [];
+  const target = context.rollout?.target;
+  const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
+  const createdRefs = step === 'promote' ? listChangesInPhases(context, 'before').map(({ ref }) => ref) : [];
+  const routes = context.plan.helm.ownsRoute ? [...(target?.routes ?? []), ...scalers] : [];
+  // A route is handed over only if the chart owns it. The weights on any other route still belong to this rollout.
+  return [context.stable, ...createdRefs, ...routes].map((ref) => buildFieldHandOverTask(context, ref, step));
+};
+
+const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
+  const { helm, migrations } = context.plan;
+  if (helm === undefined || helm.rollbackTo !== undefined || migrations.some(({ isHook }) => isHook)) return [];
+  return [buildAwaitEarlierHooksTask(context, helm.timeoutMs ?? context.readyMs)];
+};
+
+const listPrepareTasks = (context: TaskContext): readonly Task[] => [
+  ...(shouldSaveGeneratedValues(context) ? [buildSaveGeneratedValuesTask(context)] : []),
+  ...listChangesInPhases(context, 'before').map((change) => buildCreateBeforeCanaryTask(context, change)),
+  ...context.plan.copies.map((copy) => buildCreateConfigCopyTask(context, copy)),
+  ...listWorkloadsToAwait(listChangesInPhases(context, 'before')).map((ref) =>
+    buildAwaitReadyTask(context, ref, 'canary-not-ready'),
+  ),
+  ...listAwaitHelmHooksTasks(context),
+  ...listMigrationPhaseTasks(context, 'before'),
+];
+
+const listPromoteTasks = (context: TaskContext): readonly Task[] => {
+  const { helm, via, isFirst } = context.plan;
+  if (helm !== undefined)
+    return [...listFieldHandOverTasks(context, 'promote'), ...listHelmUpgradeTasks(context, helm)];
+  const configTasks = listCanaryConfigCopies(context).map((copy) => buildPromoteConfigCopyTask(context, copy));
+  return via === 'apply' && isFirst !== true ? [buildCreateRollbackKeyTask(context), ...configTasks] : configTasks;
+};
+
+const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): readonly Task[] =>
+  context.plan.helm === undefined
+    ? listCanaryConfigCopies(context).map((copy) =>
+        buildRevertConfigTask(
+          context,
+          copy,
+          done.includes(buildTaskKey('promote', buildConfigRef(context, copy.kind, copy.name))),
+        ),
+      )
+    : [buildHelmRevertTask(context, context.plan.helm)];
+
+/** All workloads are updated before any is awaited, because one may need another to become ready. */
+const listFinishTasks = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
+  const { via } = context.plan;
+  const isAppliedByAction = ({ action }: ApplicationChange): boolean => via !== 'helm' || action === 'restart';
+  // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
+  const stableChanges =
+    via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => isRollingWorkloadKind(ref)) : [];
+  const remainingTasks = [
+    ...listChangesInPhases(context, 'before').map((change) => buildMarkReleasedTask(context, change)),
+    ...[...stableChanges, ...listChangesInPhases(context, 'after')]
+      .filter(isAppliedByAction)
+      .map((change) => buildApplyChangeTask(context, change)),
+    ...listWorkloadsToAwait(listChangesInPhases(context, 'after')).map((ref) =>
+      buildAwaitReadyTask(context, ref, 'release-incomplete'),
+    ),
+    ...listChangesInPhases(context, 'last')
+      .filter(isAppliedByAction)
+      .map((change) => buildApplyChangeTask(context, change)),
+    ...listMigrationPhaseTasks(context, 'after'),
+    buildWriteReleaseRecordTask(context, true),
+  ];
+  return [buildWriteReleaseRecordTask(context, false), ...(failure === undefined ? remainingTasks : [])];
+};
+
+const listCleanUpTasks = (
+  context: TaskContext,
+  { started }: ApplicationProgress,
+  isRolledBack: boolean,
+): readonly Task[] => {
+  const { copies, migrations, helm, changes } = context.plan;
+  const earlyChanges = listChangesInPhases(context, 'before');
+  const tasks = copies.map(({ kind, copy }) => buildDeleteCopyTask(context, buildConfigRef(context, kind, copy)));
+  if (shouldSaveGeneratedValues(context))
+    tasks.push(buildDeleteCopyTask(context, buildGeneratedValuesSecretRef(context)));
+  tasks.push(
+    ...migrations.map((migration) => buildMigrationCleanupTask(context, migration, 'clean-up', !isRolledBack)),
+  );
+  if (helm !== undefined && 'helm' in started) {
+    const possiblyKeptChanges = changes.filter(
+      ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
+    );
+    tasks.push(...possiblyKeptChanges.map(({ ref }) => buildRemoveKeepPolicyTask(context, ref)));
+  }
+  tasks.push(...listFieldHandOverTasks(context, 'clean-up'));
+  if (!isRolledBack) return tasks;
+
+  if (earlyChanges.length > 0) tasks.push(buildReportLeftoversTask(context, earlyChanges));
+  const startedMigrations = migrations
+    .filter((migration) => isJobOrPod(migration.ref) && buildMigrationStartKey(migration) in started)
+    .map(({ ref }) => `${ref.kind} ${ref.name}`);
+  const note = `The migration is not rolled back. The old version keeps running against any changes made by ${startedMigrations.join(', ')}`;
+  if (startedMigrations.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
+  return tasks;
+};
+
+export const listTasksForStep = (
+  context: TaskContext,
+  step: ApplicationStep,
+  progress: ApplicationProgress,
+  isRolledBack: boolean,
+): readonly Task[] =>
+  ({
+    prepare: listPrepareTasks,
+    promote: listPromoteTasks,
+    revert: listRevertTasks,
+    finish: listFinishTasks,
+    'clean-up': listCleanUpTasks,
+  })[step](context, progress, isRolledBack);

@@ -1,0 +1,145 @@
+// Each step of an application release is a list of tasks. A task reads before it writes, so any run can safely repeat
+// it.
+import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
+import type { ApplicationProgress, PlannedApplication } from '../../model/application.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { Reason, ReasonCode } from '../../model/reason.ts';
+import type { CallProblem } from '../../ports/cluster.ts';
+import type { Json, Ms } from '../../util/units.ts';
+import type { Application } from '../application.ts';
+import { formatObjectName } from '../plan/compare.ts';
+
+export interface TaskContext {
+  readonly application: Application;
+  readonly plan: PlannedApplication;
+  readonly stable: ObjectRef;
+  readonly rolloutId: string;
+  readonly readyMs: Ms;
+  /** The rollout's plan, or null for a release without a canary. */
+  readonly rollout: Plan | null;
+  readonly log: (text: string) => void;
+}
+
+export type TaskResult =
+  /**
+   * The task finished. If `failure` is set, the release continues but will end as failed. `template` is stable's pod
+   * template as Helm wrote it.
+   */
+  | { readonly kind: 'done'; readonly note?: string; readonly failure?: Reason; readonly template?: Json }
+  | { readonly kind: 'waiting'; readonly why: string }
+  /** The task failed. `undoes` means that stable still has the old version, so the promotion is undone. */
+  | { readonly kind: 'failed'; readonly reason: Reason; readonly undoes?: true }
+  | { readonly kind: 'unreachable'; readonly why: string };
+
+export interface Task {
+  readonly key: string;
+  /**
+   * Describes the task in the list of remaining work that is shown after a failure. Unset if it is not worth listing.
+   */
+  readonly title?: string;
+  /** True if the task may run only after the saved state records that it has started. */
+  readonly isSavedFirst?: true;
+  /** Runs the task. `elapsedMs` is the time since it was first recorded as started or waiting. */
+  readonly run: (elapsedMs: Ms) => Promise<TaskResult>;
+}
+
+export const TASK_DONE: TaskResult = { kind: 'done' };
+
+export const createTaskFailure = (code: ReasonCode, text: string): Extract<TaskResult, { kind: 'failed' }> => ({
+  kind: 'failed',
+  reason: { code, text, metric: null },
+});
+
+export const createApiTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
+
+export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
+  `${verb} ${kind}/${namespace}/${name}`;
+
+export const toTaskErrorResult = ({ application }: TaskContext, ref: ObjectRef, error: CallProblem): TaskResult => {
+  const text = `${formatObjectName(ref)}: ${application.secrets.hideValues(error.message)}`;
+  if (error.kind === 'forbidden') return createTaskFailure('forbidden', text);
+  return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
+};
+
+export const runWithLiveObject = async (
+  context: TaskContext,
+  ref: ObjectRef,
+  use: (live: KubeObject | null) => TaskResult | Promise<TaskResult>,
+): Promise<TaskResult> => {
+  const result = await context.application.cluster.read(ref, createApiTimeoutSignal());
+  return result.kind === 'ok' || result.kind === 'missing'
+    ? use(result.kind === 'ok' ? result.value : null)
+    : toTaskErrorResult(context, ref, result);
+};
+
+const MAX_CONFLICT_RETRIES = 5;
+
+type WriteDecision = WriteRequest | TaskResult | null;
+
+/**
+ * Reads the object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
+ * with a fresh read. `buildRequest` returns null if no write is needed.
+ */
+export const writeWithConflictRetry = (
+  context: TaskContext,
+  ref: ObjectRef,
+  buildRequest: (live: KubeObject | null) => WriteDecision | Promise<WriteDecision>,
+  logLine: string | null = null,
+  conflictCount = 0,
+): Promise<TaskResult> =>
+  runWithLiveObject(context, ref, async (live) => {
+    const request = await buildRequest(live);
+    if (request === null || 'kind' in request) return request ?? TASK_DONE;
+    // Unknown fields are tolerated for Helm releases, because the plan has already validated them as strictly as Helm
+    // does.
+    const finalRequest = context.plan.via === 'helm' ? { ...request, isLenient: true as const } : request;
+    const result = await context.application.cluster.send(finalRequest, {
+      dryRun: false,
+      signal: createApiTimeoutSignal(),
+    });
+    if (result.kind === 'ok' && logLine !== null) context.log(logLine);
+    if (result.kind === 'ok' || (result.kind === 'missing' && request.verb === 'delete')) return TASK_DONE;
+    if (result.kind === 'conflict' && conflictCount < MAX_CONFLICT_RETRIES)
+      return writeWithConflictRetry(context, ref, buildRequest, logLine, conflictCount + 1);
+    return toTaskErrorResult(context, ref, result);
+  });
+
+export interface TaskRunResult {
+  readonly progress: ApplicationProgress;
+  /**
+   * The result of the last task that ran. If it is `done` and tasks remain, the progress must be saved before they run.
+   */
+  readonly result: TaskResult;
+  readonly remainingTasks: readonly Task[];
+}
+
+/** Runs tasks in order until one has to wait or fails, or until the progress has to be saved. */
+export const runTasksUntilBlocked = async (
+  { application: { clock } }: TaskContext,
+  tasks: readonly Task[],
+  initialProgress: ApplicationProgress,
+  shouldContinue: () => boolean,
+): Promise<TaskRunResult> => {
+  let progress = initialProgress;
+  const remainingTasks = tasks.filter(({ key }) => !initialProgress.done.includes(key));
+  const withTaskStarted = (key: string): ApplicationProgress => ({
+    ...progress,
+    started: { [key]: clock.now(), ...progress.started },
+  });
+  for (let task = remainingTasks[0]; task !== undefined && shouldContinue(); task = remainingTasks[0]) {
+    const startedAt = progress.started[task.key];
+    if (task.isSavedFirst && startedAt === undefined)
+      return { progress: withTaskStarted(task.key), result: TASK_DONE, remainingTasks };
+    const result = await task.run(clock.now() - (startedAt ?? clock.now()));
+    if (result.kind !== 'done')
+      return {
+        progress: result.kind === 'waiting' ? withTaskStarted(task.key) : progress,
+        result,
+        remainingTasks,
+      };
+    progress = { ...progress, done: [...progress.done, task.key], ...(result.failure && { failure: result.failure }) };
+    remainingTasks.shift();
+    if (result !== TASK_DONE) return { progress, result, remainingTasks };
+  }
+  return { progress, result: TASK_DONE, remainingTasks };
+};

@@ -1,0 +1,107 @@
+// The real pre-flight of `preset: auto` with the default inputs, on a Prometheus that is asked without HTTP.
+
+import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/kube/objects/objects.ts';
+import type { Plan, Target } from '../../../../src/model/plan.ts';
+import type { VersionStatus } from '../../../../src/model/rollout.ts';
+import type { Spec } from '../../../../src/model/spec.ts';
+import { buildStickyCookie } from '../../../../src/model/sticky.ts';
+import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';
+import type { Workload } from '../../../../src/ports/workload.ts';
+import { validateMetrics } from '../../../../src/preflight/validate-metrics.ts';
+import { PRESETS } from '../../../../src/providers/presets/index.ts';
+import type { RunQuery } from '../../../../src/providers/prometheus/response.ts';
+import { fetchQueryHistory, samplePrometheusQuery } from '../../../../src/providers/prometheus/sample.ts';
+import { checkPrometheusQueries } from '../../../../src/providers/prometheus/validate.ts';
+import { buildRolloutPlan, DEFAULT_WEIGHTS } from '../../../../src/rollout/machine/make-plan.ts';
+import { ok } from '../../../../src/util/units.ts';
+import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
+import type { Scenario } from '../../../sandbox/app/scenario.ts';
+import { evaluate } from '../../../sandbox/prometheus/promql.ts';
+import type { Samples } from '../../../sandbox/prometheus/samples.ts';
+
+export const SEEN: ObjectCache = { objects: new Map(), lists: new Map() };
+export const SIGNAL = new AbortController().signal;
+const MINUTE = 60_000;
+
+const TARGET: Target = {
+  ...{ rolloutId: 'bench', namespace: 'shop', deployment: 'checkout', canaryDeployment: 'checkout-canary' },
+  ...{ service: 'checkout', canaryService: 'checkout-canary', router: 'gateway-api', routes: [], images: [] },
+  ...{ relabel: {}, template: null, companions: [], autoscaler: null, pair: null, annotations: {} },
+};
+
+const SPEC: Spec = {
+  ...{ command: 'run', images: [], manifest: null, deployment: 'checkout', canaryDeployment: null, namespace: 'shop' },
+  ...{ service: null, route: null, podLogs: 'off', failOnRollback: true, lockWaitMs: 0, onExpired: 'rollback' },
+  ...{ timeoutMs: 60 * MINUTE, readyTimeoutMs: 5 * MINUTE, drainMs: 30_000, noDataTimeoutMs: 5 * MINUTE },
+  steps: DEFAULT_WEIGHTS.map((weight) => ({ weight, intervalMs: MINUTE, approval: false })),
+  metrics: [
+    {
+      ...{ kind: 'preset', preset: 'auto', name: 'auto', onNoData: 'wait', dryRun: false, replicaLabels: [] },
+      ...{ bound: null, ceiling: null, floor: null, slo: null },
+    },
+  ],
+  sources: { prometheus: null, scrape: null, scrapeRouter: null },
+  judgement: { odds: 'balanced', requireEvidence: null, ignoreFirstMs: 0, minRequests: 20, mode: 'decide' },
+  conduct: {
+    until: null,
+    holdMs: 0,
+    onCancel: 'rollback',
+    approval: { approvers: [], selfApproval: true, timeoutMs: 0 },
+  },
+  surroundings: { allow: [], copy: [], promoteAt: 'all-traffic' },
+  watchdog: null,
+  smoke: [],
+};
+
+export const armStatus = (ready: number): VersionStatus => ({
+  ...{ uid: '', replicas: ready, ready, endpoints: ready, rolledOut: true, template: '' },
+  ...{ images: [], imageIds: [], problem: null, lives: null },
+});
+
+export const workloadOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: Scenario): Workload => {
+  const probe = { httpGet: { path: probePath }, periodSeconds: probeSeconds };
+  const containers = [{ name: 'checkout', readinessProbe: probe, livenessProbe: probe }];
+  const pod: KubeObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'checkout-old-0' }, spec: { containers } };
+  return {
+    ...deploymentWorkload,
+    observe: () => ({ stable: armStatus(replicas), canary: null }),
+    pods: () => [pod],
+    podsOf: () => createListRef(POD, 'shop', ''),
+    podsExpression: () => ({ stable: 'checkout-old-.+', canary: 'checkout-canary-.+' }),
+  };
+};
+
+export const sourceOf = (samples: Samples, now: () => number): MetricsProvider => {
+  const ask: RunQuery = async (query, asked) => {
+    const at = asked ?? now();
+    const value = evaluate(query, samples, at);
+    if (value.kind === 'matrix') return ok({ type: 'matrix', series: value.series });
+    const found = value.kind === 'vector' ? value.samples : [];
+    return ok({ type: 'vector', series: found.map(({ labels, value: one }) => ({ labels, points: [[at, one]] })) });
+  };
+  return {
+    check: (queries, signal) => checkPrometheusQueries(ask, queries, signal),
+    sample: (queries, from, to, signal) =>
+      Promise.all(queries.map((one) => samplePrometheusQuery(ask, one, from, to, signal))),
+    history: async (queries, from, to, signal) =>
+      (await Promise.all(queries.map((one) => fetchQueryHistory(ask, one, from, to, signal)))).flat(),
+  };
+};
+
+export const planOf = async (scenario: Scenario, source: MetricsProvider, now: number): Promise<Plan> => {
+  const input = { spec: SPEC, source, presets: PRESETS, workload: workloadOf(scenario), now, signal: SIGNAL };
+  const isSticky = scenario.inputs?.['sticky'] === 'true';
+  const target = isSticky ? { ...TARGET, sticky: buildStickyCookie(TARGET, SPEC.timeoutMs) } : TARGET;
+  const checked = await validateMetrics(input, target, SEEN);
+  const planned = buildRolloutPlan(SPEC, {
+    ...{ ...checked, target, settleMs: 0, revertMs: 0, readsPerPoll: 1, smoke: [], uids: {}, original: null },
+    ...{ stableReplicas: scenario.replicas ?? 3, stableTemplate: '', fromImages: [] },
+    run: { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null },
+    abilities: {
+      ...{ unit: 'requests', granularity: 10, rung: 'V1', settleMs: 0, zeroWeightEntry: true, allTraffic: true },
+      ...{ header: false, cookie: false, mirror: false },
+    },
+  });
+  if (!planned.ok || checked.metrics.length === 0) throw new Error(`${scenario.name}: ${checked.findings[0]?.message}`);
+  return planned.value.plan;
+};

@@ -1,0 +1,60 @@
+import { join } from 'node:path';
+import { type Sandbox, startSandbox } from '../../sandbox/index.ts';
+import { shopObjects } from '../../sandbox/shop.ts';
+import { AWS_KEYS } from '../../sandbox/stores/usages.ts';
+import type { Opened } from './ways.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+export const RPS = 20;
+export const PLAN = { weights: '20, 30', interval: '120s' } as const;
+
+export interface Played {
+  /** Status and reason code. */
+  readonly end: string;
+  readonly minutes: number;
+  readonly requests: number;
+  /** Counted at the users. */
+  readonly harmed: number;
+}
+
+/** One release that fails so many percent. With each seed it begins elsewhere in a bucket. */
+export const release = async (
+  open: (sandbox: Sandbox) => Promise<Opened>,
+  percent: number,
+  seed: number,
+): Promise<Played> => {
+  const sandbox = await startSandbox({ seed, prometheus: { scrapeIntervalMs: 2_000_000_000 } });
+  sandbox.cluster.apply(
+    shopObjects({ templateAnnotations: { 'prometheus.io/scrape': 'true', 'prometheus.io/port': '8080' } }),
+  );
+  await sandbox.until('the gateway', () => sandbox.cluster.dataPlane.endpoints.get('shop/checkout')?.length === 3);
+  sandbox.traffic.start({ rps: RPS, target: 'httproute/checkout' });
+  const source = await open(sandbox);
+  await new Promise((resolve) => setTimeout(resolve, source.pastMs + ((seed * 23_000) % 60_000)));
+  const [startedAt, version] = [Date.now(), percent === 0 ? '2.0.0' : `2.0.0-bad${percent}`];
+  const quiet = { comment: 'false', 'commit-status': 'false', drain: '1s' };
+  const { outputs } = await sandbox.run({
+    bundle: join(ROOT, 'dist/index.js'),
+    actionFile: join(ROOT, 'action.yml'),
+    skipPost: true,
+    env: AWS_KEYS,
+    inputs: {
+      deployment: 'checkout',
+      route: 'httproute/checkout',
+      image: `registry.example/checkout:${version}`,
+      ...PLAN,
+      ...quiet,
+      ...source.inputs,
+    },
+    timeoutMs: 3_600_000,
+  });
+  const played = {
+    end: `${outputs['status']} ${outputs['reason-code']}`,
+    minutes: (Date.now() - startedAt) / 60_000,
+    requests: source.asked().length,
+    harmed: sandbox.traffic.report().versions[version]?.failures ?? 0,
+  };
+  await source.stop();
+  await sandbox.stop();
+  return played;
+};

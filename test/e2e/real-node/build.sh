@@ -1,0 +1,174 @@
+#!/usr/bin/env bash
+# Fetches the node's programs and builds the image layers, into the cache of test/e2e/stack.
+#
+#   build.sh                  everything
+#   build.sh runtime express  some steps: `runtime` is the node's own programs, `helm` the runner's, the others are layers
+#
+# A step is skipped while its stamp (a hash of its pins, its function and its app's files) is current.
+set -euo pipefail
+. "$(dirname "$0")/env.sh"
+
+# From conda-forge. Debian's Prometheus has no Kubernetes service discovery.
+PROMETHEUS=2.34.0 COREDNS=1.8.4 HELM3=3.19.0 HELM4=4.2.0
+# From Debian, whose mirrors keep only the current version. They are unpacked, not installed, so that no service starts.
+RUNTIME=(containerd runc containernetworking-plugins docker-registry iptables libip4tc2 libip6tc2 libxtables12 libnftnl11
+  libnetfilter-conntrack3 libnfnetlink0 libmnl0)
+
+unpack() { # unpack FOLDER PACKAGE...
+  apt-get download -qq "${@:2}" 2>/dev/null || { apt-get update -qq && apt-get download -qq "${@:2}"; }
+  local package
+  for package in *.deb; do dpkg-deb -x "$package" "$1" && rm "$package"; done
+}
+
+conda_program() { # conda_program NAME VERSION FILE
+  local conda
+  conda=$(command -v micromamba || command -v conda) || { echo "$1 comes from conda-forge: install micromamba or conda" >&2; exit 1; }
+  "$conda" create --quiet --yes --prefix "$PWD/conda" --override-channels --channel conda-forge "$1=$2"
+  install -D "conda/bin/$(basename "$3")" "$3"
+  rm -rf conda
+}
+
+require() { # require PROGRAM PACKAGE
+  command -v "$1" >/dev/null && return
+  local install=(env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$2")
+  "${install[@]}" || { apt-get update -qq && "${install[@]}"; }
+}
+
+step_runtime() {
+  require curl curl
+  require pgrep procps
+  rm -rf "$CACHE/debian"
+  unpack "$CACHE/debian" "${RUNTIME[@]}"
+  conda_program coredns "$COREDNS" "$CACHE/bin/coredns"
+  local lib name
+  lib=$CACHE/debian/usr/lib/$(uname -m)-linux-gnu
+  for name in ip{,6}tables{,-save,-restore}; do
+    printf '#!/bin/sh\nLD_LIBRARY_PATH=%s XTABLES_LIBDIR=%s/xtables exec %s %s "$@"\n' \
+      "$lib" "$lib" "$CACHE/debian/usr/sbin/xtables-nft-multi" "$name" >"$CACHE/bin/$name"
+    chmod +x "$CACHE/bin/$name"
+  done
+}
+
+step_helm() {
+  conda_program kubernetes-helm "$HELM3" "$CACHE/helm3/helm"
+  conda_program kubernetes-helm "$HELM4" "$CACHE/helm4/helm"
+}
+
+# The steps below fill their working folder as a root file system. `layer` adds the shared libraries and packs it.
+layer() {
+  find . -type f \( -perm -u+x -o -name '*.so*' \) -print0 | { xargs -0r ldd 2>/dev/null || true; } |
+    { grep -oE '[[:space:]]/(usr/)?lib[^ ]*' || true; } | tr -d ' \t' | sort -u | xargs -r cp -L --parents -t .
+  chmod 755 .
+  tar --sort=name --mtime=@0 --owner=0 --group=0 -cf "$CACHE/layers/$1.tar" .
+}
+
+program() { install -D "$(realpath "$(command -v "$1")")" "usr/local/bin/$1"; }
+
+step_base() {
+  unpack package busybox-static
+  install -D "$(find package -type f -path '*bin/busybox')" bin/busybox
+  rm -r package
+  local applet
+  for applet in $(bin/busybox --list | grep -vx busybox); do ln -s busybox "bin/$applet"; done
+  mkdir -m 1777 tmp
+  mkdir etc
+  echo 'root:x:0:0::/:/bin/sh' >etc/passwd
+  echo 'root:x:0:' >etc/group
+  # conda-forge's Traefik is position-independent and needs the loader, although ldd says "statically linked".
+  cp -L --parents /lib64/ld-linux-x86-64.so.2 .
+  layer base
+}
+
+step_kubectl() {
+  program kubectl
+  layer kubectl
+}
+
+# Without a default certificate, Traefik generates an RSA key on every change of a route or pod (see ../stack/objects.ts).
+step_traefik() {
+  program traefik
+  mkdir tls
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=unused -keyout tls/key -out tls/crt 2>/dev/null
+  echo 'tls: { stores: { default: { defaultCertificate: { certFile: /tls/crt, keyFile: /tls/key } } } }' >tls/store.yaml
+  layer traefik
+}
+
+step_prometheus() {
+  conda_program prometheus "$PROMETHEUS" usr/local/bin/prometheus
+  layer prometheus
+}
+
+step_nodejs() {
+  program node
+  layer nodejs
+}
+
+step_client() {
+  cp -r "$HERE/apps/client" app
+  layer client
+}
+
+step_express() {
+  cp -r "$HERE/apps/express" app
+  (cd app && npm ci --silent --no-audit --no-fund)
+  layer express
+}
+
+step_fastapi() { # on the distribution's Python
+  require /usr/bin/python3 python3
+  cp -r "$HERE/apps/fastapi" app
+  local version
+  version=$(/usr/bin/python3 -c 'import sys; print("%d.%d" % sys.version_info[:2])')
+  cp -rL --parents "/usr/bin/python$version" "/usr/lib/python$version" .
+  rm -rf usr/lib/python*/{config-*,test}
+  ln -s "python$version" usr/bin/python3
+  python3 -m venv venv
+  venv/bin/pip install --quiet --disable-pip-version-check --python-version "$version" --only-binary=:all: --target app \
+    --requirement app/requirements.txt
+  rm -r venv
+  layer fastapi
+}
+
+step_spring() {
+  require jlink default-jdk-headless
+  require mvn maven
+  cp -r "$HERE/apps/spring" source
+  mvn --quiet --batch-mode --file source/pom.xml -Dmaven.test.skip package
+  install -D -m 644 source/target/app.jar app/app.jar
+  rm -r source
+  jlink --add-modules java.se,jdk.unsupported,jdk.management,jdk.zipfs --no-header-files --no-man-pages --output opt/java
+  layer spring
+}
+
+stamp_of() {
+  {
+    declare -f "step_$1" layer program
+    case $1 in
+      runtime) echo "$COREDNS ${RUNTIME[*]}" ;;
+      helm) echo "$HELM3 $HELM4" ;;
+      prometheus) echo "$PROMETHEUS" ;;
+      nodejs) node --version ;;
+      kubectl) cat "$BIN/.stamps/kubernetes" ;;
+      traefik) cat "$BIN/.stamps/traefik" ;;
+    esac
+    [ ! -d "$HERE/apps/$1" ] || find "$HERE/apps/$1" -type f -print0 | sort -z | xargs -0 cat
+  } | sha256sum | cut -d' ' -f1
+}
+
+(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express fastapi spring
+"$HERE/../stack/build.sh" kubernetes gatewayapi traefik traefikcrds
+[[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
+mkdir -p "$CACHE"/{bin,layers,stamps}
+for step in "$@"; do
+  declare -F "step_$step" >/dev/null || { echo "unknown step: $step" >&2; exit 2; }
+  stamp=$(stamp_of "$step")
+  [ "$(cat "$CACHE/stamps/$step" 2>/dev/null)" != "$stamp" ] || continue
+  started=$SECONDS work=$(mktemp -d)
+  (
+    trap 'rm -rf "$work"' EXIT
+    cd "$work"
+    "step_$step"
+  )
+  echo "$stamp" >"$CACHE/stamps/$step"
+  echo "$step: built in $((SECONDS - started)) s"
+done

@@ -1,0 +1,116 @@
+// The README's Helm step with the chart of examples/helm, after an incident on stable: a good and a bad release, twice in a row.
+import { execFile } from 'node:child_process';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { BIN } from '../stack/settings.ts';
+import { assertNoFailures, assertOutcome, assertRolledBack, failedOf, failuresText } from './assertions.ts';
+import type { Case } from './cases.ts';
+import { kubectl, manifest, PLATFORM } from './cluster.ts';
+import type { Images } from './images.ts';
+import type { Release, Scene } from './scene.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+const HELM_FOLDER = join(BIN, 'real-node/helm4');
+const INCIDENT_SECONDS = 60;
+/** The most that a total failure may cost with the quick start's steps at 12 requests/s. */
+const MAX_FAILED_REQUESTS = 25;
+/** The app reports its tag and the chart's page size as its version. */
+const BAD_VERSION = 'fail100+20';
+
+/** The example's chart, with this cluster's Gateway, and commands that the test image has. */
+const buildWorkspace = (namespace: string, images: Images): Readonly<Record<string, string>> => {
+  const example = join(ROOT, 'examples/helm');
+  const adapt = (text: string): string =>
+    text
+      .replace(/- name: web #.*/, `- { name: web, namespace: ${PLATFORM} }`)
+      .replace('checkout.example.com', `${namespace}.test`)
+      .replace('cpu: 100m', 'cpu: 25m')
+      .replace('args: [migrate]', 'args: [sleep, "1"]')
+      .replace('args: [work]', `args: [sh, -c, 'trap exit TERM; sleep 2147483647 & wait']`);
+  const chart = fs
+    .globSync('chart/**/*.yaml', { cwd: example })
+    .map((name) => [name, adapt(fs.readFileSync(join(example, name), 'utf8'))]);
+  const repository = images.byTag('express', '').slice(0, -1);
+  return { ...Object.fromEntries(chart), 'production.yaml': `image: { repository: "${repository}" }\n` };
+};
+
+/** The `helm` input as the README has it. */
+const readHelmInput = (tag: string): string => {
+  const [, line = ''] = /^ {2}helm: (upgrade .*)$/m.exec(fs.readFileSync(join(ROOT, 'README.md'), 'utf8')) ?? [];
+  return line.replace(/\$\{\{ github\.sha \}\}/, tag);
+};
+
+const install = async (namespace: string, images: Images): Promise<void> => {
+  const folder = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-example-'));
+  for (const [name, text] of Object.entries(buildWorkspace(namespace, images))) {
+    fs.mkdirSync(dirname(join(folder, name)), { recursive: true });
+    fs.writeFileSync(join(folder, name), text);
+  }
+  const args = [...readHelmInput('v1').split(' '), '--namespace', namespace, '--wait'];
+  await promisify(execFile)(join(HELM_FOLDER, 'helm'), args, { cwd: folder }).finally(() =>
+    fs.rmSync(folder, { recursive: true }),
+  );
+  await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('../shapes/role.yaml', {}));
+};
+
+const causeIncident = async (scene: Scene): Promise<void> => {
+  const pods = await scene.kubectl(['get', 'pods', '-l', 'app=checkout', '-o', 'jsonpath={.items[*].metadata.name}']);
+  const startedAt = Date.now();
+  for (const pod of pods.split(' '))
+    await kubectl([
+      'get',
+      '--raw',
+      `/api/v1/namespaces/${scene.namespace}/pods/${pod}:8080/proxy/incident/${INCIDENT_SECONDS}`,
+    ]);
+  await sleep(INCIDENT_SECONDS * 1_000);
+  const samples = await scene.samples(startedAt, Date.now());
+  scene.claim('stable has an incident', failedOf(samples).length > 100, failuresText(samples));
+};
+
+const play = async (scene: Scene): Promise<void> => {
+  const release = (label: string, tag: string, interval: string): Promise<Release> => {
+    const inputs = { image: '', helm: readHelmInput(tag), interval };
+    return scene.finish(
+      label,
+      scene.start(tag, inputs, buildWorkspace(scene.namespace, scene.images), { PATH: HELM_FOLDER }),
+    );
+  };
+  await causeIncident(scene);
+  for (const [round, tag] of [
+    ['first', 'v2'],
+    ['second', 'v3'],
+  ] as const) {
+    const bad = await release(`${round}-bad`, 'fail100', '60s');
+    assertRolledBack(scene, bad, 1);
+    const failed = failedOf(bad.samples);
+    const isLimited = failed.length <= MAX_FAILED_REQUESTS && failed.every(({ version }) => version === BAD_VERSION);
+    scene.claim(
+      `${bad.label} costs at most ${MAX_FAILED_REQUESTS} requests, all its own`,
+      isLimited,
+      failuresText(bad.samples),
+    );
+
+    const good = await release(`${round}-good`, tag, '20s');
+    assertOutcome(scene, good, 'promoted, completed');
+    assertNoFailures(scene, good);
+    const images = await scene.kubectl(['get', 'deployments', '-o', 'jsonpath={.items[*].spec..image}']);
+    scene.claim(
+      `web and worker have ${tag}`,
+      images.split(' ').every((image) => image.endsWith(`:${tag}`)),
+      images,
+    );
+  }
+};
+
+export const HELM_EXAMPLE_CASE: Case = {
+  name: 'helm-example',
+  title: "the README's Helm step after an incident: a bad and a good release, twice in a row",
+  app: 'express',
+  isShort: true,
+  loads: [{ rps: 12 }],
+  deploy: install,
+  play,
+};

@@ -1,0 +1,56 @@
+// Draws docs/images/report.png and chat.png from a quick-start release on a real node.
+//
+//   node scripts/build.ts && node test/e2e/real-node/pictures.ts [LOGS]
+//
+// With LOGS, the folder of an earlier `npm run e2e:node -- report`, the release is not repeated.
+import { execFileSync, spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { micromark } from 'micromark';
+import { takePicture } from '../harness/browser.ts';
+import { chatHtml } from '../receivers/chat.ts';
+import { REPORT_TAG } from './report.ts';
+
+const IMAGES = join(import.meta.dirname, '../../../docs/images');
+
+const STYLE = `body { font: 14px/1.5 sans-serif; color: #1f2328; margin: 16px }
+  h3 { font-size: 17px; margin: 0 0 14px } p, ul, table { margin: 0 0 14px } li + li { margin-top: 4px } a { color: #0969da }
+  code { font: 85% monospace; background: #eff1f3; border-radius: 6px; padding: 2px 5px }
+  pre { background: #f6f8fa; padding: 12px; white-space: pre-wrap } pre code { background: none; padding: 0 }
+  table { border-collapse: collapse } td { border: 1px solid #d1d9e0; padding: 4px 12px } td p { margin: 0 }
+  tr:first-child { font-weight: bold }`;
+
+const html = (markdown: string): string => micromark(markdown, { allowDangerousHtml: true });
+
+/** CommonMark has no tables. */
+const tableHtml = (table: string): string => {
+  const [head = '', , ...rows] = table.trim().split('\n');
+  const cells = (row: string): readonly string[] => row.slice(1, -1).split('|');
+  const tr = (row: string): string =>
+    `<tr>${cells(row)
+      .map((cell) => `<td>${html(cell)}</td>`)
+      .join('')}</tr>`;
+  return `<table>${[head, ...rows].map(tr).join('')}</table>\n`;
+};
+
+/** The job summary with its details folded, as in the pull request comment. */
+const reportHtml = (summary: string): string => {
+  const [shown = '', ...details] = summary.split(/^#### /m);
+  const folded = details.map((text) => `<details><summary>${text.split('\n')[0]}</summary></details>`);
+  return `<!doctype html><meta charset="utf-8"><style>${STYLE}</style>${html(shown.replace(/(?:^\|.*\n)+/gm, tableHtml))}${folded.join('')}`;
+};
+
+const release = (): string => {
+  const logs = fs.mkdtempSync(join(tmpdir(), 'canary-rollout-pictures-'));
+  execFileSync(process.execPath, [join(import.meta.dirname, 'run.ts'), 'report', '--logs', logs], { stdio: 'inherit' });
+  return logs;
+};
+
+const logs = process.argv[2] ?? release();
+const read = (name: string): string => fs.readFileSync(join(logs, 'report', name), 'utf8');
+const device = { viewport: { width: 900, height: 100 }, deviceScaleFactor: 1.5 };
+await takePicture({ html: reportHtml(read(`${REPORT_TAG}.summary.md`)) }, join(IMAGES, 'report.png'), device);
+await takePicture({ html: chatHtml(JSON.parse(read('slack.json'))) }, join(IMAGES, 'chat.png'), device);
+// Where it is installed: a third of the bytes.
+spawnSync('pngquant', ['--force', '--nofs', '--ext', '.png', '128', 'report.png', 'chat.png'], { cwd: IMAGES });

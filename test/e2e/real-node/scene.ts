@@ -1,0 +1,204 @@
+// One case's namespace: an app as people deploy it, the quick start's ServiceAccount, and a pod of users.
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ActionRun, type Inputs, type RunningAction, startAction } from '../harness/action.ts';
+import type { Claims } from '../harness/claims.ts';
+import { at } from '../harness/json.ts';
+import type { Load, Sample } from './apps/client/client.ts';
+import { kubectl, manifest, PLATFORM, until } from './cluster.ts';
+import type { Images } from './images.ts';
+
+const APPS = {
+  express: { metricsPath: '/metrics', probePath: '/healthz' },
+  fastapi: { metricsPath: '/metrics', probePath: '/healthz' },
+  spring: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
+} as const;
+
+export interface Setup {
+  readonly app: keyof typeof APPS;
+  readonly replicas?: number;
+  /** uvicorn's worker processes. */
+  readonly workers?: number;
+  readonly cpuLimit?: string;
+  readonly hasProbe?: boolean;
+  /** Deploys the app with the team's own tools, instead of manifests/app.yaml. */
+  readonly deploy?: (namespace: string, images: Images) => Promise<void>;
+  /** `direct`: through the app's Service and kube-proxy, not through Traefik. Absent: 20 requests/s through Traefik. */
+  readonly loads?: readonly (Partial<Load> & { readonly direct?: boolean })[];
+}
+
+export interface Stage {
+  readonly images: Images;
+  /** URL of the mock GitHub API. */
+  readonly github: string;
+  /** Where logs, summaries and the clients' samples are kept. */
+  readonly folder: string;
+}
+
+/** A finished run of the action, and the requests that were sent while it ran. */
+export interface Release {
+  readonly label: string;
+  readonly run: ActionRun;
+  readonly samples: readonly Sample[];
+}
+
+export interface Scene extends Pick<Claims, 'claim'> {
+  readonly images: Images;
+  readonly namespace: string;
+  kubectl(args: readonly string[], input?: string): Promise<string>;
+  /** Starts the quick start's workflow step for this image tag. */
+  start(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>, environment?: Inputs): RunningAction;
+  /** Waits for the step and for its requests to end, and adds a row to the table. */
+  finish(label: string, action: RunningAction): Promise<Release>;
+  release(tag: string, inputs?: Inputs, files?: Readonly<Record<string, string>>): Promise<Release>;
+  /** Saves a file with the case's logs. */
+  keep(name: string, text: string): void;
+  /** The requests sent in this time, once all of them have ended. */
+  samples(from: number, to: number): Promise<readonly Sample[]>;
+}
+
+const CLIENT_TIMEOUT_MS = 10_000;
+/** Three scrapes of stable under load before the release starts. */
+const WARM_UP_MS = 45_000;
+/** A run that takes longer is killed, and its case fails. */
+const LONGEST_RUN_MS = 15 * 60_000;
+
+/** As the runner sets them for `uses: OWNER/canary-rollout@v1`. */
+const ACTION = { GITHUB_ACTION_REPOSITORY: 'OWNER/canary-rollout', GITHUB_ACTION_REF: 'v1' } as const;
+
+const QUICK_START: Inputs = {
+  deployment: 'checkout',
+  route: 'httproute/checkout',
+  weights: '5, 10, 20, 50, 80',
+  interval: '60s',
+  prometheus: `service://${PLATFORM}/prometheus:9090`,
+  metrics: '- preset: auto',
+};
+
+export const namespaceOf = (name: string): string => `${PLATFORM}-${name}`;
+
+/** Step 1 of the README's quick start: docs/account.yaml, and a kubeconfig with its token. */
+const createAccount = async (namespace: string): Promise<string> => {
+  const account = fs
+    .readFileSync(join(import.meta.dirname, '../../../docs/account.yaml'), 'utf8')
+    .replaceAll(/namespace: "?shop"?/g, `namespace: ${namespace}`)
+    .replace('{ name: canary-rollout, namespace: monitoring }', `{ name: ${namespace}, namespace: monitoring }`)
+    .replaceAll(/namespace: "?monitoring"?/g, `namespace: ${PLATFORM}`);
+  await kubectl(['apply', '--server-side', '-f', '-'], account);
+  const secret = ['-n', namespace, 'secret/canary-rollout'];
+  await kubectl(['wait', ...secret, '--for=jsonpath={.data.token}']);
+  const token = atob(await kubectl(['get', ...secret, '-o', 'jsonpath={.data.token}']));
+  const admin: unknown = JSON.parse(await kubectl(['config', 'view', '--minify', '--raw', '--flatten', '-o', 'json']));
+  return JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name: 'shop', cluster: at(admin, 'clusters', 0, 'cluster') }],
+    users: [{ name: 'canary-rollout', user: { token } }],
+    contexts: [{ name: 'shop', context: { cluster: 'shop', user: 'canary-rollout', namespace } }],
+    'current-context': 'shop',
+  });
+};
+
+const deployApp = async (images: Images, namespace: string, setup: Setup): Promise<void> => {
+  const { app, replicas = 2, workers = 1, cpuLimit = '2', hasProbe = true } = setup;
+  const { metricsPath, probePath } = APPS[app];
+  const probe = hasProbe ? `{ httpGet: { path: ${probePath}, port: http } }` : 'null';
+  const values = { namespace, image: images.byTag(app, 'v1'), replicas, workers, cpu: cpuLimit, metricsPath, probe };
+  await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('app.yaml', values));
+  await kubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);
+};
+
+const startClient = async (images: Images, namespace: string, { loads = [{}] }: Setup): Promise<void> => {
+  const complete = loads.map(
+    ({ direct = false, ...load }): Load => ({
+      address: `${direct ? `checkout.${namespace}` : `traefik.${PLATFORM}`}.svc.cluster.local.`,
+      host: `${namespace}.test`,
+      rps: 20,
+      clients: 1,
+      keepAlive: true,
+      timeoutMs: CLIENT_TIMEOUT_MS,
+      ...load,
+    }),
+  );
+  const values = { image: images.byDigest('client'), loads: JSON.stringify(complete) };
+  await kubectl(['-n', namespace, 'apply', '-f', '-'], manifest('client.yaml', values));
+  await kubectl(['-n', namespace, 'wait', '--for=condition=Ready', 'pod/client', '--timeout=5m']);
+  await sleep(WARM_UP_MS);
+};
+
+const samplesIn = async (namespace: string, from: number, to: number): Promise<readonly Sample[]> => {
+  const read = async (...flags: readonly string[]): Promise<readonly Sample[]> =>
+    (await kubectl(['-n', namespace, 'logs', 'client', ...flags]))
+      .split('\n')
+      .filter((line) => line.startsWith('{'))
+      .map((line) => JSON.parse(line) as Sample);
+  const ended = to + CLIENT_TIMEOUT_MS + 1_000;
+  await sleep(Math.max(0, ended - Date.now()));
+  await until('the client to log later requests', 60_000, async () =>
+    (await read('--tail=50')).some((sample) => sample.at > ended),
+  );
+  return (await read()).filter((sample) => sample.at >= from && sample.at <= to);
+};
+
+const keep = (folder: string, { label, run }: Release): void => {
+  const log = run.log.replaceAll(/^::add-mask::.*\n/gm, '');
+  const files = { log, 'summary.md': run.summary, 'result.json': JSON.stringify(run.result, null, 2) };
+  for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(folder, `${label}.${name}`), text);
+};
+
+export const openScene = async (
+  { images, github, folder }: Stage,
+  namespace: string,
+  setup: Setup,
+  claims: Claims,
+  onRelease: (release: Release) => void,
+): Promise<Scene> => {
+  await kubectl(['create', 'namespace', namespace]);
+  const kubeconfig = await createAccount(namespace);
+  await (setup.deploy?.(namespace, images) ?? deployApp(images, namespace, setup));
+  const hasUsers = setup.loads?.length !== 0;
+  if (hasUsers) await startClient(images, namespace, setup);
+  const samples: Scene['samples'] = async (from, to) => (hasUsers ? samplesIn(namespace, from, to) : []);
+  const start: Scene['start'] = (tag, inputs = {}, files = {}, environment = {}) => {
+    const all = { ...QUICK_START, namespace, kubeconfig, image: images.byTag(setup.app, tag), ...inputs };
+    // A runner need not have kubectl or any other tool.
+    const action = startAction(
+      all,
+      github,
+      null,
+      { ...ACTION, PATH: '', GITHUB_RUN_ID: String(Date.now()), ...environment },
+      files,
+    );
+    const limit = setTimeout(() => action.kill('SIGKILL'), LONGEST_RUN_MS);
+    return { ...action, done: action.done.finally(() => clearTimeout(limit)) };
+  };
+  const finish: Scene['finish'] = async (label, action) => {
+    const run = await action.done;
+    const release = { label, run, samples: await samples(run.startedAt, run.endedAt) };
+    keep(folder, release);
+    onRelease(release);
+    return release;
+  };
+  return {
+    ...{ images, namespace, claim: claims.claim, start, finish, samples },
+    kubectl: (args, input) => kubectl(['-n', namespace, ...args], input),
+    keep: (name, text) => fs.writeFileSync(join(folder, name), text),
+    release: (tag, inputs, files) => finish(tag, start(tag, inputs, files)),
+  };
+};
+
+/** Keeps what helps to explain a failure, and deletes the namespace. */
+export const closeScene = async (folder: string, namespace: string): Promise<void> => {
+  const records = {
+    'events.log': ['get', 'events', '--sort-by=.lastTimestamp'],
+    'objects.log': ['get', 'deployments,services,jobs,pods', '-o', 'wide'],
+    'client.jsonl': ['logs', 'client'],
+    'watchdog.log': ['logs', '--timestamps', 'job/checkout-canary-watchdog'],
+  };
+  for (const [name, args] of Object.entries(records)) {
+    const text = await kubectl(['-n', namespace, ...args]).catch(() => null);
+    if (text !== null) fs.writeFileSync(join(folder, name), text);
+  }
+  await kubectl(['delete', 'namespace', namespace, '--wait=false', '--ignore-not-found']);
+};

@@ -1,0 +1,21 @@
+// A stack with Istio and Contour beside Traefik, for people.
+//
+//   node test/e2e/stack/meshes.ts [--seed WORD] [COMMAND...]     starts it, runs COMMAND (a shell by default) in it, ends it
+
+import { startContour } from './meshes/contour.ts';
+import { startIstio } from './meshes/istio.ts';
+import { enterNamespace } from './namespace.ts';
+import { runInStack, type Stack } from './stack.ts';
+
+const startMeshes = async (stack: Stack): Promise<Readonly<Record<string, string>>> => {
+  const [istio, contour] = await Promise.all([startIstio(stack), startContour(stack)]);
+  return {
+    ISTIO_GATEWAY_URL: istio.gatewayUrl,
+    ISTIO_ROUTES_URL: istio.routesUrl,
+    ISTIO_METRICS_URL: istio.metricsUrl,
+    CONTOUR_GATEWAY_URL: contour.gatewayUrl,
+    CONTOUR_METRICS_URL: contour.metricsUrl,
+  };
+};
+
+if (enterNamespace(import.meta.filename)) await runInStack(startMeshes);

@@ -1,0 +1,161 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Claims } from '../../harness/claims.ts';
+import type { Context } from '../../harness/shop.ts';
+import type { Suite } from '../../harness/suite.ts';
+import { BIN } from '../../stack/settings.ts';
+import { createDice } from './dice.ts';
+import { generateManifest, mutateManifest } from './generate.ts';
+import { type KubectlReading, readWithKubectl } from './kubectl.ts';
+import { type Reading, readWithProduct } from './reader.ts';
+
+const FILES = { short: 2_000, full: 50_000 } as const;
+/** Each conversion starts a program. */
+const MAX_CONVERTED_FILES = { short: 4, full: 300 } as const;
+const BATCH_SIZE = 2_000;
+/** The generator writes unusual YAML on purpose, and about 2% of what kubectl accepts needs conversion or is unsupported. */
+const MIN_READ_SHARE = 0.95;
+
+const CONVERTERS = {
+  kubectl: BIN,
+  'Helm 3': join(BIN, 'real-node/helm3'),
+  'Helm 4': join(BIN, 'real-node/helm4'),
+} as const;
+
+const HEAD = 'apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}\n';
+/** kubectl accepts these, and the reader alone does not. */
+const NEEDS_CONVERSION = [
+  `${HEAD}---\n${HEAD}spec: {args: [--url, http:, ., 12e4567, 0644, "{{ x }}", <no value>, é]}\n`,
+  `apiVersion: v1\nkind: Thing\nmetadata: {name: a, managedFields: [{manager: b}]}\nspec: [a:]\n`,
+  `apiVersion: v1\nkind: List\nitems:\n${'- {apiVersion: v1, kind: Thing, metadata: {name: a}, spec: "one\\\n\n  two"}\n'.repeat(2)}`,
+];
+
+interface Comparison {
+  readonly text: string;
+  readonly kubectl: KubectlReading;
+  readonly product: Reading;
+}
+
+const isSame = ({ kubectl, product }: Comparison): boolean => product.ok && isDeepStrictEqual(product.value, kubectl);
+const isDifferent = (comparison: Comparison): boolean =>
+  comparison.product.ok && comparison.kubectl !== null && !isSame(comparison);
+const isRefusedByProductOnly = ({ kubectl, product }: Comparison): boolean => kubectl !== null && !product.ok;
+
+const describeShortest = (comparisons: readonly Comparison[]): string =>
+  `${comparisons.length}, such as ${JSON.stringify(comparisons.toSorted((a, b) => a.text.length - b.text.length)[0])}`;
+
+/** Every second file is mutated. */
+const generateFile = (seed: string, index: number): string => {
+  const dice = createDice(seed, index);
+  const manifest = generateManifest(dice);
+  return index % 2 === 0 ? manifest : mutateManifest(dice, manifest);
+};
+
+const compare = async (
+  folder: string,
+  texts: readonly string[],
+  toolFolder?: string,
+): Promise<readonly Comparison[]> => {
+  const kubectl = await readWithKubectl(folder, texts);
+  const product = await readWithProduct(texts, toolFolder);
+  return product.map((reading, index) => ({
+    text: texts[index] ?? '',
+    kubectl: kubectl[index] ?? null,
+    product: reading,
+  }));
+};
+
+const claimNoDifference = (claims: Claims, subject: string, comparisons: readonly Comparison[]): void => {
+  const different = comparisons.filter(isDifferent);
+  const measured =
+    different.length > 0 ? describeShortest(different) : `${comparisons.filter(isSame).length} files equal`;
+  claims.claim(`${subject}: no value differs from kubectl's`, different.length === 0, measured);
+};
+
+const countProblems = (comparisons: readonly Comparison[]): Readonly<Record<string, number>> => {
+  const groups = Map.groupBy(comparisons, ({ product }) =>
+    product.ok ? '' : (/: (.{0,45})/.exec(product.problem)?.[1] ?? ''),
+  );
+  return Object.fromEntries([...groups].map(([problem, group]) => [problem, group.length]));
+};
+
+const checkReader = (claims: Claims, comparisons: readonly Comparison[]): void => {
+  const accepted = comparisons.filter(({ kubectl }) => kubectl !== null);
+  const read = accepted.filter(({ product }) => product.ok);
+  const refused = comparisons.filter(({ kubectl }) => kubectl === null);
+  claims.claim(
+    'kubectl accepts many of the generated files',
+    accepted.length > comparisons.length / 3,
+    `${accepted.length} of ${comparisons.length}`,
+  );
+  claimNoDifference(claims, 'reader', comparisons);
+  claims.claim(
+    'reader: it needs no tool for nearly all of them',
+    read.length >= MIN_READ_SHARE * accepted.length,
+    `${read.length} of ${accepted.length}`,
+  );
+  claims.note('reader: refused, though kubectl accepts them', countProblems(accepted.filter(isRefusedByProductOnly)));
+  claims.note(
+    'reader: read, though kubectl refuses them',
+    `${refused.filter(({ product }) => product.ok).length} of ${refused.length}`,
+  );
+};
+
+const checkConversion = async (claims: Claims, folder: string, refusedTexts: readonly string[]): Promise<void> => {
+  const alone = await compare(folder, NEEDS_CONVERSION);
+  claims.claim('the conversion examples need a tool', alone.every(isRefusedByProductOnly), countProblems(alone));
+  for (const [name, toolFolder] of Object.entries(CONVERTERS)) {
+    const comparisons = await compare(folder, [...NEEDS_CONVERSION, ...refusedTexts], toolFolder);
+    const failed = comparisons.slice(0, NEEDS_CONVERSION.length).filter((comparison) => !isSame(comparison));
+    claims.claim(
+      `${name}: it converts the examples`,
+      failed.length === 0,
+      failed.length > 0 ? describeShortest(failed) : 'all',
+    );
+    claimNoDifference(claims, name, comparisons);
+    claims.note(`${name}: still refused`, countProblems(comparisons.filter(isRefusedByProductOnly)));
+  }
+};
+
+/** Needs no stack: only kubectl and Helm. */
+export const runManifests = async ({
+  claims,
+  full,
+  seed,
+}: Pick<Context, 'claims' | 'full' | 'seed'>): Promise<void> => {
+  const form = full ? 'full' : 'short';
+  claims.note(
+    'seed',
+    `${seed}; repeat with node test/e2e/suites/manifests/try.ts --seed ${seed}${full ? ' --full' : ''}`,
+  );
+  const folder = mkdtempSync(join(tmpdir(), 'manifests-'));
+  try {
+    const comparisons: Comparison[] = [];
+    for (let start = 0; start < FILES[form]; start += BATCH_SIZE) {
+      const texts = Array.from({ length: BATCH_SIZE }, (_, index) => generateFile(seed, start + index));
+      comparisons.push(...(await compare(folder, texts)));
+    }
+    checkReader(claims, comparisons);
+    const convertible = comparisons.filter(
+      ({ kubectl, product }) => kubectl !== null && !product.ok && !product.problem.includes('cannot be read'),
+    );
+    await checkConversion(
+      claims,
+      folder,
+      convertible.slice(0, MAX_CONVERTED_FILES[form]).map(({ text }) => text),
+    );
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+};
+
+export const manifests: Suite = {
+  name: 'manifests',
+  title: 'generated and mutated manifests mean what they mean to kubectl',
+  // It fills a core, and would disturb the suites that time requests.
+  alone: true,
+  needsHelm: true,
+  run: runManifests,
+};

@@ -1,0 +1,18 @@
+// Runs the product's reader in a process of its own.
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+export type Reading =
+  | { readonly ok: true; readonly value: readonly unknown[] }
+  | { readonly ok: false; readonly problem: string };
+
+const SCRIPT = join(import.meta.dirname, '../../../../scripts/read-manifests.ts');
+
+/** With `toolFolder`, the kubectl or Helm in it converts what the reader refuses. */
+export const readWithProduct = async (texts: readonly string[], toolFolder?: string): Promise<readonly Reading[]> => {
+  const args = toolFolder === undefined ? [SCRIPT] : [SCRIPT, toolFolder];
+  const running = promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 28 });
+  running.child.stdin?.end(JSON.stringify(texts));
+  return JSON.parse((await running).stdout);
+};

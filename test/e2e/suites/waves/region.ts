@@ -1,0 +1,103 @@
+// One more cluster: a stack in namespaces of its own, with a shop under load. It takes orders on a socket file, and finds
+// GitHub behind another, since no network leads from one stack to the next.
+//
+//   node test/e2e/suites/waves/region.ts SOCKET GITHUB-SOCKET SEED
+
+import { once } from 'node:events';
+import http from 'node:http';
+import net from 'node:net';
+import { json } from 'node:stream/consumers';
+import { type Inputs, type RunningAction, startAction, tailOf } from '../../harness/action.ts';
+import { auditOf } from '../../harness/audit.ts';
+import type { Case } from '../../harness/case.ts';
+import { createLedger } from '../../harness/claims.ts';
+import { textAt } from '../../harness/json.ts';
+import { createKube, paths } from '../../harness/kube.ts';
+import { APP, inScene } from '../../harness/scene.ts';
+import type { Context } from '../../harness/shop.ts';
+import { enterNamespace } from '../../stack/namespace.ts';
+import { startStack } from '../../stack/stack.ts';
+
+export interface Orders {
+  run(job: {
+    readonly inputs: Inputs;
+    readonly commit: string;
+  }): Promise<{ code: number; outputs: Inputs; tail: string }>;
+  cancel(nothing: null): Promise<null>;
+  facts(nothing: null): Promise<Facts>;
+}
+
+export interface Facts {
+  /** Of the namespace kube-system: no two clusters have the same. */
+  readonly uid: string;
+  /** Of all Deployments of the shop, by their tags. */
+  readonly versions: string;
+  /** Of the action, so far. */
+  readonly requests: number;
+  readonly sent: number;
+  /** Requests of users that failed, and not by a bad version. */
+  readonly lost: number;
+}
+
+const GITHUB_PORT = 7070;
+
+const factsOf = async ({ kube, stack }: Context, { shop, traffic }: Case): Promise<Facts> => ({
+  uid: textAt(await kube.get(`${paths.namespaces()}/kube-system`), 'metadata', 'uid'),
+  versions: (await kube.list(paths.deployments(shop.namespace)))
+    .map((one) => textAt(one, 'spec', 'template', 'spec', 'containers', 0, 'image').split(`${APP}:`)[1])
+    .join(' and '),
+  requests: auditOf(stack.auditLog, shop.user).length,
+  sent: traffic.answers.length,
+  lost: traffic.answers.filter(({ code, version }) => code !== 200 && !version?.includes('bad')).length,
+});
+
+const ordersOf = (context: Context, opened: Case): Orders => {
+  let running: RunningAction | null = null;
+  return {
+    run: async ({ inputs, commit }) => {
+      const start = (state: Inputs | null): RunningAction =>
+        startAction({ ...inputs, kubeconfig: opened.shop.kubeconfig }, context.github.url, state, {
+          GITHUB_SHA: commit,
+        });
+      running = start(null);
+      const main = await running.done;
+      running = null;
+      const post = await start(main.state).done;
+      return { code: main.exitCode, outputs: { ...main.outputs, ...post.outputs }, tail: tailOf(main) };
+    },
+    cancel: async () => {
+      await running?.cancel();
+      return null;
+    },
+    facts: () => factsOf(context, opened),
+  };
+};
+
+/** Joins each connection to a new one elsewhere. */
+export const relay = (to: net.NetConnectOpts): net.Server =>
+  net.createServer((near) => {
+    const far = net.connect(to);
+    near.on('error', () => far.destroy()).pipe(far);
+    far.on('error', () => near.destroy()).pipe(near);
+  });
+
+const serve = async ([socket = '', path = '', seed = '']: readonly string[]): Promise<void> => {
+  const stack = await startStack(seed);
+  relay({ path }).listen(GITHUB_PORT, '127.0.0.1');
+  const github = { url: `http://127.0.0.1:${GITHUB_PORT}`, requests: [], stop: () => undefined };
+  const [kube, claims] = [createKube(stack.certificate, stack.token), createLedger(console.error).of('region')];
+  const context: Context = { stack, kube, github, claims, seed, full: false, only: [], opened: new Set() };
+  await inScene(context, 'shop', async ({ opened }) => {
+    const orders = ordersOf(context, opened);
+    const server = http.createServer(async (request, response) => {
+      const order = orders[request.url?.slice(1) as keyof Orders];
+      response.end(JSON.stringify(await order((await json(request)) as never)));
+    });
+    server.listen(socket, () => console.log('ready'));
+    await once(process.stdin.resume(), 'end');
+  });
+  await stack.stop({ keepLogs: false });
+  process.exit(0);
+};
+
+if (import.meta.main && enterNamespace(import.meta.filename)) await serve(process.argv.slice(2));

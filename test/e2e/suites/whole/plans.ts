@@ -1,0 +1,199 @@
+// A plan writes nothing, and the release is the one that was planned.
+import { execFile } from 'node:child_process';
+import fs from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { auditOf, writesOf } from '../../harness/audit.ts';
+import { randomOf } from '../../stack/random.ts';
+import { type App, type Case, helmFolder, PROMOTED, waitUntil } from './app.ts';
+
+interface HelpFlag {
+  readonly name: string;
+  readonly takesValue: boolean;
+}
+
+/** Cobra prints a type after a flag that takes a value, and `[=…]` if the value is optional. */
+const readHelpFlags = async (app: App): Promise<readonly HelpFlag[]> => {
+  const { output } = await app.helm('upgrade', '--help');
+  const lines = output.slice(output.indexOf('\nFlags:')).matchAll(/^ +(?:-\w, )?(--[\w-]+)( \S+)? {2,}/gm);
+  return [...lines].map(([, name = '', type]) => ({ name, takesValue: type !== undefined && !type.includes('[=') }));
+};
+
+interface Renderings {
+  /** Has null for a line that the action or Helm refuses. */
+  readonly manifests: readonly (string | null)[];
+  readonly valueFlags: readonly string[];
+}
+
+/** Runs the action's own Helm client, without the rest of a plan. */
+const renderLines = async (app: App, lines: readonly string[], flags: readonly string[] = []): Promise<Renderings> => {
+  const args = [
+    join(import.meta.dirname, '../../../../scripts/render-chart.ts'),
+    helmFolder(app.major),
+    app.folder,
+    app.namespace,
+  ];
+  const running = promisify(execFile)(process.execPath, args, { maxBuffer: 64 * 2 ** 20 });
+  running.child.stdin?.end(JSON.stringify({ kubeconfig: app.kubeconfig, lines, flags }));
+  return JSON.parse((await running).stdout) as Renderings;
+};
+
+/** Words that could turn a dry run off, or make a flag consume its neighbour. */
+const AWKWARD = [
+  '--',
+  '-',
+  "''",
+  '$EMPTY',
+  '--dry-run=none',
+  '--dry-run=false',
+  '-in',
+  '-i',
+  '-o',
+  '-l',
+  '--unknown',
+  'x=y',
+];
+const VALID_VALUES: Readonly<Record<string, string>> = {
+  '--timeout': '1m',
+  '--history-max': '1',
+  '--burst-limit': '50',
+  '--qps': '20',
+  '--labels': 'a=b',
+  '--server-side': 'true',
+  '--output': 'yaml',
+  '--values': 'chart/values.yaml',
+  '--set-file': 'note=chart/Chart.yaml',
+  '--set-json': 'note=1',
+};
+
+const drawLine = (random: () => number, flags: readonly HelpFlag[]): string => {
+  const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
+  const drawWords = (): string => {
+    const flag = pick(flags);
+    const chance = random();
+    if (chance < 0.1) return pick(AWKWARD);
+    if (!flag.takesValue || chance < 0.25) return flag.name;
+    const value = chance < 0.55 ? pick(AWKWARD) : (VALID_VALUES[flag.name] ?? 'note=1');
+    return `${flag.name}${pick([' ', '='])}${value}`;
+  };
+  const words = ['upgrade', pick(['shop', 'shop', 'other']), './chart', '--install', '--set tag=v2'];
+  for (let count = 1 + Math.floor(random() * 3); count > 0; count -= 1)
+    words.splice(random() < 0.6 ? words.length : Math.floor(random() * words.length), 0, drawWords());
+  return words.join(' ');
+};
+
+const generatedLines = async (app: App): Promise<void> => {
+  const { seed, full, stack } = app.context;
+  await app.install();
+  const flags = await readHelpFlags(app);
+
+  // These would reach for a program or a host, and say nothing about the dry run.
+  const local = flags.filter(({ name }) => !['--repo', '--post-renderer', '--enable-dns'].includes(name));
+  const random = randomOf(seed, 'helm lines', app.major);
+  const lastFlags = local
+    .filter((flag) => flag.takesValue)
+    .map(({ name }) => `upgrade shop ./chart --set tag=v2 ${name}`);
+  const lines = [...lastFlags, ...Array.from({ length: full ? 600 : 50 }, () => drawLine(random, local))];
+  const { manifests, valueFlags } = await renderLines(
+    app,
+    lines,
+    flags.map(({ name }) => name),
+  );
+  const misread = flags.filter(({ name, takesValue }) => takesValue !== valueFlags.includes(name));
+  app.same(
+    `the action knows which of Helm's ${flags.length} flags take a value`,
+    [flags.length > 50, misread],
+    [true, []],
+  );
+  const rendered = manifests.filter((manifest) => manifest !== null).length;
+  const plan = await app.upgrade(
+    '--install --create-namespace --atomic --set tag=v2,database=true,jobHook=pre-upgrade',
+    { command: 'plan' },
+  );
+  app.expectOutcome('a whole plan', plan, 'planned, planned');
+
+  const requests = auditOf(stack.auditLog, app.user);
+  app.same(
+    `${rendered} of ${lines.length} lines render, with ${requests.length} requests`,
+    rendered > 10 && requests.length > rendered,
+    true,
+  );
+  app.same('the audit log has no write', writesOf(requests), []);
+  app.same('Helm has no new revision', await app.revisions(), ['deployed']);
+};
+
+const VALUES_FILES = {
+  'a.yaml':
+    'big: 9007199254740993\nmillion: 1000000\nlist: [1, two]\ngone: x\nyes: on\nnested: { a: 1, b: null }\ntag: null\n',
+  'b.yaml': 'gone: null\nnested: { c: "\\u0085 \\u007f \\u2028 😀 \\\\ \\""}\ntext: |\n  two\n  lines\n"<<": 1e21\n',
+  'empty.yaml': '',
+  'cert.pem': 'line 1\nline 2, with = and \\\n',
+};
+
+/** The copies that the action renders must give what the sources give to plain Helm. */
+const sameValues = async (app: App): Promise<void> => {
+  for (const [name, text] of Object.entries(VALUES_FILES)) fs.writeFileSync(join(app.folder, name), text);
+  fs.writeFileSync(join(app.folder, 'store.jks'), Buffer.from([0xfe, 0xed, 0, 0xff, 10]));
+  fs.writeFileSync(join(app.chart, '.helmignore'), 'ignored.txt\n');
+  for (const name of ['ignored.txt', 'kept.txt']) fs.writeFileSync(join(app.chart, name), name);
+  const data = `{ all: {{ printf "%#v %s %s" .Values (keys (.Files.Glob "*.txt" | toYaml | fromYaml)) .Chart.Version | b64enc }} }`;
+  fs.writeFileSync(
+    join(app.chart, 'templates/values.yaml'),
+    `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: all }\ndata: ${data}\n`,
+  );
+  await app.install('note=first');
+  const lines = [
+    '-f a.yaml -f b.yaml --set million2=1000000,list[1]=2',
+    '--values=b.yaml,a.yaml --set-file cert=cert.pem,nested.store=store.jks --set cert=x',
+    '--set-file files={cert.pem,store.jks} --set-json nested={} --reuse-values',
+    '-f b.yaml --reuse-values --set note=null',
+    '-f empty.yaml',
+  ];
+  const { manifests } = await renderLines(
+    app,
+    lines.map((line) => `upgrade shop ./chart ${line}`),
+  );
+  for (const [index, line] of lines.entries()) {
+    const plain = await app.helm('upgrade', 'shop', './chart', ...line.split(' '), '--dry-run=server', '-o', 'json');
+    const expected = plain.ok ? (JSON.parse(plain.output) as { manifest: string }).manifest : plain.output;
+    app.same(`\`${line}\` renders as with plain Helm`, manifests[index] === expected, true);
+  }
+};
+
+const movingInputs = async (app: App): Promise<void> => {
+  await app.install('flags=1');
+  const repository = join(app.folder, 'repository');
+  const publish = async (version: string, size: string): Promise<void> => {
+    fs.appendFileSync(
+      join(app.chart, 'templates/web.yaml'),
+      `---\napiVersion: v1\nkind: ConfigMap\nmetadata: { name: from-${version} }\n`,
+    );
+    await app.helm('package', app.chart, '--version', version, '--destination', repository);
+    await app.helm('repo', 'index', repository);
+    fs.writeFileSync(join(repository, 'values.yaml'), `tag: v2\nflags: ${size}\n`);
+  };
+  await publish('1.1.0', 'tested');
+  const downloads: string[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    downloads.push(url);
+    response.end(fs.readFileSync(join(repository, url)));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const action = app.start({ helm: `upgrade shop shop --repo ${url} -f ${url}/values.yaml`, interval: '5s' });
+  await waitUntil('the canary exists', async () => (await app.field('deployment/web-canary', '.kind')) !== '');
+  await publish('1.2.0', 'untested');
+  app.expectOutcome('a release from a repository', await action.done, PROMOTED);
+  server.close();
+  app.same('each file is downloaded once', downloads.toSorted(), ['/index.yaml', '/shop-1.1.0.tgz', '/values.yaml']);
+  const promoted = [await app.field('configmap/from-1.2.0', '.kind'), await app.field('configmap/flags', '.data.SIZE')];
+  app.same('the analysed chart and values are promoted', promoted, ['', 'tested']);
+};
+
+export const PLAN_CASES: readonly Case[] = [
+  { name: 'lines', short: [3, 4], play: generatedLines },
+  { name: 'values', short: [3, 4], play: sameValues },
+  { name: 'moving', short: [3], play: movingInputs },
+];

@@ -1,0 +1,168 @@
+// The realistic application on the sandbox's cluster, released with the quick start's inputs and RBAC permissions.
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import type { Rule } from '../cluster/access.ts';
+import { isReady } from '../cluster/kubelet.ts';
+import { type KubeObject, type PodTemplate, viewSpec } from '../cluster/objects.ts';
+import { type Sandbox, type SandboxOptions, startSandbox } from '../index.ts';
+import { randomStream } from '../random.ts';
+import type { RunResult } from '../runner/index.ts';
+import { shopObjects } from '../shop.ts';
+import { type App, createApp, type Platform, type PodStatus, TICK_MS } from './app.ts';
+import type { Scenario } from './scenario.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+const NEW_IMAGE = 'registry.example/checkout:1.4.2';
+/** Stable has served for longer than the history that the action reads. */
+const HISTORY_MS = 16 * 60_000;
+/** The app stores its own scrapes. */
+const NEVER_MS = 2_000_000_000;
+
+const RBAC: readonly Rule[] = parseAllDocuments(readFileSync(join(ROOT, 'docs/account.yaml'), 'utf8'))
+  .map((document) => document.toJS())
+  .filter(({ kind }) => kind === 'Role')
+  .flatMap(({ rules, metadata }) => rules.map((rule: Rule) => ({ ...rule, namespaces: [metadata.namespace] })));
+
+export interface Played {
+  readonly run: RunResult;
+  readonly seconds: number;
+  /** User requests during the run: those that the new version got, and those that the release harmed. */
+  readonly onNew: number;
+  readonly harmed: number;
+}
+
+export interface AppSandbox {
+  readonly sandbox: Sandbox;
+  release(inputs?: Readonly<Record<string, string>>): Promise<Played>;
+}
+
+/** Odd seeds are scraped every 15 s, even ones every 30 s. */
+export const scrapeMsOf = (seed: number): number => (seed % 2 === 1 ? 15_000 : 30_000);
+
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+const objectsOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: Scenario): readonly object[] => {
+  const objects = shopObjects({ replicas }) as KubeObject[];
+  const probe = { httpGet: { path: probePath, port: 'http' }, periodSeconds: probeSeconds };
+  for (const deployment of objects.filter(({ kind }) => kind === 'Deployment'))
+    for (const container of viewSpec<{ template: PodTemplate }>(deployment).template.spec.containers)
+      Object.assign(container, { readinessProbe: probe, livenessProbe: probe });
+  return objects;
+};
+
+/** What runs in the cluster, and how users reach it. */
+export interface Deployed {
+  readonly objects: readonly object[];
+  readonly newImage: string;
+  /** The route's key in the data plane, such as `httproute/shop/checkout`; null: users call the Service. */
+  readonly route: string | null;
+  /** Further Deployments with their own route and users. All their versions are healthy. */
+  readonly others?: readonly { readonly name: string; readonly route: string }[];
+}
+
+const WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
+
+const platformOf = (
+  sandbox: Sandbox,
+  { newImage, route }: Deployed,
+  scrapeMs: number,
+  isOwn: (pod: string) => boolean,
+): Platform => {
+  const { cluster } = sandbox;
+  const cache = { revision: -1, pods: new Map<string, PodStatus>() };
+  const pods = (): ReadonlyMap<string, PodStatus> => {
+    const { revision } = cluster.context.store.counter;
+    if (revision === cache.revision) return cache.pods;
+    const statuses = cluster.list('v1', 'Pod', 'shop').map((pod): [string, PodStatus] => {
+      const isNew = viewSpec<PodTemplate['spec']>(pod).containers[0]?.image.startsWith(newImage) === true;
+      return [pod.metadata.uid ?? '', { name: pod.metadata.name, isNew, isReady: isReady(pod) }];
+    });
+    return Object.assign(cache, { revision, pods: new Map(statuses) }).pods;
+  };
+  return {
+    pods: () => [...pods().values()].filter(({ name }) => isOwn(name)),
+    backends: () =>
+      (route === null ? WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
+        ({ service, weight }) => ({
+          service: service.replace('shop/', ''),
+          weight,
+          pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => pods().get(uid)?.name ?? []),
+        }),
+      ),
+    restart: (pod) => sandbox.restart('shop', pod),
+    samples: sandbox.prometheus.samples,
+    scrapeMs,
+  };
+};
+
+const release = async (sandbox: Sandbox, app: App, inputs: Readonly<Record<string, string>>): Promise<Played> => {
+  const [before, startedAt] = [app.totals(), Date.now()];
+  const run = await sandbox.run({
+    bundle: join(ROOT, 'dist/index.js'),
+    actionFile: join(ROOT, 'action.yml'),
+    skipPost: true,
+    timeoutMs: 3 * 3_600_000,
+    inputs: {
+      ...{ deployment: 'checkout', namespace: 'shop', route: 'httproute/checkout' },
+      ...{ weights: '5, 10, 20, 50, 80', interval: '60s', comment: 'false', 'commit-status': 'false' },
+      ...{ prometheus: 'service://monitoring/prometheus:9090', metrics: '- preset: auto' },
+      kubeconfig: sandbox.cluster.kubeconfig(sandbox.cluster.token('canary-rollout', RBAC)),
+      ...inputs,
+    },
+  });
+  rmSync(run.temp, { recursive: true, force: true });
+  const { onNew, harmed } = app.totals();
+  const seconds = Math.round((Date.now() - startedAt) / 1000);
+  return { run, seconds, onNew: onNew - before.onNew, harmed: harmed - before.harmed };
+};
+
+/** Runs `body` while the scenario's users call what is deployed. Needs virtual time. */
+export const withUsers = async <Value>(
+  scenario: Scenario,
+  deployed: Deployed,
+  options: Pick<SandboxOptions, 'github' | 'namespaces'> & { readonly seed: number },
+  body: (sandbox: Sandbox, app: App) => Promise<Value>,
+): Promise<Value> => {
+  const { seed } = options;
+  const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000 };
+  const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
+  sandbox.cluster.apply(deployed.objects);
+  await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
+  const { others = [] } = deployed;
+  const ownerOf = (pod: string): string | undefined => others.find(({ name }) => pod.startsWith(`${name}-`))?.name;
+  const platform = (route: string | null, owner?: string): Platform =>
+    platformOf(sandbox, { ...deployed, route }, scrapeMsOf(seed), (pod) => ownerOf(pod) === owner);
+  const app = createApp(scenario, platform(deployed.route), seed);
+  const healthy: Scenario = { name: 'healthy', expect: 'promoted', rps: 10 };
+  const apps = [app, ...others.map(({ name, route }) => createApp(healthy, platform(route, name), seed + 1))];
+  const tick = (at: number): void => {
+    for (const one of apps) one.tick(at);
+  };
+  for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tick(at);
+  const timer = setInterval(() => tick(Date.now()), TICK_MS);
+  try {
+    await sleep(Math.floor(randomStream(seed)() * 30_000));
+    return await body(sandbox, app);
+  } finally {
+    clearInterval(timer);
+    await sandbox.stop();
+  }
+};
+
+/** Runs `body` while the scenario's app serves its users behind an HTTPRoute. Needs virtual time. */
+export const withApp = <Value>(
+  scenario: Scenario,
+  seed: number,
+  body: (app: AppSandbox) => Promise<Value>,
+): Promise<Value> => {
+  const deployed = { objects: objectsOf(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
+  const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
+  return withUsers(scenario, deployed, { seed }, (sandbox, app) =>
+    body({ sandbox, release: (inputs) => release(sandbox, app, { image, ...scenario.inputs, ...inputs }) }),
+  );
+};
+
+/** One whole release of the scenario. */
+export const play = (scenario: Scenario, seed: number): Promise<Played> =>
+  withApp(scenario, seed, (app) => app.release());

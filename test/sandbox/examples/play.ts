@@ -1,0 +1,136 @@
+// Plays a folder of examples/ as written: its manifests run the realistic app, and its workflows get only its RBAC permissions.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { App } from '../app/app.ts';
+import { withUsers } from '../app/release.ts';
+import type { Exporter, Scenario } from '../app/scenario.ts';
+import { isAllowed } from '../cluster/access.ts';
+import { routeKey } from '../cluster/gateway.ts';
+import type { KubeObject } from '../cluster/objects.ts';
+import type { Sandbox } from '../index.ts';
+import type { RunEvent } from '../runner/index.ts';
+import { scratchFolder } from '../scratch.ts';
+import { type Example, grantedRules } from './folder.ts';
+import { type Runner, runWorkflow, type StepRun } from './jobs.ts';
+import { runShell } from './shell.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+
+/** The commit that is released, its image, and its pull request. `mona` has write access. */
+export const COMMIT = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
+export const NEW_IMAGE = `ghcr.io/acme/checkout:${COMMIT}`;
+export const PULL = 7;
+
+/** The kinds that the sandbox has a data plane for, and whose metrics Prometheus has with each. */
+const EXPORTERS: Readonly<Record<string, Exporter>> = { HTTPRoute: 'pods', Ingress: 'nginx', VirtualService: 'istio' };
+
+/** In addition to the sandbox's `monitoring/prometheus`: the Services of kube-prometheus-stack and of Istio's add-on. */
+const PROMETHEUS_SERVICES = [
+  ['monitoring', 'kube-prometheus-stack-prometheus'],
+  ['istio-system', 'prometheus'],
+] as const;
+
+export interface TriggerOptions {
+  /** Only this workflow file, as with "Run workflow". */
+  readonly file?: string;
+  readonly actor?: string;
+  /** What `actions/checkout` provides. Default: the example's folder. */
+  readonly workspace?: string;
+  /** By default, reviewers approve at once. */
+  readonly review?: Runner['review'];
+  readonly onLine?: (line: string) => void;
+}
+
+export interface Playing {
+  readonly sandbox: Sandbox;
+  readonly app: App;
+  /** Runs the workflows that this event starts. */
+  trigger(event: RunEvent, options?: TriggerOptions): Promise<readonly StepRun[]>;
+}
+
+/** The sandbox does not serve this kind. The e2e suite `examples` applies it to a real API server. */
+const isIstioGateway = ({ apiVersion, kind }: KubeObject): boolean =>
+  kind === 'Gateway' && apiVersion.startsWith('networking.istio.io/');
+
+const installPrometheus = ({ cluster, prometheus }: Sandbox): void => {
+  for (const [namespace, name] of PROMETHEUS_SERVICES) {
+    const spec = { ports: [{ name: 'http', port: 9090 }] };
+    cluster.apply([{ apiVersion: 'v1', kind: 'Service', metadata: { name, namespace }, spec }]);
+    cluster.proxied.set(`${namespace}/${name}:9090`, prometheus.url);
+  }
+};
+
+const shellIn =
+  (example: Example, { cluster }: Sandbox, kubeconfig: string, temp: string, workspace: string): Runner['shell'] =>
+  (script, env, isCheckedOut) => {
+    const user = { user: 'canary-rollout', rules: grantedRules(example.rbac) };
+    const request = { verb: 'get', group: 'apps', resource: 'deployments', name: '', namespace: 'shop' };
+    return runShell({
+      ...{ script, env, temp: mkdtempSync(join(temp, 'step-')), workspace: isCheckedOut ? workspace : temp },
+      kubeconfig: isAllowed(user, request) ? kubeconfig : 'none',
+      deployments: cluster.list('apps/v1', 'Deployment', 'shop'),
+    });
+  };
+
+const triggerIn = (example: Example, sandbox: Sandbox, temp: string): Playing['trigger'] => {
+  const { cluster } = sandbox;
+  const secrets = { KUBECONFIG: cluster.kubeconfig(cluster.token('canary-rollout', grantedRules(example.rbac))) };
+  return async (event, { file, actor = 'mona', review = async () => true, workspace = example.path, onLine } = {}) => {
+    const { inputs } = event.payload as { readonly inputs?: object };
+    const github = { sha: event.sha ?? COMMIT, event: event.payload, event_name: event.name };
+    const contexts = { secrets, inputs, github, runner: { temp } };
+    const shell = shellIn(example, sandbox, secrets.KUBECONFIG, temp, workspace);
+    const started = example.workflows.filter((one) => event.name in one.on && one.file === (file ?? one.file));
+    const runs = started.map((workflow) => {
+      const env = {
+        // A hosted runner has no kubeconfig, and the sandbox's default is the admin's.
+        KUBECONFIG: '',
+        GITHUB_ACTOR: actor,
+        GITHUB_TRIGGERING_ACTOR: actor,
+        GITHUB_WORKFLOW_REF: `acme/checkout/.github/workflows/${workflow.file}@refs/heads/main`,
+      };
+      const action: Runner['action'] = async (given, isCheckedOut) => {
+        const run = await sandbox.run({
+          ...{ bundle: join(ROOT, 'dist/index.js'), inputs: given, event, env, timeoutMs: 6 * 3_600_000 },
+          ...(isCheckedOut && { workspace }),
+          ...(onLine && { onLine }),
+        });
+        rmSync(run.temp, { recursive: true, force: true });
+        return run;
+      };
+      return runWorkflow(workflow, contexts, { action, shell, review });
+    });
+    return (await Promise.all(runs)).flat();
+  };
+};
+
+const keyOf = ({ kind, metadata }: KubeObject): string => routeKey(kind, metadata.namespace ?? '', metadata.name);
+
+/**
+ * Runs `body` while users call the example's app, whose version of `commit` behaves as in the scenario. Further routes
+ * lead to healthy apps of the same name. Needs virtual time.
+ */
+export const withExample = <Value>(
+  example: Example,
+  scenario: Scenario,
+  body: (playing: Playing) => Promise<Value>,
+  commit = COMMIT,
+): Promise<Value> => {
+  const [route, ...others] = example.manifests.filter(({ kind }) => kind in EXPORTERS);
+  const deployed = {
+    objects: example.manifests.filter((object) => !isIstioGateway(object)),
+    newImage: NEW_IMAGE.replace(COMMIT, commit),
+    route: route === undefined ? null : keyOf(route),
+    others: others.map((one) => ({ name: one.metadata.name, route: keyOf(one) })),
+  };
+  const exporter = EXPORTERS[route?.kind ?? ''] ?? 'pods';
+  const github = { pulls: [{ number: PULL, headSha: commit }], roles: { mona: 'write' } } as const;
+  const options = { seed: 1, github, namespaces: ['shop', 'istio-system'] };
+  return withUsers({ ...scenario, exporter }, deployed, options, (sandbox, app) => {
+    installPrometheus(sandbox);
+    const temp = scratchFolder('canary-example-');
+    return body({ sandbox, app, trigger: triggerIn(example, sandbox, temp) }).finally(() =>
+      rmSync(temp, { recursive: true, force: true }),
+    );
+  });
+};

@@ -1,0 +1,142 @@
+/** What a user of a store writes. The page of each store shows the same. */
+export interface Usage {
+  readonly settings: string;
+  /** With a key behind each. */
+  readonly headers: readonly string[];
+  readonly requests: string;
+  readonly failures: string;
+  readonly query: string;
+}
+
+const TAGS = 'kube_namespace:{{namespace}},kube_deployment:{{deployment}}';
+const ALB = 'LoadBalancer=app/shop/50dc6c495c0c9188 TargetGroup={{target-group}}';
+const NRQL = "FROM Metric WHERE appName = 'checkout' AND host RLIKE '{{pods}}'";
+const WORKLOAD = 'eq("k8s.namespace.name","{{namespace}}"),eq("k8s.workload.name","{{deployment}}")';
+const GKE =
+  'resource.labels.namespace_name = "{{namespace}}" AND resource.labels.pod_name = monitoring.regex.full_match("{{pods}}")';
+const KQL = 'AppRequests | where AppRoleInstance matches regex "{{pods}}"';
+const INFLUX = "FROM http WHERE namespace = '{{namespace}}' AND pod =~ /{{pods}}/";
+const LUCENE = 'kubernetes.namespace:{{namespace}} AND kubernetes.pod.name:/{{pods}}/';
+const LOGQL = '{namespace="{{namespace}}", pod=~"{{pods}}"} | json';
+const SPL = 'index=access k8s.namespace.name={{namespace}}';
+const FLOW = "filter=filter('k8s.namespace.name', '{{namespace}}') and filter('k8s.deployment.name', '{{deployment}}')";
+
+const SEARCH: Usage = {
+  settings: 'index: logs-*\npod: kubernetes.pod.name',
+  headers: ['Authorization: ApiKey'],
+  requests: `${LUCENE} AND status:*`,
+  failures: `${LUCENE} AND status:>=500`,
+  query: `p99(duration) where ${LUCENE}`,
+};
+
+export const USAGES: Readonly<Record<string, Usage>> = {
+  azure: {
+    settings: 'workspace: 0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30\npod: AppRoleInstance',
+    headers: ['Authorization: Bearer'],
+    requests: KQL,
+    failures: `${KQL} and Success == false`,
+    query: `${KQL} | summarize percentile(DurationMs, 99)`,
+  },
+  cloudwatch: {
+    settings: 'region: eu-west-1',
+    headers: [],
+    requests: `Sum AWS/ApplicationELB RequestCount ${ALB}`,
+    failures: `Sum AWS/ApplicationELB HTTPCode_Target_5XX_Count+TargetConnectionErrorCount ${ALB}`,
+    query: `Average AWS/ApplicationELB TargetResponseTime ${ALB}`,
+  },
+  datadog: {
+    settings: 'site: datadoghq.eu',
+    headers: ['DD-API-KEY:', 'DD-APPLICATION-KEY:'],
+    requests: `sum:shop.requests{${TAGS}}`,
+    failures: `sum:shop.requests{${TAGS},status:5xx}`,
+    query: `p99:shop.duration{${TAGS}}`,
+  },
+  dynatrace: {
+    settings: 'pod: k8s.pod.name',
+    headers: ['Authorization: Api-Token'],
+    requests: `shop.requests.count:filter(and(${WORKLOAD})):splitBy("k8s.pod.name")`,
+    failures: `shop.requests.count:filter(and(${WORKLOAD},eq("status","5xx"))):splitBy("k8s.pod.name")`,
+    query: `shop.duration:filter(and(${WORKLOAD})):splitBy():avg`,
+  },
+  elasticsearch: SEARCH,
+  google: {
+    settings: 'project: acme-shop\npod: resource.labels.pod_name',
+    headers: ['Authorization: Bearer'],
+    requests: `metric.type = "istio.io/service/server/request_count" AND ${GKE}`,
+    failures: `metric.type = "istio.io/service/server/request_count" AND ${GKE} AND metric.labels.response_code >= 500`,
+    query: `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "istio.io/service/server/response_latencies" AND ${GKE}`,
+  },
+  graphite: {
+    settings: 'pod: 2',
+    headers: ['Authorization: Bearer'],
+    requests: 'stats_counts.{{namespace}}.{{pods}}.status.*',
+    failures: 'stats_counts.{{namespace}}.{{pods}}.status.5xx',
+    query: 'maxSeries(stats.timers.{{namespace}}.{{pods}}.duration.mean)',
+  },
+  influxdb: {
+    settings: 'database: telegraf\npod: pod',
+    headers: ['Authorization: Token'],
+    requests: `SELECT sum(requests) ${INFLUX}`,
+    failures: `SELECT sum(requests) ${INFLUX} AND status = '5xx'`,
+    query: `SELECT mean("duration") ${INFLUX}`,
+  },
+  loki: {
+    settings: 'pod: pod',
+    headers: ['Authorization: Bearer'],
+    requests: `${LOGQL} | status > 0`,
+    failures: `${LOGQL} | status >= 500`,
+    query: `quantile_over_time(0.99, ${LOGQL} | unwrap duration_ms | __error__="" [{{window}}]) by (namespace)`,
+  },
+  newrelic: {
+    settings: 'account: 1234567\npod: host',
+    headers: ['Api-Key:'],
+    requests: `SELECT count(apm.service.transaction.duration) ${NRQL}`,
+    failures: `SELECT count(apm.service.error.count) ${NRQL}`,
+    query: `SELECT average(apm.service.transaction.duration) ${NRQL}`,
+  },
+  opensearch: { ...SEARCH, headers: ['Authorization: Basic'] },
+  splunk: {
+    settings: 'pod: k8s.pod.name',
+    headers: ['Authorization: Bearer'],
+    requests: `${SPL} status=* | regex k8s.pod.name="{{pods}}"`,
+    failures: `${SPL} status>=500 | regex k8s.pod.name="{{pods}}"`,
+    query: `${SPL} | regex k8s.pod.name="{{pods}}" | stats p99(duration)`,
+  },
+  'splunk-observability': {
+    settings: 'realm: eu0\npod: k8s.pod.name',
+    headers: ['X-SF-Token:'],
+    requests: `data('shop.requests', ${FLOW}, rollup='delta')`,
+    failures: `data('shop.requests', ${FLOW} and filter('status', '5xx'), rollup='delta')`,
+    query: `data('shop.duration', ${FLOW}).mean()`,
+  },
+};
+
+/** The second metric of CloudWatch's page. */
+export const ALB_UNANSWERED = {
+  name: 'unanswered',
+  requests: `Sum AWS/ApplicationELB RequestCount ${ALB}`,
+  failures: `Sum AWS/ApplicationELB RequestCount - HTTPCode_Target_2XX_Count - HTTPCode_Target_3XX_Count - HTTPCode_Target_4XX_Count - HTTPCode_Target_5XX_Count ${ALB}`,
+} as const;
+
+export const STORE_KEY = 'k3y-0f-the-st0re-7c1a3f52';
+/** Of the job, for CloudWatch. */
+export const AWS_KEYS = { AWS_ACCESS_KEY_ID: 'AKIAOFTHESANDBOX0001', AWS_SECRET_ACCESS_KEY: STORE_KEY } as const;
+
+export const usageOf = (name: string): Usage => {
+  const usage = USAGES[name];
+  if (usage === undefined) throw new Error(`test/sandbox/stores/usages.ts has no example for the store ${name}`);
+  return usage;
+};
+
+/** The inputs of a release that is judged by its failures. `more`: further settings. */
+export const storeInputs = (name: string, url: string, more = ''): Readonly<Record<string, string>> => {
+  const { settings, headers, requests, failures } = usageOf(name);
+  return {
+    prometheus: '',
+    store: name,
+    'store-url': url,
+    'store-settings': `${settings}\n${more}`,
+    'store-headers': headers.map((start) => `${start} ${STORE_KEY}`).join('\n'),
+    metrics: JSON.stringify([{ name: 'errors', requests, failures }]),
+  };
+};

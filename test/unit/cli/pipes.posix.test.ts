@@ -1,0 +1,175 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { BAD, expectClean, GOOD, type Result, STABLE } from '../../acceptance/shop.ts';
+import { EVERYTHING } from '../../sandbox/cluster/access.ts';
+import { ERRORS_METRIC, shopObjects } from '../../sandbox/shop.ts';
+import { type Finished, onLaptop, RELEASE, stableImage, withCluster } from './laptop.ts';
+
+const JSON_OUTPUT = ['-o', 'json'];
+const ESCAPE = String.fromCharCode(27);
+
+const resultOf = ({ stdout }: Finished): Result => JSON.parse(stdout);
+const endOf = (run: Finished): readonly unknown[] => [run.code, resultOf(run).status];
+
+describe.concurrent('without a terminal', () => {
+  test(
+    'run needs --yes, reads the config file from a subfolder, prints only JSON on stdout, and rollback undoes it',
+    withCluster({}, async (laptop, shop) => {
+      laptop.write('.github/canary.yml', 'deployment: checkout\nweights: [30]\ninterval: 1s\ndrain: 1s\n');
+      laptop.write('app/main.go', '');
+      expect((await laptop.run(['run', '--image', GOOD])).code).toBe(2);
+      expect(shop.cluster.calls).toEqual([]);
+
+      const run = await laptop.run(['run', '--image', GOOD, '-y', ...JSON_OUTPUT], {}, join(laptop.folder, 'app'));
+
+      expect(endOf(run), run.stderr).toEqual([0, 'promoted']);
+      expect(resultOf(run).steps.map(({ weight }) => weight)).toEqual([30]);
+      expect(run.stderr).not.toMatch(new RegExp(`${ESCAPE}|^::|github-token`, 'm'));
+      expect(readFileSync(/^Full report: (.*)$/m.exec(run.stderr)?.[1] ?? '', 'utf8')).toContain('Event log');
+      expect(endOf(await laptop.run(['rollback', ...JSON_OUTPUT]))).toEqual([0, 'promoted']);
+      expect(stableImage(shop)).toBe(STABLE);
+    }),
+  );
+
+  test(
+    "the API server's text cannot issue workflow commands, and JSON still parses to that text",
+    withCluster({}, async (laptop, shop) => {
+      const message = 'denied ##[error]forged\n::stop-commands::x';
+      shop.cluster.faults.push({
+        matches: ({ verb, resource }) => verb === 'create' && resource === 'deployments',
+        answer: { kind: 'status', code: 422, reason: 'Invalid', message },
+      });
+      const text = await laptop.run(['plan', ...RELEASE]);
+      const json = await laptop.run(['plan', ...RELEASE, ...JSON_OUTPUT]);
+
+      expect(text.stderr).toContain('forged');
+      for (const { stdout, stderr } of [text, json]) expect(`${stdout}\n${stderr}`).not.toMatch(/##\[|^\s*::/m);
+      expect(resultOf(json).reason).toContain('##[error]forged');
+    }),
+  );
+
+  test(
+    'a bad version exits with 1',
+    withCluster({ rps: 50 }, async (laptop, shop) => {
+      const metrics = ['--prometheus', shop.prometheus.url, '--metrics-file', laptop.write('m.yml', ERRORS_METRIC)];
+      const run = await laptop.run(['run', 'checkout', '--image', BAD, '--weights=50', '--drain=1s', ...metrics, '-y']);
+
+      expect(run.code, run.stderr).toBe(1);
+      expect(run.stdout).toContain('rolled back at 50%');
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'status, pause, resume and promote control a rollout that another CI runs',
+    withCluster({}, async (laptop, shop) => {
+      const job = { CI_JOB_URL: 'https://gitlab.example/acme/checkout/-/jobs/7', CI_JOB_ID: '7' };
+      const run = laptop.start(['run', ...RELEASE, '--interval', '10m', '-y', ...JSON_OUTPUT], job);
+      await run.prints(/Holding for/);
+      const watcher = laptop.start(['status', '-A', '--watch', ...JSON_OUTPUT]);
+      await watcher.prints(/"weight":50/);
+
+      expect((await laptop.run(['pause', 'checkout'])).stdout).toContain('paused by ada (CLI)');
+      await watcher.prints(/"waits":\["paused"\]/);
+      for (const name of ['resume', 'promote'])
+        expect(endOf(await laptop.run([name, 'checkout', ...JSON_OUTPUT]))).toEqual([0, 'accepted']);
+
+      expect(endOf(await run.done)).toEqual([0, 'promoted']);
+      watcher.child.kill('SIGTERM');
+      const lines = (await watcher.done).stdout.trim().split('\n');
+      expect(lines.flatMap((line) => JSON.parse(line).rollouts)).toContainEqual(
+        expect.objectContaining({ weight: 50, waits: ['paused'], runUrl: job.CI_JOB_URL }),
+      );
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'SIGTERM returns the traffic',
+    withCluster({}, async (laptop, shop) => {
+      const run = laptop.start(['run', ...RELEASE, '-y', ...JSON_OUTPUT]);
+      await run.prints(/Holding for/);
+      run.child.kill('SIGTERM');
+
+      expect(endOf(await run.done)).toEqual([130, 'aborted']);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'abort ends a rollout that was left paused, and exits with 0',
+    withCluster({}, async (laptop, shop) => {
+      const run = await laptop.run(['run', ...RELEASE, '--interval=1s', '--until=50', '-y', ...JSON_OUTPUT]);
+
+      expect(endOf(run), run.stderr).toEqual([0, 'paused']);
+      expect((await laptop.run(['status'])).stdout).toMatch(/Traffic .* 50%/);
+      expect(endOf(await laptop.run(['abort', 'checkout', ...JSON_OUTPUT]))).toEqual([0, 'aborted']);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    '--as, --context, --kubeconfig and -n choose the identity and the target',
+    withCluster({}, async (laptop, shop) => {
+      const account = 'system:serviceaccount:shop:deployer';
+      const config = { ...JSON.parse(shop.cluster.kubeconfig()), 'current-context': 'gone' };
+      config.contexts[0].context.namespace = 'default';
+      const target = ['--kubeconfig', laptop.write('config', JSON.stringify(config)), '--context=sandbox', '-n=shop'];
+      const plan = (): Promise<Finished> => laptop.run(['--as', account, 'plan', ...RELEASE, ...target, '-o=json']);
+
+      const refused = await plan();
+      expect([refused.code, resultOf(refused).reasonCode]).toEqual([2, 'forbidden']);
+      shop.cluster.token(account, EVERYTHING);
+      const planned = await plan();
+      expect(endOf(planned), planned.stdout).toEqual([0, 'planned']);
+      expect(new Set(shop.cluster.calls.map(({ user }) => user))).toEqual(new Set([account]));
+    }),
+  );
+
+  test(
+    'a flag can name a file outside the repository, and the config file cannot',
+    withCluster({}, async (laptop) => {
+      const manifest = laptop.write('../rendered.json', JSON.stringify(shopObjects({ image: GOOD })[0]));
+      laptop.write('../good.yml', 'weights: [40]\n');
+      laptop.write('../bad.yml', `manifest: ${manifest}\n`);
+      const plan = (...args: readonly string[]) => laptop.run(['plan', 'checkout', ...args, ...JSON_OUTPUT]);
+
+      expect(endOf(await plan('--config', '../good.yml', '--manifest', manifest))).toEqual([0, 'planned']);
+      expect(resultOf(await plan('--config', '../bad.yml')).reasonCode).toBe('invalid-config');
+    }),
+  );
+
+  test('every invalid flag is reported at once, and no secret is quoted', () =>
+    onLaptop({}, async (laptop) => {
+      const secret = 'kq83hd72mz91xw04';
+      const flags = ['--weights', secret, '--no-data-timeout', 'soon'];
+      const run = await laptop.run(['plan', 'checkout', ...flags], { CANARY_ROLLOUT_GITHUB_TOKEN: secret });
+      const unknown = await laptop.run(['plan', `--slack-tokn=${secret}`]);
+
+      expect([run.code, run.stdout, unknown.code]).toEqual([2, '', 2]);
+      expect(run.stderr.match(/^ +--[\w-]+/gm)?.map((one) => one.trim())).toEqual([
+        '--image',
+        '--no-data-timeout',
+        '--weights',
+      ]);
+      expect(run.stderr).not.toMatch(/workflow|GitHub/);
+      expect(`${run.stderr}${unknown.stderr}`).not.toContain(secret);
+    }));
+
+  test('migrate converts the files of the repository', () =>
+    onLaptop({}, async (laptop) => {
+      const spec = {
+        targetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
+        provider: 'istio',
+        service: { port: 80 },
+        analysis: { interval: '1m', stepWeights: [10, 40] },
+      };
+      const canary = { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', metadata: { name: 'checkout' }, spec };
+      laptop.write('k8s/canary.yaml', JSON.stringify(canary));
+      const run = await laptop.run(['migrate', '--from', 'k8s']);
+
+      expect(run.code, run.stderr).toBe(0);
+      expect(run.stdout).toMatch(/weights: .*10, 40/);
+    }));
+});

@@ -1,0 +1,123 @@
+import { describe, expect, test } from 'vitest';
+import { expectClean, GOOD, type Shop, STABLE, specOf } from '../../acceptance/shop.ts';
+import { RELEASE, stableImage, withCluster } from './laptop.ts';
+import { CTRL_C } from './pty.ts';
+
+const QUESTION = /Start the rollout\?/;
+const HOLDING = /● 50% \([1-9]\d*s of 60s\)/;
+const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[(?:3\\d|9\\d|1|2)m`);
+
+const metricsOf = (shop: Shop): readonly string[] => ['--prometheus', shop.prometheus.url, '--metrics', 'preset: auto'];
+
+describe.concurrent('in a pseudo-terminal', () => {
+  test(
+    'run prints the plan, writes nothing before the answer, and promotes after a yes',
+    withCluster({}, async (laptop, shop) => {
+      const pty = laptop.terminal(['run', ...RELEASE, '--interval', '1s']);
+
+      expect(await pty.shows(QUESTION)).toMatch(/1\.4\.1 → 1\.4\.2[\s\S]*50%[\s\S]*Start/);
+      expect(shop.cluster.writes()).toEqual([]);
+      pty.type('y');
+
+      expect(await pty.exited, pty.text()).toBe(0);
+      expect(stableImage(shop)).toBe(GOOD);
+      expect(pty.raw()).toMatch(COLOUR);
+      expect(pty.raw()).toContain('CANARY');
+      expect(pty.text(), 'no frame is left behind').not.toContain('CANARY');
+      await expectClean(shop);
+    }),
+  );
+
+  test.each([
+    ['Enter', '\r', 2],
+    ['Ctrl-C', CTRL_C, 130],
+  ])('%s at the question changes nothing, and NO_COLOR turns colour off', (_, key, code) =>
+    withCluster({}, async (laptop, shop) => {
+      const pty = laptop.terminal(['run', ...RELEASE], { NO_COLOR: '1' });
+      await pty.shows(QUESTION);
+      pty.type(key);
+
+      expect(await pty.exited, pty.text()).toBe(code);
+      expect(shop.cluster.writes()).toEqual([]);
+      expect(pty.raw()).not.toMatch(COLOUR);
+    })(),
+  );
+
+  test(
+    'the live view shows both versions, status --watch shows it elsewhere, and Ctrl-C returns the traffic',
+    withCluster({ rps: 50 }, async (laptop, shop) => {
+      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const pty = laptop.terminal(['run', ...RELEASE, ...metricsOf(shop), '--yes']);
+      const watcher = laptop.terminal(['status', '--watch']);
+      const measured = /failures +0% \(0\/[1-9][\d,]*\) +0% \(0\/[1-9][\s\S]*latency p99 +\S.* ms +\S.* ms/;
+
+      for (const screen of await Promise.all([pty.shows(measured), watcher.shows(measured)])) {
+        expect(screen).toMatch(/Traffic +█{15}░{15} +50%/);
+        expect(screen).toMatch(/pods ready +\d\/\d +3\/3/);
+        expect(screen.match(/CANARY/g)).toHaveLength(1);
+      }
+      pty.type(CTRL_C);
+
+      expect(await pty.exited, pty.text()).toBe(130);
+      expect(pty.text()).toContain('aborted at 50%');
+      expect(pty.text()).not.toMatch(/workflow/);
+      expect([specOf(shop.object('HTTPRoute', 'checkout')), stableImage(shop)]).toEqual([before, STABLE]);
+      await watcher.shows(/shop\/checkout has ended/);
+      watcher.type(CTRL_C);
+      expect(await watcher.exited).toBe(0);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'closing the terminal returns the traffic',
+    withCluster({}, async (laptop, shop) => {
+      const before = specOf(shop.object('HTTPRoute', 'checkout'));
+      const pty = laptop.terminal(['run', ...RELEASE, '--yes']);
+      await pty.shows(HOLDING);
+      pty.hangUp();
+
+      expect(await pty.exited).toBe(130);
+      expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'a second Ctrl-C exits at once, and sweep cleans up',
+    withCluster({}, async (laptop, shop) => {
+      const pty = laptop.terminal(['run', ...RELEASE, '--drain', '12s', '--yes']);
+      await pty.shows(HOLDING);
+      pty.type(CTRL_C);
+      await pty.shows(/Draining the canary/);
+      // Presses within a second of the first count as that one.
+      const keys = setInterval(() => pty.type(CTRL_C), 200);
+
+      expect(await pty.exited.finally(() => clearInterval(keys))).toBe(130);
+      expect(shop.remains()).not.toEqual([]);
+      const swept = await laptop.run(['sweep', 'checkout']);
+      expect(swept.code, swept.stderr).toBe(0);
+      await expectClean(shop);
+    }),
+  );
+
+  test(
+    'a credential plugin can ask at the terminal, once for plan and release',
+    withCluster({}, async (laptop, shop) => {
+      const config = JSON.parse(shop.cluster.kubeconfig());
+      const credential = JSON.stringify({ status: { token: config.users[0].user.token } });
+      const script = `case "$KUBERNETES_EXEC_INFO" in *'"interactive":true'*) ;; *) exit 1 ;; esac
+        printf 'MFA code: ' >&2; read code; [ "$code" = 123456 ] && echo '${credential}'`;
+      config.users[0].user = { exec: { command: 'sh', args: ['-c', script], interactiveMode: 'Always' } };
+      const kubeconfig = laptop.write('kubeconfig', JSON.stringify(config));
+      const pty = laptop.terminal(['run', ...RELEASE, '--interval', '1s', '--kubeconfig', kubeconfig]);
+      await pty.shows(/MFA code:/);
+      pty.type('123456\r');
+      await pty.shows(QUESTION);
+      pty.type('y');
+
+      expect(await pty.exited, pty.text()).toBe(0);
+      expect(pty.text().match(/MFA code/g)).toHaveLength(1);
+    }),
+  );
+});

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { getCliExitCode } from '../../../src/cli/exit-codes.ts';
+import type { Colorize } from '../../../src/cli/terminal.ts';
+import { renderRolloutView, renderStatusEntry } from '../../../src/cli/view.ts';
+import { getOutcomeStatus } from '../../../src/report/result.ts';
+import { findReportedRollout } from '../../../src/report/subject.ts';
+import { at } from '../../fakes/rollout.ts';
+import { hostileStory, STORIES, type Story } from '../../fakes/stories.ts';
+import { everyEntry } from '../report/open-rollouts.ts';
+import { OPEN_STORIES } from '../report/stories.ts';
+
+const ALL = { ...STORIES, ...OPEN_STORIES };
+const unpainted: Colorize = (_, text) => text;
+
+const viewOf = (story: Story | undefined): string => {
+  const rollout = story === undefined ? null : findReportedRollout(story.situation);
+  if (story === undefined || rollout === null) throw new Error('The story has no rollout');
+  return renderRolloutView(rollout, story.now, unpainted);
+};
+
+test('the live view of each phase, and of saved rollouts', async () => {
+  const phases = ['preparing', 'running', 'held-no-data', 'approval', 'rolling-back'].map((name) => viewOf(ALL[name]));
+  const saved = everyEntry.map((entry) => renderStatusEntry(entry, at('10:10:00'), unpainted));
+
+  await expect(`${[...phases, ...saved].join('\n\n----\n\n')}\n`).toMatchFileSnapshot('view.golden.txt');
+});
+
+test('names from the cluster cannot send escape sequences to the terminal', () => {
+  const view = viewOf(hostileStory('\x1b[2J\x1b]0;title\x07\r\x9b1m'));
+
+  expect(view.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
+});
+
+test('each status has its documented exit code', () => {
+  const codes = Object.values(ALL).flatMap(({ situation }) =>
+    situation.kind === 'running' ? [] : `${getCliExitCode(situation, true)} ${getOutcomeStatus(situation)}`,
+  );
+
+  expect([...new Set(codes)].sort()).toEqual([
+    ...['0 accepted', '0 paused', '0 planned', '0 promoted', '0 unchanged'],
+    ...['1 aborted', '1 rolled-back', '130 aborted', '2 rejected', '3 accepted', '3 halted'],
+  ]);
+});

@@ -1,0 +1,112 @@
+import { describe, expect, test } from 'vitest';
+import { type Adapters, runReleaseCommand } from '../../../src/commands/dispatch.ts';
+import { EXTERNAL_CONTROLLERS } from '../../../src/controllers/adapters/index.ts';
+import { LAST_RELEASE_ANNOTATION } from '../../../src/kube/objects/last-release.ts';
+import type { KubeObject } from '../../../src/kube/objects/objects.ts';
+import type { RunAttempt } from '../../../src/model/run-order.ts';
+import type { Spec } from '../../../src/model/spec.ts';
+import type { Host, SavedRun } from '../../../src/ports/host.ts';
+import type { Workload } from '../../../src/ports/workload.ts';
+import { noApplication } from '../../fakes/application.ts';
+import { fakeClock } from '../../fakes/clock.ts';
+import { fakeCluster } from '../../fakes/cluster.ts';
+import { anObservation } from '../../fakes/rollout.ts';
+import { aSpec } from '../../fakes/spec.ts';
+import { anInput, healthy } from '../preflight/input.ts';
+import { aPlan } from '../rollout/plan.ts';
+import { aRoute, aService, aStore } from '../rollout/reconciler/adapters.ts';
+
+/** Releases with a host that keeps everything in memory, as a command line could. */
+const run = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt: RunAttempt = {}) => {
+  const [saved, phases, lines]: [SavedRun[], string[], string[]] = [[], [], []];
+  const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...objects] });
+  let resolved = 0;
+  const { stable } = anObservation();
+  const workload: Workload = {
+    ...healthy,
+    resolve: (...given) => {
+      resolved += 1;
+      return healthy.resolve(...given);
+    },
+    observe: () => ({ stable, canary: stable && { ...stable, template: 'template-2' } }),
+  };
+  const host: Host = {
+    log: { entry: ({ text }) => lines.push(text), warning: (text) => lines.push(text) },
+    cancelled: new AbortController().signal,
+    files: { readForController: () => spec, saveRun: (one) => saved.push(one) },
+    identity: {
+      run: { ...aPlan().run, ...attempt, url: null, repository: null, pullRequest: null },
+      holder: { id: 'laptop', runUrl: null },
+      rolloutId: 'r1',
+    },
+    reporters: { progress: ({ phase }) => phases.push(phase), reportOther: async () => true, notifier: null },
+  };
+  const { routers, refused, checks, watchdog, source, presets } = anInput(cluster);
+  const adapters: Adapters = {
+    ...{ cluster, routers, refused, checks, watchdog, source, presets, workload },
+    workloads: [workload],
+    controllers: EXTERNAL_CONTROLLERS,
+    clock: fakeClock(),
+    files: noApplication(cluster, fakeClock()),
+    storeOf: () => aStore(),
+    listOpen: async () => ({ kind: 'ok', value: [] }),
+  };
+  const { outcome } = await runReleaseCommand(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });
+  return { outcome, saved, phases, lines, resolved };
+};
+
+const deployment = (name: string, replicas: number): KubeObject => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { namespace: 'shop', name },
+  spec: { replicas, selector: { matchLabels: { app: name } } },
+});
+
+const canary = (phase: string): KubeObject => ({
+  apiVersion: 'flagger.app/v1beta1',
+  kind: 'Canary',
+  metadata: { namespace: 'shop', name: 'checkout' },
+  spec: { targetRef: { kind: 'Deployment', name: 'checkout' } },
+  status: { phase },
+});
+
+test('a release runs on a host without GitHub', async () => {
+  const { outcome, saved, phases, lines } = await run([]);
+
+  expect(outcome.kind).toBe('finished');
+  expect(saved).toEqual([
+    { target: { namespace: 'shop', deployment: 'checkout' }, holder: 'laptop', rolloutId: 'r1', finished: false },
+  ]);
+  expect(phases).toContain('progressing');
+  expect(lines).not.toEqual([]);
+});
+
+test('an older run that is re-run saves its warning by rule id, unless that is allowed', async () => {
+  const order = { workflow: 'release.yml', number: 42, trigger: 'push main' };
+  const last = JSON.stringify({ order: { ...order, number: 43 }, attempt: 1, step: '' });
+  const stable = deployment('checkout', 2);
+  const objects = [{ ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE_ANNOTATION]: last } } }];
+  const rulesWith = async (allow: readonly string[]) => {
+    const spec = aSpec({ surroundings: { ...aSpec().surroundings, allow } });
+    const { outcome } = await run(objects, spec, { order, attempt: 2 });
+    return outcome.kind === 'finished' ? outcome.rollout.findings?.map(({ rule }) => rule) : null;
+  };
+
+  expect(await rulesWith([])).toContain('run-order');
+  expect(await rulesWith(['run-order'])).toEqual(expect.not.arrayContaining(['run-order']));
+});
+
+describe('the native pre-flight, where a Canary refers to the Deployment', () => {
+  const primary = deployment('checkout-primary', 2);
+
+  test.each([
+    ['is skipped when Flagger keeps it at zero', [canary('Succeeded'), deployment('checkout', 0), primary], false],
+    ['is skipped while Flagger runs a canary', [canary('Progressing'), deployment('checkout', 2), primary], false],
+    ['runs before Flagger has taken over', [canary('Initializing'), deployment('checkout', 2), primary], true],
+    ['runs when the Canary is a leftover without a primary', [canary('Succeeded'), deployment('checkout', 2)], true],
+  ])('%s', async (_, objects, isNative) => {
+    const { resolved } = await run(objects, aSpec({ command: 'plan' }));
+
+    expect(resolved > 0).toBe(isNative);
+  });
+});

@@ -1,0 +1,75 @@
+import type { AdapterCatalog } from '../../../src/config/release/routes.ts';
+
+const GATEWAY_API = 'gateway.networking.k8s.io';
+
+export const CATALOGUE: AdapterCatalog = {
+  routeKinds: [
+    {
+      kind: 'HTTPRoute',
+      plural: 'httproutes',
+      aliases: ['httproute', 'httproutes'],
+      group: GATEWAY_API,
+      router: 'gateway-api',
+    },
+    {
+      kind: 'GRPCRoute',
+      plural: 'grpcroutes',
+      aliases: ['grpcroute', 'grpcroutes'],
+      group: GATEWAY_API,
+      router: 'gateway-api',
+    },
+    {
+      kind: 'VirtualService',
+      plural: 'virtualservices',
+      aliases: ['virtualservice', 'virtualservices', 'vs'],
+      group: 'networking.istio.io',
+      router: 'istio',
+    },
+    { kind: 'VirtualService', plural: 'virtualservices', aliases: ['gloo'], group: 'gateway.solo.io', router: 'gloo' },
+    { kind: 'Ingress', plural: 'ingresses', aliases: ['alb'], group: 'networking.k8s.io', router: 'alb' },
+    { kind: 'Ingress', plural: 'ingresses', aliases: ['nginx'], group: 'networking.k8s.io', router: 'nginx' },
+    {
+      kind: 'Service',
+      plural: 'services',
+      aliases: ['ksvc', 'kservice'],
+      group: 'serving.knative.dev',
+      router: 'knative',
+    },
+  ],
+  wordsInstead: [
+    { words: ['osm'], advice: 'Open Service Mesh is archived. Use `replicas`' },
+    { words: ['service', 'svc'], advice: 'a Service cannot split traffic by weight. Use the route in front of it' },
+  ],
+  presets: ['traefik', 'istio', 'linkerd', 'nginx', 'envoy-gateway', 'contour', 'consul', 'http', 'otel'],
+};
+
+export const GOOD_INPUTS = {
+  image: 'ghcr.io/acme/checkout:1.4.2',
+  deployment: 'checkout',
+  prometheus: 'service://monitoring/prometheus:9090',
+};
+
+export const GOOD_FILE = `# how checkout is released
+deployment: checkout
+service: checkout
+route: |
+  httproute/checkout
+  grpcroute/checkout
+steps:
+  - { weight: 5, interval: 30s }
+  - weight: 50.5
+prometheus: https://prometheus.example.com
+timeout: 2h
+pod-logs: off
+metrics:
+  - name: errors
+    requests: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}"}
+    failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", code=~"5.."}
+  - name: p99 latency
+    query: |
+      histogram_quantile(0.99,
+        sum by (le) (rate(latency_bucket{pod=~"{{pods}}"}[{{window}}])))
+    max: 0.5
+    max-increase: 20%
+    unit: s
+`;

@@ -1,0 +1,36 @@
+import { describe, expect, test } from 'vitest';
+import { isInterimStatusText, parseFailureOutcome, withoutDeploymentPrefix } from '../../../src/github/status-text.ts';
+import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
+import { ALL_STORIES } from '../notifiers/world.ts';
+
+const read = (description: string): string => {
+  const text = withoutDeploymentPrefix(description);
+  return isInterimStatusText(text) ? 'interim' : parseFailureOutcome(text);
+};
+
+describe('a commit status is read back', () => {
+  test.each([
+    ['checkout: 1.4.2 rolled back at 20 % after 2 min 58 s: too many failed requests (errors)', 'rolled-back'],
+    ['checkout: 1.4.2 aborted at 20 % after 2 min 5 s: the workflow run was cancelled', 'aborted'],
+    ['checkout: nothing was touched: 3 mistakes in the configuration', 'rejected'],
+    ['checkout: rolling 1.4.2 back: too many failed requests (errors)', 'interim'],
+    ['checkout: going back to 1.4.1: octocat asked for it', 'interim'],
+    ['checkout: nothing to do: stable already runs checkout:1.4.2', 'interim'],
+  ])('as 8f64e29 wrote it: %s', (description, expected) => {
+    expect(read(description)).toBe(expected);
+  });
+
+  test.each([
+    ['rolled-back-counted', 'rolled-back'],
+    ['aborted-by-cancel', 'aborted'],
+    ['rejected-by-config', 'rejected'],
+    ['command-refused', 'rejected'],
+    ['rolling-back', 'interim'],
+    ['undoing-at-deploy', 'interim'],
+    ['unchanged', 'interim'],
+  ])('as this version writes it: %s', (name, expected) => {
+    const story = ALL_STORIES[name];
+
+    expect(story && read(formatCommitStatusDescription(story.situation, story.now))).toBe(expected);
+  });
+});

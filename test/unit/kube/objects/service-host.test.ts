@@ -1,0 +1,34 @@
+import { describe, expect, test } from 'vitest';
+import { parseServiceHost, replaceServiceInHost } from '../../../../src/kube/objects/service-host.ts';
+
+describe('the Service that a host stands for', () => {
+  test.each([
+    ['checkout', 'checkout', 'shop'],
+    ['checkout.cart', 'checkout', 'cart'],
+    ['checkout.cart.svc', 'checkout', 'cart'],
+    ['checkout.cart.svc.cluster.local', 'checkout', 'cart'],
+    ['checkout.cart.svc.k8s.example', 'checkout', 'cart'],
+  ])('%s is %s in %s', (host, name, namespace) => {
+    expect(parseServiceHost(host, 'shop')).toEqual({ name, namespace });
+  });
+
+  test.each([
+    '',
+    '.',
+    '*',
+    '*.shop.svc.cluster.local',
+    'checkout.example.com',
+    'checkout..svc',
+    'checkout.shop.svc.',
+    'checkout.shop.svc.a"b',
+    'checkout.shop\n',
+    `checkout.shop.svc.${'a'.repeat(300)}`,
+  ])('%j is none', (host) => {
+    expect(parseServiceHost(host, 'shop')).toBeNull();
+  });
+});
+
+test('the host of another Service has the same form', () => {
+  expect(replaceServiceInHost('checkout', 'checkout-canary')).toBe('checkout-canary');
+  expect(replaceServiceInHost('checkout.shop.svc.cluster.local', 'a')).toBe('a.shop.svc.cluster.local');
+});

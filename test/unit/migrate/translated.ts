@@ -1,0 +1,61 @@
+import { parse, stringify } from 'yaml';
+import { ADAPTER_CATALOG } from '../../../src/bootstrap/configure.ts';
+import { formatFieldLocation, formatSourceFieldPath } from '../../../src/migrate/read/field.ts';
+import { readSourcesFromFile } from '../../../src/migrate/read/sources.ts';
+import type { ConversionStatus } from '../../../src/migrate/row.ts';
+import { convertAllReleases, type MigrationRequest, type MigrationResult } from '../../../src/migrate/translate.ts';
+
+export const REQUEST: MigrationRequest = {
+  deployment: null,
+  namespace: null,
+  action: 'OWNER/canary-rollout@v1',
+  catalogue: ADAPTER_CATALOG,
+};
+
+export const fromText = (text: string): MigrationResult =>
+  convertAllReleases(readSourcesFromFile({ path: 'k8s/app.yaml', text }), REQUEST);
+export const fromObjects = (...objects: readonly object[]): MigrationResult =>
+  fromText(objects.map((one) => stringify(one, { compat: 'yaml-1.1' })).join('---\n'));
+
+export const configOf = ({ migrations }: MigrationResult) => parse(migrations[0]?.files[0]?.text ?? '');
+export const inputsOf = ({ migrations }: MigrationResult) =>
+  parse(migrations[0]?.files[1]?.text ?? '').jobs.release.steps[1].with;
+
+/** `k8s/app.yaml:14 spec.provider: text`, one a line. */
+export const rowsOf = ({ migrations }: MigrationResult, fate: ConversionStatus): string =>
+  migrations
+    .flatMap(({ rows }) => rows)
+    .filter((row) => row.fate === fate)
+    .map(({ field, text }) => `${formatFieldLocation(field)} ${formatSourceFieldPath(field)}: ${text}`)
+    .join('\n');
+
+export const objectOf = (apiVersion: string, kind: string, spec: object, name = 'web', metadata: object = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace: 'shop', uid: `${kind}-${name}`, ...metadata },
+  spec,
+});
+
+export const podsOf = (app = 'web', container: object = {}) => ({
+  selector: { matchLabels: { app } },
+  template: {
+    metadata: { labels: { app } },
+    spec: { containers: [{ name: 'web', image: 'registry.example/web:1', ...container }] },
+  },
+});
+
+export const ofFlagger = (kind: string, spec: object, name = 'web') =>
+  objectOf('flagger.app/v1beta1', kind, spec, name);
+export const ofArgo = (kind: string, spec: object, name = 'web') => objectOf('argoproj.io/v1alpha1', kind, spec, name);
+
+export const canary = (analysis: object, spec: object = {}) =>
+  ofFlagger('Canary', { provider: 'istio', targetRef: { kind: 'Deployment', name: 'web' }, analysis, ...spec });
+
+export const ROUTED = {
+  stableService: 'web',
+  canaryService: 'web-next',
+  trafficRouting: { istio: { virtualService: { name: 'web' } } },
+};
+
+export const rollout = (strategy: object, spec: object = {}) =>
+  ofArgo('Rollout', { ...podsOf(), strategy: { canary: strategy }, ...spec });

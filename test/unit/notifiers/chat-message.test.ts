@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { type NotificationLine, toPlainTextLine } from '../../../src/model/notification.ts';
+import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
+import { ALL_STORIES, RUN } from './world.ts';
+
+const run = { ...RUN, url: 'https://example.invalid/acme/shop/actions/runs/812' };
+
+const MESSAGES = Object.entries(ALL_STORIES).flatMap(([name, { situation, now }]) => {
+  const made = buildReleaseNotification(situation, run, now);
+  const below =
+    made?.blocks.flatMap((block): readonly NotificationLine[] => (block.kind === 'lines' ? block.lines : [])) ?? [];
+  return made === null ? [] : [{ name, lines: [made.headline, ...below] }];
+});
+
+test.each(MESSAGES)('the chat message of $name is at most three lines and a link', ({ lines }) => {
+  expect(lines.length).toBeLessThanOrEqual(4);
+  expect(lines.at(-1)?.at(-1)?.url).toMatch(/\/actions\/runs\/\d+/);
+});
+
+test('chat messages match their golden file', async () => {
+  const text = MESSAGES.map(({ name, lines }) =>
+    [name, ...lines.map((line) => `  ${toPlainTextLine(line)}`)].join('\n'),
+  );
+
+  await expect(`${text.join('\n\n')}\n`).toMatchFileSnapshot('chat-messages.txt');
+});

@@ -1,0 +1,67 @@
+import type { Notification, TimelineSpan } from '../../../src/model/notification.ts';
+import { createNotificationOutbox } from '../../../src/notifiers/shared/outbox.ts';
+import type { Http, HttpOptions } from '../../../src/ports/http.ts';
+import type { NotificationTarget, NotificationTargetContext } from '../../../src/ports/notification-target.ts';
+import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
+import { STORIES, type Story } from '../../fakes/stories.ts';
+import { OPEN_STORIES } from '../report/stories.ts';
+
+export const ALL_STORIES: Readonly<Record<string, Story>> = { ...STORIES, ...OPEN_STORIES };
+export const RUN = { id: '812', url: null, commit: null, repository: null, actor: null, pullRequest: null };
+
+export const notification = (given: string | Story): Notification => {
+  const story = typeof given === 'string' ? ALL_STORIES[given] : given;
+  const made = story === undefined ? null : buildReleaseNotification(story.situation, RUN, story.now);
+  if (made === null) throw new Error(`no bulletin is made of ${given}`);
+  return made;
+};
+
+export const VALUES = {
+  'slack-url': 'https://slack.invalid/api',
+  'slack-token': 'xoxb-1',
+  'slack-channel': 'releases',
+  'slack-webhook': 'https://hook.invalid/x',
+  'teams-webhook': 'https://teams.invalid/x',
+  'events-webhook': 'https://events.invalid/x',
+  'pagerduty-url': 'https://pager.invalid',
+  'pagerduty-key': 'k'.repeat(32),
+  'grafana-url': 'https://grafana.invalid',
+  'grafana-token': 'glsa_1',
+};
+export const OTLP = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://otlp.invalid', OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
+export const FINE = JSON.stringify({ ok: true, channel: 'C1', ts: '1.2', messageId: '7', id: 1 });
+
+/** One job's receiver without a network. An answer is a body, a status, or null for none in time. */
+export const opened = (
+  receiver: NotificationTarget,
+  given: Partial<NotificationTargetContext> = {},
+  memos = new Map<string, string>(),
+) => {
+  const sent: { url: string; body: string; options: HttpOptions }[] = [];
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  const answers: (string | number | null)[] = [];
+  const http: Http<string | Buffer> = {
+    get: () => Promise.reject(new Error('receivers only send')),
+    send: async (_, url, body, options) => {
+      sent.push({ url, body: String(body), options });
+      const [answer = FINE] = answers.splice(0, 1);
+      if (answer === null) return { kind: 'unreachable', message: `${url}: no answer within 15s`, cause: 'timeout' };
+      return {
+        kind: 'answer',
+        status: typeof answer === 'number' ? answer : 200,
+        body: String(answer),
+        retryAfterMs: null,
+      };
+    },
+  };
+  const outbox = createNotificationOutbox(receiver, memos, {
+    http,
+    signal: new AbortController().signal,
+    complain: warn,
+  });
+  const notifierOf = receiver.open({ values: VALUES, headers: {}, environment: OTLP, warn, ...given });
+  const notify = async (news: string | Notification, timeline: readonly TimelineSpan[] = []) =>
+    notifierOf?.(typeof news === 'string' ? notification(news) : news, outbox, timeline);
+  return { sent, warnings, answers, memos, notify };
+};

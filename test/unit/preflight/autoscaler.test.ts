@@ -1,0 +1,98 @@
+import { describe, expect, test } from 'vitest';
+import {
+  formatObjectRef,
+  HORIZONTAL_POD_AUTOSCALER,
+  type KubeObject,
+  SCALED_OBJECT,
+} from '../../../src/kube/objects/objects.ts';
+import type { AccessReviewRequest } from '../../../src/ports/cluster.ts';
+import { buildPlannedWrites, dryRunPlannedWrites } from '../../../src/preflight/dry-run.ts';
+import { checkAutoscalerRbac } from '../../../src/preflight/rbac.ts';
+import { readObjectsIntoCache } from '../../../src/rollout/reconciler/observe.ts';
+import { deploymentWorkload } from '../../../src/workloads/index.ts';
+import { fakeCluster } from '../../fakes/cluster.ts';
+import { aPlan, aRoute, guard, ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
+import { deployment, object, service, targetIn } from '../workloads/deployment/world.ts';
+import { naming } from './input.ts';
+
+const OBJECTS = [deployment(), service('checkout', { app: 'checkout' })];
+const HPA = object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+  spec: {
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
+    minReplicas: 2,
+    maxReplicas: 10,
+  },
+});
+const KEDA = object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } });
+
+describe('the rights for an autoscaler', () => {
+  const findings = (others: readonly KubeObject[], allowed: (question: AccessReviewRequest) => boolean) =>
+    checkAutoscalerRbac(fakeCluster({ objects: [], allowed }), targetIn([...OBJECTS, ...others]), signal());
+
+  test('are not asked for where nothing scales stable', async () => {
+    expect(await findings([], () => false)).toEqual([]);
+  });
+
+  test('are all there', async () => {
+    expect(await findings([HPA], () => true)).toEqual([]);
+  });
+
+  test('are told when some are missing, with a Role that has these alone', async () => {
+    const [finding, ...others] = await findings([HPA], ({ verb }) => verb !== 'patch' && verb !== 'delete');
+
+    expect(others).toEqual([]);
+    expect(finding).toMatchObject({
+      rule: 'rbac-autoscaler',
+      severity: 'error',
+      code: 'autoscaler',
+      message: naming('shop', 'horizontalpodautoscalers: patch, delete'),
+    });
+    expect(finding?.advice).toContain('resources: ["horizontalpodautoscalers"], verbs: [patch, delete] }');
+    expect(finding?.advice).toContain('kind: RoleBinding');
+  });
+
+  test('for a ScaledObject are to read and to patch it, and no more', async () => {
+    const asked: AccessReviewRequest[] = [];
+
+    await findings([KEDA], (question) => {
+      asked.push(question);
+      return true;
+    });
+
+    expect(asked.map(({ verb, group, resource }) => `${verb} ${resource}.${group}`)).toEqual([
+      'get scaledobjects.keda.sh',
+      'patch scaledobjects.keda.sh',
+    ]);
+  });
+});
+
+describe('the dry run beside an autoscaler', () => {
+  const planned = async (scaler: KubeObject) => {
+    const objects = [...OBJECTS, scaler];
+    const target = { ...targetIn(objects), routes: [ROUTE] };
+    const cluster = fakeCluster({ objects: [...objects, aRoute(0, {})] });
+    const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());
+    if (read.kind === 'failed') throw new Error(read.what);
+    const plan = aPlan({ target });
+    const input = { cluster, router, workload: deploymentWorkload, watchdog: null, guard, seen: read.cache, plan };
+    return {
+      input,
+      writes: buildPlannedWrites(input).requests.map(({ verb, ref }) => `${verb} ${formatObjectRef(ref)}`),
+    };
+  };
+
+  test.each([
+    [
+      'an HPA',
+      HPA,
+      ['patch HorizontalPodAutoscaler shop/scaler', 'create HorizontalPodAutoscaler shop/checkout-canary'],
+    ],
+    ['a ScaledObject', KEDA, ['patch ScaledObject shop/k']],
+  ])('has the marks and the hold of %s, and its copy, and passes', async (_, scaler, expected) => {
+    const { input, writes } = await planned(scaler);
+
+    expect(writes).toEqual(expect.arrayContaining(expected));
+    expect(writes.filter((write) => write === expected[0])).toHaveLength(2);
+    expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
+  });
+});

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { parseConfigToSpec } from '../../../src/config/read.ts';
+import { listEndpointMetricPermissions } from '../../../src/providers/web/index.ts';
+import { CATALOGUE, GOOD_INPUTS } from '../config/fixtures.ts';
+
+test.each([
+  ['service://shop/dispatcher:8080/stats', 'dispatcher:8080'],
+  ['service://shop/https:dispatcher:8443/stats?of={{service}}', 'https:dispatcher:8443'],
+  ['service://shop/{{service}}:8080/stats', undefined],
+])('the permission for %s has the resource name %s', (url, name) => {
+  const metrics = JSON.stringify([{ name: 'queue', url, query: '$.length', max: 5 }]);
+  const read = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  if (!('spec' in read)) throw new Error(JSON.stringify(read));
+
+  expect(listEndpointMetricPermissions(read.spec, 'shop').map((one) => [one.resource, one.name])).toEqual([
+    ['services/proxy', name],
+  ]);
+});

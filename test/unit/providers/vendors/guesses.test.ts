@@ -1,0 +1,118 @@
+import { describe, expect, test } from 'vitest';
+import { readInputs, specOf } from '../../../conformance/count-store-subject.ts';
+import { ALB_UNANSWERED, storeInputs, usageOf } from '../../../sandbox/stores/usages.ts';
+
+type Inputs = Readonly<Record<string, string>>;
+
+const read = (
+  name: string,
+  inputs: Inputs,
+): { readonly errors: readonly string[]; readonly warnings: readonly string[] } => {
+  const found = readInputs({ ...storeInputs(name, 'https://store.example'), ...inputs });
+  return {
+    errors: 'issues' in found ? found.issues.map(({ message }) => message) : [],
+    warnings: found.warnings.map(({ message }) => message),
+  };
+};
+
+const withFailures = (name: string, failures: string) =>
+  read(name, { metrics: JSON.stringify([{ name: 'errors', requests: usageOf(name).requests, failures }]) });
+
+const FLOW = "data('a', filter=filter('d', '{{deployment}}')";
+
+describe('`failures` of a metrics provider', () => {
+  test.each([
+    ['loki', '{pod=~"{{pods}}"} | json | line_format "{{.path}}" |= "/pay"'],
+    ['loki', '{pod=~"{{pods}}"} | json | label_format a=`{{ printf "{%s}" .a }}`,b="{{ .b | lower }}" | a != ""'],
+    ['loki', '{a="b"} |= "\\"app\\":\\"{{deployment}}\\""'],
+    ['azure', 'AppRequests | where Name startswith "{{deployment}}/"'],
+    [
+      'azure',
+      'AppRequests | where AppRoleName == "{{deployment}}" | join (AppExceptions | summarize count() by OperationId) on OperationId',
+    ],
+    ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize arg_max(TimeGenerated, *) by Id'],
+    ['opensearch', 'pod:/{{pods}}/ AND status:(>=500 AND <600) AND path:/v<1-3>.*/'],
+    ['graphite', 'stats.{{{deployment}},other}.errors'],
+    ['dynatrace', 'ext:last.mile.errors:filter(eq("workload","{{deployment}}"))'],
+    ['cloudwatch', 'Sum Shop failed-requests Service={{service}}'],
+    ['cloudwatch', 'Sum Shop all-requests - good-requests Service={{service}}'],
+  ])('%s takes %s without a warning', (name, text) => {
+    expect(withFailures(name, text)).toEqual({ errors: [], warnings: [] });
+  });
+
+  test.each([
+    ['datadog', 'sum:a{pod_name:{{deployment}}-*}', 'part of a name'],
+    ['opensearch', 'app:(web OR {{deployment}})', 'part of a name'],
+    ['opensearch', 'pod:/{{pods}}/ AND message:(page not found)', '`NOT`'],
+    ['loki', '{a="b"} |~ "{{pods}}"', 'is a regular expression'],
+    ['influxdb', 'SELECT sum(a) FROM {{namespace}} WHERE pod =~ /{{pods}}/', 'not in quotes'],
+    ['graphite', 'a{b="{{deployment}}"}', 'language: promql'],
+    ['splunk-observability', `${FLOW}, rollup='max').delta()`, 'may return a rate'],
+    [
+      'newrelic',
+      "SELECT count(apm.service.error.count) FROM Metric WHERE service.name = 'a' AND k8s.pod.name RLIKE '{{pods}}'",
+      '`sum(apm',
+    ],
+    ['cloudwatch', usageOf('cloudwatch').failures, '502 and 504'],
+  ])('%s takes %s with a warning: %s', (name, text, words) => {
+    expect(withFailures(name, text)).toEqual({ errors: [], warnings: [expect.stringContaining(words)] });
+  });
+
+  test.each([
+    ['loki', '{pod=~"{{pod}}"} | line_format "{{.path}}"', 'Did you mean `pods`'],
+    ['loki', '{pod=~"{{pods}}"} | line_format "{{.path}}" | a="{{nmespace}}"', 'Did you mean `namespace`'],
+    ['loki', '{pod="{{pods}}"}', 'is a regular expression'],
+    ['opensearch', 'pod:/{{pods}}/ AND status >= 500', 'status:>=500'],
+    ['azure', 'AppRequests | where AppRoleName == "{{deployment}}" | summarize count()', 'raw rows'],
+    ['splunk-observability', `${FLOW}, rollup='count')`, 'counts data points'],
+    ['splunk-observability', `${FLOW})`, 'must be a count'],
+    ['cloudwatch', ALB_UNANSWERED.failures.replaceAll(' - ', '-'), 'put spaces around'],
+    ['cloudwatch', ALB_UNANSWERED.failures.replace(' - ', '+'), 'cannot contain `+`'],
+  ])('%s refuses %s: %s', (name, text, words) => {
+    expect(withFailures(name, text).errors).toEqual([expect.stringContaining(words)]);
+  });
+});
+
+test('CloudWatch refuses a difference in `requests`', () => {
+  const metrics = JSON.stringify([{ ...ALB_UNANSWERED, requests: ALB_UNANSWERED.failures }]);
+
+  expect(read('cloudwatch', { metrics }).errors).toEqual([expect.stringContaining('only `failures`')]);
+});
+
+describe('`store-settings`', () => {
+  test.each([
+    ['newrelic', 'account: 1', 'https://api.newrelic.com'],
+    ['newrelic', 'account: 1\nregion: EU', 'https://api.eu.newrelic.com'],
+    ['newrelic', 'account: 1\nregion: jp', 'https://api.jp.newrelic.com'],
+    ['cloudwatch', 'region: cn-north-1', 'https://monitoring.cn-north-1.amazonaws.com.cn'],
+    ['cloudwatch', 'region: eusc-de-east-1', 'https://monitoring.eusc-de-east-1.amazonaws.eu'],
+  ])('of %s with %j lead to %s', (name, settings, url) => {
+    const { store } = specOf({ ...storeInputs(name, ''), 'store-settings': settings }).sources;
+
+    expect(store?.address).toEqual({ kind: 'url', url });
+  });
+
+  test.each([
+    ['20s', 0],
+    ['2m', 0],
+    ['40s', 1],
+    ['90s', 1],
+  ])('of CloudWatch with `bucket: %s` have %i errors', (bucket, count) => {
+    expect(read('cloudwatch', { 'store-settings': `region: eu-west-1\nbucket: ${bucket}` }).errors).toHaveLength(count);
+  });
+
+  test.each([
+    ['datadog', 0],
+    ['splunk', 0],
+    ['loki', 1],
+  ])('of %s with a hyphen in `pod` have %i errors', (name, count) => {
+    expect(read(name, { 'store-settings': 'pod: pod-name' }).errors).toHaveLength(count);
+  });
+});
+
+test("another cloud's login gets a warning at a proxy, and is refused at the provider's own address", () => {
+  const inputs = { 'store-headers': '', 'store-login': 'aws region=eu-west-1' };
+
+  expect(read('google', inputs)).toEqual({ errors: [], warnings: [expect.stringContaining('usually requires')] });
+  expect(read('google', { ...inputs, 'store-url': '' }).errors).toHaveLength(1);
+});

@@ -1,0 +1,37 @@
+import type { ServerResponse } from 'node:http';
+import { createClusterClient } from '../../../../src/kube/client/cluster.ts';
+import type { EndpointOptions } from '../../../../src/providers/web/index.ts';
+import { createHttpClient } from '../../../../src/system/http/http.ts';
+import { TO } from '../../../conformance/metric-source-subject.ts';
+import { startServer } from '../../system/http/server.ts';
+
+export const SECRET = 's3cr3t-t0k3n-of-the-web';
+
+/** One server that is the endpoint, with `web` below `/ours`, and the API server too. */
+export const served = async (answer: (response: ServerResponse) => void, timeoutMs = 10_000) => {
+  const server = await startServer((_request, response) => answer(response));
+  const kubeconfig = JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name: 'a', cluster: { server: server.origin, 'insecure-skip-tls-verify': true } }],
+    users: [{ name: 'a', user: { token: SECRET } }],
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    'current-context': 'a',
+  });
+  const cluster = createClusterClient({
+    kubeconfig,
+    context: null,
+    environment: {},
+    userAgent: 'test',
+    proxyFor: () => null,
+  });
+  if (!cluster.ok) throw new Error(cluster.problem.message);
+  const options: EndpointOptions = {
+    web: { url: `${server.origin}/ours`, headers: [['X-Key', SECRET]], ca: null },
+    http: createHttpClient({ environment: {} }),
+    cluster: cluster.value,
+    clock: { now: () => TO },
+    timeoutMs,
+  };
+  return { ...server, options };
+};

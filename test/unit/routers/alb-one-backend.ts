@@ -1,0 +1,87 @@
+import type { KubeObject } from '../../../src/kube/objects/objects.ts';
+import { asArray, asRecord } from '../../../src/util/shape.ts';
+import type { OneBackend } from '../../conformance/router-one-backend.ts';
+import { objectAt, type World, worldOf } from '../../conformance/world.ts';
+import { annotated, ingressOf, ingressRef, jsonIn, pathTo } from './ingresses.ts';
+import { objectFor, place, withAnnotations } from './lists.ts';
+
+// How the AWS Load Balancer Controller serves a rule, by its source at 225f445 (3.5). Nothing here asks the adapter anything.
+
+const SOURCE = 'github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445, pkg/ingress';
+const PREFIX = 'alb.ingress.kubernetes.io/';
+const ACTION = `${PREFIX}actions.checkout`;
+const SERVICE = { ...ingressRef(), apiVersion: 'v1', kind: 'Service', plural: 'services' };
+
+/** An Ingress whose one path goes to the Service alone. */
+const single = (
+  ofIngress: Readonly<Record<string, string>>,
+  ofService: Readonly<Record<string, string>> = {},
+): World => {
+  const action = { type: 'forward', forwardConfig: { targetGroups: [{ serviceName: 'checkout', servicePort: 80 }] } };
+  const ingress = ingressOf([{ paths: [pathTo('checkout', '/', 'use-annotation')] }]);
+  return worldOf([
+    place(annotated(ingress, { [ACTION]: JSON.stringify(action), ...ofIngress }), 'ingresses'),
+    place(withAnnotations(objectFor(SERVICE, {}), ofService), 'services'),
+  ]);
+};
+
+const groupsIn = (ingress: KubeObject): readonly unknown[] =>
+  asArray(asRecord(jsonIn(ingress, ACTION)['forwardConfig'])['targetGroups']).map(
+    (one) => asRecord(one)['serviceName'],
+  );
+
+/** Annotations of a Service count with one target group only (enhanced_backend_builder.go, buildAuthConfig). */
+const loginOf = (world: World, service: string): unknown => {
+  const ingress = objectAt(world, ingressRef());
+  const groups = groupsIn(ingress);
+  const ofService = groups.length === 1 ? objectAt(world, SERVICE).metadata.annotations : {};
+  const all = { ...ingress.metadata.annotations, ...ofService };
+  return groups.includes(service) ? ['auth-type', 'auth-idp-oidc'].map((name) => all[`${PREFIX}${name}`]) : null;
+};
+
+const ofEachGroup = {
+  how: 'not touched',
+  source: `${SOURCE}/model_build_target_group.go: from annotations of the Ingress and of the group's own Service, and the canary's is a copy of stable's`,
+} as const;
+
+export const albOneBackend: OneBackend = {
+  authentication: {
+    how: 'with each backend',
+    source: `${SOURCE}/enhanced_backend_builder.go, buildAuthConfig`,
+    world: single(
+      {},
+      { [`${PREFIX}auth-type`]: 'oidc', [`${PREFIX}auth-idp-oidc`]: '{"issuer":"https://login.example"}' },
+    ),
+    read: loginOf,
+  },
+  rewrites: {
+    how: 'not touched',
+    source: `${SOURCE}/enhanced_backend_builder.go, buildTransforms: by the name that the path has for its backend`,
+  },
+  stickiness: {
+    how: 'refused',
+    source: 'docs/guide/ingress/annotations.md at 225f445, target-group-attributes',
+    world: single({ [`${PREFIX}target-group-attributes`]: 'stickiness.enabled=true' }),
+    rule: 'alb-sticky-targets',
+    data: /AWS/,
+  },
+  'health checks': ofEachGroup,
+  'TLS to the pods': ofEachGroup,
+  'timeouts and buffers': {
+    how: 'not touched',
+    source: `${SOURCE}/model_build_load_balancer_attributes.go: of the load balancer`,
+  },
+  retries: {
+    how: 'not touched',
+    source:
+      'https://docs.aws.amazon.com/elasticloadbalancing/latest/application/load-balancer-target-groups.html: there are none',
+  },
+  'rate limits': {
+    how: 'with each backend',
+    source: `${SOURCE}/model_build_target_group.go, buildTargetGroupTargetControlPort: the agent that limits requests, by the Service's name`,
+    world: single({ [`${PREFIX}target-control-port.checkout.80`]: '3000' }),
+    read: (world, service) =>
+      objectAt(world, ingressRef()).metadata.annotations?.[`${PREFIX}target-control-port.${service}.80`],
+  },
+  'choice of a pod': ofEachGroup,
+};

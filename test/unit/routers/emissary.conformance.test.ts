@@ -1,0 +1,137 @@
+import fc from 'fast-check';
+import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
+import { emissaryRouter } from '../../../src/routers/emissary.ts';
+import { asRecord } from '../../../src/util/shape.ts';
+import { routerConformance } from '../../conformance/router.ts';
+import type { RouterFixture } from '../../conformance/router-fixture.ts';
+import { wrong } from '../../conformance/router-fixture.ts';
+import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
+import { worldOf } from '../../conformance/world.ts';
+import { weightFaults } from './faults.ts';
+import { mapping, mappingOf, mappingWorld, splitsOf, untouched } from './mappings.ts';
+import { targetOf } from './routes.ts';
+
+const weights = [100, 500, 1200, 2000, 5000, 8000, 9900, 10_000];
+const of = (spec: object, metadata: object = {}) => mappingWorld(mappingOf(mapping(), spec, metadata));
+
+const specs = fc.record(
+  {
+    service: fc.constantFrom(
+      'checkout',
+      'checkout:80',
+      'checkout.shop:8080',
+      'http://checkout',
+      'https://checkout.shop.svc.cluster.local:443',
+    ),
+    hostname: fc.constantFrom('shop.example', '*', '*.example'),
+    prefix: fc.constantFrom('/', '/pay/'),
+    headers: fc.constantFrom({ 'x-team': 'a' }, {}),
+    timeout_ms: fc.nat(9999),
+    stats_name: fc.constant('shop'),
+    labels: fc.constant({ ambassador: [{ request_label: ['x'] }] }),
+  },
+  { requiredKeys: ['service', 'hostname', 'prefix'] },
+);
+const others = [
+  mappingOf(mapping('search'), { prefix: '/search/', service: 'search' }),
+  mappingOf(mapping('mirror'), { service: 'checkout', shadow: true, prefix: '/mirror/' }),
+];
+
+const broken: RouterFixture['broken'] = [
+  wrong('a Mapping that does not exist', worldOf([]), 'route-missing', /Mapping shop\/checkout/),
+  wrong('a Mapping that leads elsewhere', of({ service: 'search' }), 'route-no-stable-backend', /Service checkout/),
+  wrong(
+    'a Mapping that leads to the Service of another namespace',
+    of({ service: 'checkout.other:80' }),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong('a Mapping that only mirrors', of({ shadow: true }), 'route-no-stable-backend', /Service checkout/),
+  wrong('a Mapping whose service is no text', of({ service: { name: 'checkout' } }), 'route-unreadable'),
+  wrong('a Mapping with a weight', of({ weight: 90 }), 'emissary-mapping-group', /weight/),
+  wrong(
+    'a Mapping that shares its prefix',
+    mappingWorld(mappingOf(mapping(), {}), mappingOf(mapping('beta'), { service: 'beta', weight: 10 })),
+    'emissary-mapping-group',
+    /shop\.example\/.*Mapping beta/,
+  ),
+  wrong(
+    'a Mapping that Emissary does not take',
+    mappingWorld({ ...mappingOf(mapping(), {}), status: { state: 'Inactive', reason: 'bad regex' } }),
+    'route-not-accepted',
+  ),
+];
+
+const EMISSARY = 'github.com/emissary-ingress/emissary at v4.1.0, python/ambassador/src/ambassador';
+/** A field of the Mapping that leads to the Service. */
+const ofMapping = (field: string, value: unknown): Fares => ({
+  how: 'with each backend',
+  source: `${EMISSARY}/ir/irhttpmappinggroup.py (add_mapping, add_cluster_for_mapping), envoy/v3/v3route.py`,
+  world: of({ [field]: value }),
+  read: (world, service) =>
+    [...world.values()].map((object) => asRecord(object['spec'])).find((spec) => spec['service'] === `${service}:80`)?.[
+      field
+    ],
+});
+const oneBackend: OneBackend = {
+  authentication: ofMapping('bypass_auth', true),
+  rewrites: ofMapping('host_rewrite', 'checkout.example'),
+  stickiness: {
+    how: 'warned of',
+    source: `${EMISSARY}/envoy/v3/v3route.py: each Mapping is a route of its own, which is drawn for each request`,
+    world: of({ load_balancer: { policy: 'ring_hash', source_ip: true } }),
+    rule: 'route-pod-affinity',
+    data: /load_balancer ring_hash/,
+  },
+  'health checks': ofMapping('health_checks', [{ health_check: { http: { path: '/' } } }]),
+  'TLS to the pods': ofMapping('tls', 'pods'),
+  'timeouts and buffers': ofMapping('timeout_ms', 9000),
+  retries: ofMapping('retry_policy', { retry_on: '5xx', num_retries: 2 }),
+  'rate limits': ofMapping('labels', { ambassador: [{ group: [{ generic_key: { value: 'a' } }] }] }),
+  'choice of a pod': ofMapping('load_balancer', { policy: 'least_request' }),
+};
+
+const fixtureOf = (title: string, ref: ObjectRef, world: RouterFixture['world']): RouterFixture => ({
+  title,
+  router: emissaryRouter,
+  target: targetOf([ref], { router: 'emissary' }),
+  written: [{ ...ref, name: 'checkout-canary' }],
+  kept: [ref],
+  world,
+  worlds: specs.map((spec) => mappingWorld(mappingOf(ref, spec), ...others)),
+  weights,
+  // github.com/emissary-ingress/emissary/v3 3.9.1, python/ambassador/ir/irbasemappinggroup.py (normalize_weights_in_mappings).
+  faults: (object) => weightFaults([object['spec']], { most: 100 }),
+  settle: (now) => now,
+  refuse: null,
+  splits: splitsOf,
+  foreign: untouched,
+  inserts: [
+    (object: KubeObject): KubeObject => ({
+      ...object,
+      metadata: { ...object.metadata, annotations: { 'a.example/first': '1', ...object.metadata.annotations } },
+    }),
+    (object: KubeObject): KubeObject => ({ ...object, spec: { timeout_ms: 1, ...(object['spec'] as object) } }),
+  ],
+  revert: (object) => object,
+  broken,
+  restores: true,
+  testsGeneration: false,
+});
+
+routerConformance({ ...fixtureOf('emissary, one Mapping', mapping(), of({})), oneBackend });
+routerConformance({
+  ...fixtureOf(
+    'emissary, a Mapping of v2 among others',
+    mapping('checkout', 'v2'),
+    mappingWorld(
+      mappingOf(mapping('checkout', 'v2'), {
+        hostname: undefined,
+        host: 'shop.example',
+        service: 'https://checkout.shop',
+      }),
+      ...others,
+    ),
+  ),
+  broken: [],
+});

@@ -1,0 +1,72 @@
+import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/kube/objects/objects.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
+import { type World, worldOf } from '../../conformance/world.ts';
+
+// MeshHTTPRoutes, for tests. Nothing here asks the adapter anything.
+
+export const meshRoute = (kind = 'MeshHTTPRoute', plural = 'meshhttproutes'): ObjectRef =>
+  createObjectRef({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'shop', 'checkout');
+
+/** The three ways to name a Service. */
+export const byName = (name: string, more: UnknownRecord = {}): UnknownRecord => ({
+  kind: 'MeshService',
+  name,
+  port: 80,
+  ...more,
+});
+export const byTag = (name: string, more: UnknownRecord = {}): UnknownRecord => ({
+  kind: 'MeshService',
+  name: `${name}_shop_svc_80`,
+  ...more,
+});
+export const byLabels = (name: string, more: UnknownRecord = {}): UnknownRecord => ({
+  kind: 'MeshService',
+  labels: { 'kuma.io/display-name': name, 'k8s.kuma.io/namespace': 'shop', 'kuma.io/zone': 'east' },
+  port: 80,
+  ...more,
+});
+
+export const ruleOf = (backendRefs: readonly unknown[], prefix = '/'): UnknownRecord => ({
+  matches: [{ path: { type: 'PathPrefix', value: prefix } }],
+  default: { filters: [{ type: 'RequestHeaderModifier', requestHeaderModifier: {} }], backendRefs },
+});
+export const toOf = (rules: readonly unknown[], name = 'checkout'): UnknownRecord => ({
+  targetRef: { kind: 'MeshService', name, namespace: 'shop', sectionName: 'http' },
+  rules,
+});
+export const routeOf = (to: unknown, ref = meshRoute(), changes: Partial<KubeObject['metadata']> = {}): KubeObject => ({
+  apiVersion: ref.apiVersion,
+  kind: ref.kind,
+  metadata: { name: ref.name, namespace: 'shop', uid: 'uid-1', generation: 2, resourceVersion: '5', ...changes },
+  spec: { targetRef: { kind: 'Mesh' }, to } as UnknownRecord,
+});
+export const worldWith = (to: unknown, ref = meshRoute()): World => worldOf([{ ref, object: routeOf(to, ref) }]);
+
+export const nameOf = (entry: unknown): string => {
+  const { name, labels } = asRecord(entry);
+  return String(name ?? asRecord(labels)['kuma.io/display-name']).split('_')[0] ?? '';
+};
+const namespaceOf = (entry: unknown): unknown => asRecord(entry)['namespace'] ?? 'shop';
+export const isStable = (entry: unknown): boolean => nameOf(entry) === 'checkout' && namespaceOf(entry) === 'shop';
+export const isCanary = (entry: unknown): boolean => nameOf(entry) === 'checkout-canary';
+export const weightOf = (entry: unknown): number => Number(asRecord(entry)['weight'] ?? 1);
+export const total = (entries: readonly unknown[]): number =>
+  entries.reduce<number>((all, one) => all + weightOf(one), 0);
+
+const rulesOf = (to: unknown): readonly UnknownRecord[] => asArray(asRecord(to)['rules']).map(asRecord);
+export const refsOf = (rule: UnknownRecord): readonly unknown[] => asArray(asRecord(rule['default'])['backendRefs']);
+export const allRules = (object: KubeObject): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])['to']).flatMap(rulesOf);
+
+/** Each rule with its list of backends changed. */
+export const withRefs = (object: KubeObject, edit: (refs: readonly unknown[]) => readonly unknown[]): KubeObject => {
+  const spec = asRecord(object['spec']);
+  const to = asArray(spec['to']).map((one) => ({
+    ...asRecord(one),
+    rules: rulesOf(one).map((rule) => ({
+      ...rule,
+      default: { ...asRecord(rule['default']), backendRefs: edit(refsOf(rule)) },
+    })),
+  }));
+  return { ...object, spec: { ...spec, to } };
+};

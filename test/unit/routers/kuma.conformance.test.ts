@@ -1,0 +1,191 @@
+import fc from 'fast-check';
+import type { KubeObject } from '../../../src/kube/objects/objects.ts';
+import { kumaRouter } from '../../../src/routers/kuma.ts';
+import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
+import { routerConformance } from '../../conformance/router.ts';
+import type { RouterFixture } from '../../conformance/router-fixture.ts';
+import { wrong } from '../../conformance/router-fixture.ts';
+import type { Fares, OneBackend } from '../../conformance/router-one-backend.ts';
+import { type World, worldOf } from '../../conformance/world.ts';
+import { meshHttpRoute, meshTcpRoute } from '../../e2e/schemas/kuma.ts';
+import { schemaFaults } from './faults.ts';
+import {
+  allRules,
+  byLabels,
+  byName,
+  byTag,
+  isCanary,
+  isStable,
+  meshRoute,
+  refsOf,
+  routeOf,
+  ruleOf,
+  toOf,
+  total,
+  withRefs,
+  worldWith,
+} from './kuma-routes.ts';
+import { targetOf } from './routes.ts';
+
+/** Without our entries, each with its part of the whole in place of its weight. */
+const foreign = (object: KubeObject): unknown => {
+  const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
+  const parts = withRefs(object, (refs) =>
+    refs
+      .filter((one) => !isCanary(one))
+      .map((one) => {
+        const copies = isStable(one) ? refs.filter((other) => isCanary(other) && sameForm(one, other)) : [];
+        return { ...asRecord(one), weight: total([one, ...copies]) / (total(refs) || 1) };
+      }),
+  );
+  return { ...parts, metadata };
+};
+const sameForm = (one: unknown, other: unknown): boolean =>
+  asRecord(one)['port'] === asRecord(other)['port'] &&
+  (asRecord(one)['labels'] === undefined) === (asRecord(other)['labels'] === undefined);
+
+const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
+const weighted = (weight: number | undefined): UnknownRecord => (weight === undefined ? {} : { weight });
+const foreignArbitrary = fc
+  .tuple(fc.constantFrom('search', 'legacy'), fc.constantFrom(byName, byTag, byLabels), weightArbitrary)
+  .map(([name, form, weight]) => form(name, weighted(weight)));
+const stableArbitrary = fc
+  .tuple(fc.constantFrom(byName, byTag, byLabels), fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }))
+  .map(([form, weight]) => form('checkout', weighted(weight)));
+const rulesArbitrary = fc.array(
+  fc
+    .tuple(fc.array(foreignArbitrary, { maxLength: 2 }), stableArbitrary, fc.constantFrom('/', '/a', '/b'))
+    .map(([others, stable, prefix]) => ruleOf([...others, stable], prefix)),
+  { minLength: 1, maxLength: 3 },
+);
+
+const search = toOf([ruleOf([byName('search')])], 'search');
+const elsewhere = (object: KubeObject): KubeObject => {
+  const spec = asRecord(object['spec']);
+  return { ...object, spec: { ...spec, to: [search, ...asArray(spec['to'])] } };
+};
+
+const broken: RouterFixture['broken'] = [
+  wrong('a route that does not exist', worldOf([]), 'route-missing', /MeshHTTPRoute shop\/checkout/),
+  wrong('a route that leads elsewhere', worldWith([search]), 'route-no-stable-backend', /Service checkout/),
+  wrong('destinations that are no list', worldWith('x'), 'route-unreadable', /spec\.to is/),
+  wrong('rules that are no list', worldWith([{ rules: {} }]), 'route-unreadable', /spec\.to.*destinations/),
+  wrong(
+    'a weight that is no whole number',
+    worldWith([toOf([ruleOf([byName('checkout', { weight: 0.5 })])])]),
+    'route-unreadable',
+    /spec\.to\[0\]\.rules\[0\]\.default\.backendRefs/,
+  ),
+  wrong(
+    'a rule without backends, whose destination is the Service',
+    worldWith([
+      toOf([ruleOf([byName('checkout')]), { matches: [{ path: { type: 'Exact', value: '/x' } }], default: {} }]),
+    ]),
+    'kuma-no-backend-refs',
+    /spec\.to\[0\]\.rules\[1\].*backendRefs/,
+  ),
+  wrong(
+    'a rule that splits the Service by tags',
+    worldWith([
+      toOf([ruleOf([byName('checkout'), { kind: 'MeshServiceSubset', name: 'checkout', tags: { version: '1' } }])]),
+    ]),
+    'kuma-subset',
+    /MeshServiceSubset/,
+  ),
+  wrong(
+    'a copy of what the global control plane has',
+    worldOf([
+      {
+        ref: meshRoute(),
+        object: routeOf([toOf([ruleOf([byName('checkout')])])], meshRoute(), {
+          labels: { 'kuma.io/origin': 'global' },
+        }),
+      },
+    ]),
+    'route-owned-by-controller',
+  ),
+];
+
+const KUMA = 'github.com/kumahq/kuma at 348b652, pkg/plugins/policies';
+/** They belong to the MeshService that the route is for, whatever it leads to. */
+const ofRoute = (policy: string): Fares => ({
+  how: 'not touched',
+  source: `${KUMA}/${policy}/plugin/v1alpha1/plugin.go (applyToRealResource)`,
+});
+/** By the name of a backend's MeshService, or by the labels of its pods, in objects that no router reads. */
+const ofPolicy = (policy: string): Fares => ({
+  how: 'not touched',
+  source: `${KUMA}/${policy}/plugin/v1alpha1/plugin.go; one that names stable alone is told by the check mesh-policies`,
+});
+const oneBackend: OneBackend = {
+  authentication: ofPolicy('meshtrafficpermission'),
+  rewrites: {
+    how: 'not touched',
+    source: `${KUMA}/meshhttproute/plugin/v1alpha1/listeners.go (prepareRoutes): filters of the rule`,
+  },
+  stickiness: ofPolicy('meshloadbalancingstrategy'),
+  'health checks': ofPolicy('meshhealthcheck'),
+  'TLS to the pods': {
+    how: 'not touched',
+    source: `${KUMA}/core/xds/meshroute/clusters.go (GenerateClusters): by the mesh, for each MeshService`,
+  },
+  'timeouts and buffers': ofRoute('meshtimeout'),
+  retries: ofRoute('meshretry'),
+  'rate limits': ofPolicy('meshratelimit'),
+  'choice of a pod': ofPolicy('meshloadbalancingstrategy'),
+};
+
+const fixtureOf = (title: string, to: readonly unknown[], ref = meshRoute()): RouterFixture => ({
+  title: `kuma, ${title}`,
+  router: kumaRouter,
+  target: targetOf([ref], { router: 'kuma' }),
+  written: [ref],
+  world: worldWith(to, ref),
+  // A MeshTCPRoute has one rule for a destination.
+  worlds: rulesArbitrary.map((rules) =>
+    worldWith([search, toOf(ref.kind === 'MeshTCPRoute' ? rules.slice(0, 1) : rules)], ref),
+  ),
+  weights: [10, 50, 500, 1250, 5000, 9990, 10_000],
+  faults: schemaFaults(meshHttpRoute, meshTcpRoute),
+  settle: (world) => world,
+  refuse: null,
+  splits: (world: World) =>
+    [...world.values()]
+      .flatMap(allRules)
+      .map(refsOf)
+      .filter((refs) => refs.some(isStable))
+      .map((refs) => ({ stable: total(refs.filter(isStable)), canary: total(refs.filter(isCanary)) })),
+  foreign,
+  inserts: [
+    elsewhere,
+    (object) => withRefs(object, (refs) => [byName('new', { weight: 0 }), ...refs]),
+    (object) => elsewhere(withRefs(object, (refs) => [byLabels('new', { weight: 0 }), ...refs])),
+  ],
+  revert: (_route, start) => start,
+  broken: ref.kind === 'MeshHTTPRoute' ? broken : [],
+  restores: true,
+  testsGeneration: true,
+});
+
+routerConformance({
+  ...fixtureOf('a MeshHTTPRoute with two destinations', [
+    search,
+    toOf([
+      ruleOf([byName('legacy', { weight: 20 }), byName('checkout', { weight: 80 })], '/api'),
+      ruleOf([byName('checkout')]),
+    ]),
+  ]),
+  oneBackend,
+});
+routerConformance(
+  fixtureOf('backends by tag and by labels', [
+    toOf([ruleOf([byTag('checkout')], '/tag'), ruleOf([byLabels('checkout', { weight: 3 })], '/labels')]),
+  ]),
+);
+routerConformance(
+  fixtureOf(
+    'a MeshTCPRoute',
+    [toOf([{ default: { backendRefs: [byName('checkout', { port: 5432 })] } }])],
+    meshRoute('MeshTCPRoute', 'meshtcproutes'),
+  ),
+);

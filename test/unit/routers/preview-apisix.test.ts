@@ -1,0 +1,104 @@
+import { describe, expect, test } from 'vitest';
+import { apisixRouter } from '../../../src/routers/apisix.ts';
+import type { UnknownRecord } from '../../../src/util/shape.ts';
+import { objectFor } from './lists.ts';
+import { beside, COOKIE, HEADER, opened, refOf, refusal, refusalOf } from './preview-opening.ts';
+
+const ref = refOf('apisix.apache.org/v2', 'ApisixRoute');
+const backends = [{ serviceName: 'checkout', servicePort: 80 }];
+const match = { hosts: ['shop.example'], paths: ['/*'] };
+
+describe('a route beside an ApisixRoute', () => {
+  const login = { enable: true, type: 'jwtAuth' };
+  const rewrite = { name: 'proxy-rewrite', enable: true, config: { uri: '/' } };
+  const pay = {
+    ...match,
+    paths: ['/pay/*'],
+    exprs: [{ subject: { scope: 'Query', name: 'a' }, op: 'Equal', value: '1' }],
+  };
+  const http = [
+    {
+      name: 'search',
+      match: { ...match, paths: ['/search/*'] },
+      backends: [{ serviceName: 'search', servicePort: 80 }],
+    },
+    {
+      name: 'pay',
+      priority: 7,
+      match: pay,
+      backends,
+      authentication: login,
+      plugins: [rewrite],
+      timeout: { read: '5s' },
+    },
+    {
+      name: 'rest',
+      match,
+      backends: [
+        { ...backends[0], weight: 9 },
+        { serviceName: 'legacy', servicePort: 80, weight: 1 },
+      ],
+      upstreams: [{ name: 'outside' }],
+    },
+  ];
+  const asked = { subject: { scope: 'Header', name: 'x-canary' }, op: 'Equal', value: 'always' };
+  const preview = [{ serviceName: 'preview-checkout', servicePort: 80 }];
+
+  test('comes before what it is a copy of by its priority, with its login, plugins and timeouts', () => {
+    expect(opened(apisixRouter, ref, { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] }, HEADER)).toEqual({
+      ingressClassName: 'apisix',
+      http: [
+        { ...http[1], priority: 8, match: { ...pay, exprs: [...pay.exprs, asked] }, backends: preview },
+        { name: 'rest', priority: 1, match: { ...match, exprs: [asked] }, backends: preview },
+      ],
+    });
+  });
+
+  test('asks for a cookie by its name', () => {
+    expect(opened(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE)).toMatchObject({
+      http: [{ match: { exprs: [{ subject: { scope: 'Cookie', name: 'canary' }, op: 'Equal', value: 'always' }] } }],
+    });
+  });
+});
+
+describe('a preview by an ApisixRoute', () => {
+  const exprs = [{ subject: { scope: 'Header', name: 'x-team' }, op: 'Equal', value: 'pay' }];
+
+  test.each<[string, UnknownRecord, boolean]>([
+    ['with a path of the Service', { match: { ...match, exprs } }, true],
+    ['with the priority that ours would have', { priority: 1, match: { ...match, exprs } }, true],
+    ['that is found by the same part of a path', { match: { paths: ['/*/cards'] } }, true],
+    ['that stays before ours', { priority: 2, match: { ...match, exprs } }, false],
+    ['that comes after the Service', { priority: -1, match }, false],
+    ['of another host', { match: { ...match, hosts: ['other.example'] } }, false],
+    ['for other methods', { match: { ...match, methods: ['PUT'] } }, false],
+  ])('looks at a rule for another Service %s', (_name, other, isRefused) => {
+    const http = [
+      { name: 'pay', backends: [{ serviceName: 'pay', servicePort: 80 }], ...other },
+      { name: 'rest', match: { ...match, methods: ['GET'] }, backends },
+    ];
+
+    const text = refusal(apisixRouter, ref, { http }, HEADER);
+
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
+    else expect(text).toBe('');
+  });
+
+  test('needs the settings that an ApisixUpstream has for the Service', () => {
+    const upstream = refOf('apisix.apache.org/v2', 'ApisixUpstream');
+    const object = objectFor(ref, { http: [{ name: 'rest', match, backends }] });
+    const refused = (...names: readonly string[]): string =>
+      refusalOf({
+        router: apisixRouter,
+        ref,
+        object,
+        cohort: HEADER,
+        others: beside(upstream, Object.fromEntries(names.map((name) => [name, { scheme: 'https' }]))),
+      });
+
+    expect(refused('checkout', 'checkout-canary')).toMatch(
+      /apisix-upstream-mismatch .*ApisixUpstream shop\/checkout.*`preview`/,
+    );
+    expect(refused('checkout', 'checkout-canary', 'preview-checkout')).toBe('');
+  });
+});

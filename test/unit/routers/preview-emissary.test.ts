@@ -1,0 +1,61 @@
+import { describe, expect, test } from 'vitest';
+import { emissaryRouter } from '../../../src/routers/emissary.ts';
+import type { UnknownRecord } from '../../../src/util/shape.ts';
+import { objectFor } from './lists.ts';
+import { beside, COOKIE, HEADER, opened, PATTERN, refOf, refusal, refusalOf } from './preview-opening.ts';
+
+describe('a Mapping beside the one that leads to the Service', () => {
+  const ref = refOf('getambassador.io/v3alpha1', 'Mapping');
+  const mapping = {
+    hostname: 'shop.example',
+    prefix: '/pay/',
+    service: 'https://checkout.shop:443',
+    headers: { 'x-team': 'pay' },
+    rewrite: '/',
+    timeout_ms: 5000,
+    tls: 'pods',
+    stats_name: 'pay',
+  };
+
+  test('is a copy of it with one header more', () => {
+    expect(opened(emissaryRouter, ref, mapping, HEADER)).toEqual({
+      ...mapping,
+      service: 'https://preview-checkout.shop:443',
+      headers: { 'x-team': 'pay', 'x-canary': 'always' },
+      stats_name: 'pay_preview',
+    });
+  });
+
+  test('asks for a cookie by an expression', () => {
+    expect(opened(emissaryRouter, ref, mapping, COOKIE)).toMatchObject({
+      headers: { 'x-team': 'pay' },
+      regex_headers: { Cookie: PATTERN },
+    });
+  });
+
+  test('is refused where the Mapping asks for that header already', () => {
+    expect(refusal(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER)).toMatch(
+      /preview-route-unsupported .*x-canary.*x-canary/,
+    );
+  });
+
+  test.each<[string, UnknownRecord, RegExp | '']>([
+    [
+      'would lose requests with both headers',
+      { headers: { 'x-team': 'pay' } },
+      /preview-route-unsupported .*Mapping other/,
+    ],
+    ['has more to ask for, and keeps them', { headers: { 'x-team': 'a-longer-text-than-ours' } }, ''],
+    ['has a longer prefix, and keeps them', { prefix: '/pay/', headers: { a: 'b' } }, ''],
+    ['is of another host', { hostname: 'other.example', headers: { 'x-team': 'pay' } }, ''],
+    ['outranks all others', { precedence: 1, headers: { 'x-team': 'pay' } }, ''],
+  ])('looks at a Mapping that %s', (_name, other, message) => {
+    const spec = { hostname: 'shop.example', prefix: '/', service: 'checkout' };
+    const others = beside(ref, { other: { ...spec, service: 'pay', ...other } });
+
+    const text = refusalOf({ router: emissaryRouter, ref, object: objectFor(ref, spec), cohort: HEADER, others });
+
+    if (message === '') expect(text).toBe('');
+    else expect(text).toMatch(message);
+  });
+});

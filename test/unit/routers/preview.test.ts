@@ -1,0 +1,225 @@
+import { describe, expect, test } from 'vitest';
+import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
+import { istioRouter } from '../../../src/routers/istio/istio.ts';
+import { traefikRouter } from '../../../src/routers/traefik/traefik.ts';
+import type { UnknownRecord } from '../../../src/util/shape.ts';
+import { COOKIE, HEADER, opened, PATTERN, refOf, refusal, writtenFields } from './preview-opening.ts';
+import { targetOf } from './routes.ts';
+
+test('two Services that share a route have a preview each', () => {
+  const routes = [{ ...refOf('gateway.networking.k8s.io/v1', 'HTTPRoute'), name: 'shop' }];
+  const own = { deployment: 'preview', service: 'preview', relabel: {} };
+  const madeFor = (service: string) =>
+    gatewayApiRouter.creates?.(targetOf(routes, { service, preview: { cohort: HEADER, own } })).map(({ name }) => name);
+
+  expect([madeFor('checkout'), madeFor('search'), madeFor('shop')]).toEqual([
+    ['preview-shop-checkout'],
+    ['preview-shop-search'],
+    ['preview-shop'],
+  ]);
+});
+
+describe('a route beside an HTTPRoute', () => {
+  const ref = refOf('gateway.networking.k8s.io/v1', 'HTTPRoute');
+  const parentRefs = [{ name: 'public', sectionName: 'https' }];
+  const hostnames = ['shop.example'];
+  const rewrite = { type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/' } } };
+
+  test('has every way to stable with one header more, its filters, and nothing that leads elsewhere', () => {
+    const spec = {
+      parentRefs,
+      hostnames,
+      rules: [
+        {
+          backendRefs: [
+            { name: 'checkout', port: 80, weight: 9 },
+            { name: 'legacy', port: 80, weight: 1 },
+          ],
+        },
+        {
+          matches: [
+            { path: { type: 'PathPrefix', value: '/pay' }, method: 'POST' },
+            { headers: [{ name: 'x-team', value: 'pay' }] },
+          ],
+          filters: [rewrite],
+          sessionPersistence: { sessionName: 'shop' },
+          backendRefs: [{ name: 'checkout', port: 80 }],
+        },
+        { matches: [{ path: { type: 'PathPrefix', value: '/search' } }], backendRefs: [{ name: 'search', port: 80 }] },
+      ],
+    };
+    const asked = { type: 'Exact', name: 'x-canary', value: 'always' };
+
+    expect(opened(gatewayApiRouter, ref, spec, HEADER)).toEqual({
+      parentRefs,
+      hostnames,
+      rules: [
+        { matches: [{ headers: [asked] }], backendRefs: [{ name: 'preview-checkout', port: 80 }] },
+        {
+          matches: [
+            { path: { type: 'PathPrefix', value: '/pay' }, method: 'POST', headers: [asked] },
+            { headers: [asked, { name: 'x-team', value: 'pay' }] },
+          ],
+          filters: [rewrite],
+          backendRefs: [{ name: 'preview-checkout', port: 80 }],
+        },
+      ],
+    });
+  });
+
+  test('finds the cookie wherever it stands in its header, and no other that ends like it', () => {
+    const spec = { parentRefs, rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] };
+
+    expect(opened(gatewayApiRouter, ref, spec, COOKIE)).toMatchObject({
+      rules: [{ matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: PATTERN }] }] }],
+    });
+    const pattern = new RegExp(PATTERN);
+    for (const cookies of ['canary=always', 'a=1; canary=always', 'canary=always; b=2', 'a=1;canary=always;b=2'])
+      expect(pattern.test(cookies)).toBe(true);
+    for (const cookies of [
+      'canary=never',
+      'a=canary=always',
+      'xcanary=always',
+      'canary=always2',
+      'a=1; b-canary=always',
+    ])
+      expect(pattern.test(cookies)).toBe(false);
+  });
+
+  test.each([
+    ['asks for a query parameter', { queryParams: [{ name: 'beta', value: '1' }] }, true],
+    ['asks for a header, and is of an older route', { headers: [{ name: 'x-team', value: 'pay' }] }, false],
+    ['has a path of its own', { path: { type: 'PathPrefix', value: '/pay' } }, false],
+  ])('looks at a rule that leads elsewhere and %s', (_name, match, isRefused) => {
+    const rules = [
+      { matches: [match], backendRefs: [{ name: 'pay', port: 80 }] },
+      { backendRefs: [{ name: 'checkout', port: 80 }] },
+    ];
+
+    const text = refusal(gatewayApiRouter, ref, { parentRefs, rules }, HEADER);
+
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*another backend/);
+    else expect(text).not.toContain('preview-route-unsupported');
+  });
+
+  test('is refused where the rules ask for that header already', () => {
+    const rule = {
+      matches: [{ headers: [{ name: 'X-Canary', value: '1' }] }],
+      backendRefs: [{ name: 'checkout', port: 80 }],
+    };
+
+    expect(refusal(gatewayApiRouter, ref, { parentRefs, rules: [rule] }, HEADER)).toMatch(
+      /preview-route-unsupported .*HTTPRoute shop\/checkout.*x-canary.*x-canary/,
+    );
+  });
+});
+
+describe('a route beside an IngressRoute', () => {
+  const ref = refOf('traefik.io/v1alpha1', 'IngressRoute');
+  const services = [{ name: 'checkout', port: 80 }];
+
+  test('outranks what it is a copy of by one, and so no longer path that leads elsewhere', () => {
+    const match = 'Host(`shop.example`)';
+    const spec = {
+      entryPoints: ['websecure'],
+      tls: { secretName: 'shop' },
+      routes: [
+        { kind: 'Rule', match, middlewares: [{ name: 'login' }], services },
+        { kind: 'Rule', match: `${match} && PathPrefix(\`/a\`)`, priority: 90, services },
+        { kind: 'Rule', match: `${match} && PathPrefix(\`/search\`)`, services: [{ name: 'search', port: 80 }] },
+      ],
+    };
+    const preview = [{ name: 'preview-checkout', port: 80 }];
+
+    expect(opened(traefikRouter, ref, spec, HEADER)).toEqual({
+      entryPoints: ['websecure'],
+      tls: { secretName: 'shop' },
+      routes: [
+        {
+          kind: 'Rule',
+          match: `(${match}) && Header(\`x-canary\`, \`always\`)`,
+          priority: match.length + 1,
+          middlewares: [{ name: 'login' }],
+          services: preview,
+        },
+        {
+          kind: 'Rule',
+          match: `(${match} && PathPrefix(\`/a\`)) && Header(\`x-canary\`, \`always\`)`,
+          priority: 91,
+          services: preview,
+        },
+      ],
+    });
+  });
+
+  test.each([
+    ['has the priority that ours would have', '/ab', true],
+    ['has a higher one', '/abc', false],
+    ['has another path', '/cd', false],
+  ])('looks at a route for another Service that %s', (_name, path, isRefused) => {
+    const match = (value: string): string => `Host(\`shop.example\`) && PathPrefix(\`${value}\`)`;
+    const routes = [
+      { kind: 'Rule', match: match('/a'), services },
+      { kind: 'Rule', match: match(path), services: [{ name: 'search', port: 80 }] },
+    ];
+
+    const text = refusal(traefikRouter, ref, { routes }, HEADER);
+
+    if (isRefused) expect(text).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
+    else expect(text).toBe('');
+  });
+
+  test('speaks the syntax of the rule', () => {
+    const routes = [{ kind: 'Rule', match: 'PathPrefix(`/`)', syntax: 'v2', services }];
+
+    expect(opened(traefikRouter, ref, { routes }, COOKIE)).toMatchObject({
+      routes: [{ match: `(PathPrefix(\`/\`)) && HeadersRegexp(\`Cookie\`, \`${PATTERN}\`)` }],
+    });
+  });
+});
+
+describe('rules within a VirtualService', () => {
+  const ref = refOf('networking.istio.io/v1', 'VirtualService');
+
+  test('are among the fields that a GitOps tool has to leave alone', () => {
+    const spec = { hosts: ['shop.example'], http: [{ route: [{ destination: { host: 'checkout' } }] }] };
+
+    expect(writtenFields(istioRouter, ref, spec)).toContain('spec.http[canary-rollout-preview-checkout]');
+  });
+
+  test('stand before those that they are copies of, so that what leads elsewhere still does', () => {
+    const search = { match: [{ uri: { prefix: '/search' } }], route: [{ destination: { host: 'search' } }] };
+    const pay = {
+      match: [{ uri: { prefix: '/pay' } }],
+      rewrite: { uri: '/' },
+      route: [{ destination: { host: 'checkout.shop.svc.cluster.local', subset: 'v1' } }],
+    };
+    const rest = { timeout: '5s', route: [{ destination: { host: 'checkout', port: { number: 80 } } }] };
+    const asked = { headers: { 'x-canary': { exact: 'always' } } };
+    const name = 'canary-rollout-preview-checkout';
+
+    const { http } = opened(
+      istioRouter,
+      ref,
+      { hosts: ['shop.example'], http: [search, pay, rest] },
+      HEADER,
+      'checkout',
+    ) as {
+      http: readonly UnknownRecord[];
+    };
+
+    expect(http.map((rule) => rule['name'] ?? null)).toEqual([null, name, null, name, null]);
+    expect(http[1]).toEqual({
+      name,
+      match: [{ uri: { prefix: '/pay' }, ...asked }],
+      rewrite: { uri: '/' },
+      route: [{ destination: { host: 'preview-checkout.shop.svc.cluster.local' } }],
+    });
+    expect(http[3]).toEqual({
+      name,
+      match: [asked],
+      timeout: '5s',
+      route: [{ destination: { host: 'preview-checkout', port: { number: 80 } } }],
+    });
+  });
+});

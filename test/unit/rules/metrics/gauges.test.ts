@@ -1,0 +1,76 @@
+import { describe, expect, test } from 'vitest';
+import { createAppPodScraper } from '../../../../src/providers/scrape/index.ts';
+import { isRecordedRate } from '../../../../src/rules/metrics/gauges.ts';
+import { naming } from '../../providers/findings.ts';
+import { counted, latency, podNamed, podWorld, signal } from '../../providers/pods.ts';
+import { samplesOf, storeWith } from '../../providers/stores.ts';
+
+describe('the name of a recorded series', () => {
+  test.each([
+    'namespace_pod:http_requests:rate5m',
+    'job:http_requests:sum_irate',
+    'slo:sli_error:ratio_rate5m',
+    'path:request_latency_seconds:mean5m',
+    'instance_path:request_failures_per_requests:ratio',
+    'job:http_requests_rate5m',
+    'job:http_request_duration_seconds_bucket:rate1m30s',
+  ])('tells that it is a rate: %s', (name) => {
+    expect(isRecordedRate(name)).toBe(true);
+  });
+
+  test.each([
+    'namespace:http_requests_total:sum',
+    'job:rate_limited_requests_total',
+    'job:rate_limited_requests_total:sum',
+    'http_requests_total',
+    'rate5m',
+    'job:operations:sum_without_instance',
+  ])('does not tell it: %s', (name) => {
+    expect(isRecordedRate(name)).toBe(false);
+  });
+});
+
+describe('a check', () => {
+  test('warns of names of recorded rates in a store as requests, failures and histogram', async () => {
+    const { source } = storeWith(
+      samplesOf('a:r:rate5m{code="500"} 3\na:b:rate5m{le="0.5"} 1\na:b:rate5m{le="+Inf"} 1'),
+    );
+    const queries = [
+      counted({ requests: 'a:r:rate5m', failures: 'a:r:rate5m{code=~"5.."}' }),
+      latency({ histogram: 'a:b:rate5m' }),
+    ];
+
+    const { findings } = await source.check(queries, signal);
+
+    const found = { rule: 'counter-is-gauge', severity: 'warning', allow: 'not-a-counter' };
+    const data = [
+      naming('`requests`', 'a:r:rate5m'),
+      naming('`failures`', 'a:r:rate5m'),
+      naming('`histogram`', 'a:b:rate5m'),
+    ];
+    expect(findings).toMatchObject(data.map((message) => ({ ...found, message })));
+  });
+
+  const onPod = async (page: string, name: string) => {
+    const world = podWorld([podNamed('s-1')]);
+    world.pages.set('s-1', page);
+    const source = createAppPodScraper({ ...world, spec: { kind: 'port', port: '9102', path: '/metrics' } });
+    const { findings } = await source.check([counted({ requests: name, failures: name })], signal);
+    return findings.map(({ severity, rule, message }) => `${severity} ${rule} ${message}`);
+  };
+
+  test("refuses what the pods' own pages call a gauge", async () => {
+    expect(await onPod('# TYPE in_flight gauge\nin_flight 3\n', 'in_flight')).toEqual([
+      naming('error counter-is-gauge', '`requests`', 'in_flight', '# TYPE'),
+      naming('error counter-is-gauge', '`failures`', 'in_flight', '# TYPE'),
+    ]);
+  });
+
+  test.each([
+    ['counters', '# TYPE handled counter\nhandled 3\n', 'handled'],
+    ['what has no type', 'handled 3\n', 'handled'],
+    ['a total that an exporter calls a gauge', '# TYPE handled_total gauge\nhandled_total 3\n', 'handled_total'],
+  ])('takes %s', async (_, page, name) => {
+    expect(await onPod(page, name)).toEqual([]);
+  });
+});

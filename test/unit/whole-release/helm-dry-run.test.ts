@@ -1,0 +1,66 @@
+// The e2e suite `whole` runs generated lines with the real Helm, and reads the audit log.
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { createHelmClient } from '../../../src/whole-release/helm/client.ts';
+import { parseHelmCommand } from '../../../src/whole-release/helm/command.ts';
+import { createSecretMasker } from '../../../src/whole-release/secrets.ts';
+import { fakeTools } from '../../fakes/application.ts';
+
+const WORDS = [
+  ...[
+    '--',
+    '-',
+    "''",
+    '-n',
+    '-i',
+    '-in',
+    '-f',
+    '-o',
+    '-l',
+    '--version',
+    '--set',
+    '--set-file',
+    '--description',
+    '--wait',
+  ],
+  ...[
+    '--dry-run',
+    '--dry-run=none',
+    '--dry-run=false',
+    '--future-flag',
+    '--atomic',
+    'a=b',
+    'shop',
+    './chart',
+    '$EMPTY',
+  ],
+];
+
+const line = fc
+  .tuple(fc.array(fc.constantFrom(...WORDS), { maxLength: 2 }), fc.array(fc.constantFrom(...WORDS), { maxLength: 4 }))
+  .map(([before, after]) => ['upgrade', ...before, 'shop', './chart', ...after].join(' '));
+
+test('no argument line can consume or override the dry run of a rendering', async () => {
+  let rendered = 0;
+  const property = fc.asyncProperty(line, async (text) => {
+    const command = parseHelmCommand(text, { EMPTY: '' });
+    if (!command.ok) return;
+    const calls: (readonly string[])[] = [];
+    const tools = fakeTools((_program, args) => {
+      calls.push(args);
+      return { kind: 'exited', code: 0, stdout: '{}', stderr: '' };
+    });
+    const context = { tools, secrets: createSecretMasker(), logToolError: () => undefined };
+    await createHelmClient({ ...context, command: command.value, namespace: 'shop' }).render(false);
+
+    for (const [verb, , , ...flags] of calls.filter(([verb]) => verb === 'upgrade' || verb === 'install')) {
+      rendered += 1;
+      const dryRun = `--dry-run=${verb === 'upgrade' ? 'server' : 'client'}`;
+      expect(flags.slice(0, 2)).toEqual(['--namespace=shop', dryRun]);
+      expect(flags.filter((word) => word.startsWith('--dry-run'))).toEqual([dryRun]);
+      expect(flags.filter((word) => !/^--[a-z]/.test(word))).toEqual([]);
+    }
+  });
+  await fc.assert(property, { numRuns: 3_000 });
+  expect(rendered).toBeGreaterThan(100);
+});

@@ -1,0 +1,50 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { findHelmRollbackTarget, parseHelmRevision } from '../../../src/whole-release/helm/history.ts';
+
+const OPERATIONS = ['upgrade', 'failed upgrade', 'killed upgrade', 'rollback', 'failed rollback'];
+
+/** Keeps a history as Helm does (pkg/action/upgrade.go and rollback.go), and what each revision really was. */
+const play = (operations: readonly (readonly [string, number])[]) => {
+  const history = [{ revision: 1, status: 'deployed', description: 'Install complete', content: 1, wasLive: true }];
+  for (const [operation, choice] of operations) {
+    const latest = history.at(-1) as (typeof history)[number];
+    const revision = history.length + 1;
+    const live = history.filter(({ wasLive }) => wasLive);
+    const target = live[choice % live.length] as (typeof history)[number];
+    const isRollback = operation.endsWith('rollback');
+    if (latest.status.startsWith('pending') && !isRollback) continue;
+    const wasLive = operation === 'upgrade' || operation === 'rollback';
+    if (wasLive) for (const old of history) if (old.status === 'deployed') old.status = 'superseded';
+    if (operation === 'failed rollback') latest.status = 'superseded';
+    const [status = '', description = ''] =
+      {
+        upgrade: ['deployed', 'Upgrade complete'],
+        'failed upgrade': ['failed', 'Upgrade "shop" failed: timed out'],
+        'killed upgrade': ['pending-upgrade', 'Preparing upgrade'],
+        rollback: ['deployed', `Rollback to ${target.revision}`],
+        'failed rollback': ['failed', 'Rollback "shop" failed: conflict'],
+      }[operation] ?? [];
+    history.push({
+      revision,
+      status,
+      description,
+      content: operation === 'rollback' ? target.content : revision,
+      wasLive,
+    });
+  }
+  return history;
+};
+
+test('a rollback picks the last revision that was live and has other content than the latest', () => {
+  const operations = fc.array(fc.tuple(fc.constantFrom(...OPERATIONS), fc.nat(9)), { maxLength: 10 });
+  fc.assert(
+    fc.property(operations, (played) => {
+      const history = play(played);
+      const expected = history.findLast(({ wasLive, content }) => wasLive && content !== history.at(-1)?.content);
+
+      expect(findHelmRollbackTarget(history.map(parseHelmRevision))?.number).toBe(expected?.revision);
+    }),
+    { numRuns: 1_000 },
+  );
+});

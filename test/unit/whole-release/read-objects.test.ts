@@ -1,0 +1,137 @@
+import { describe, expect, test } from 'vitest';
+import type { Program, RunOptions, Tools } from '../../../src/ports/application.ts';
+import { readManifestObjects } from '../../../src/whole-release/objects/convert.ts';
+import { parseKubeObjects } from '../../../src/whole-release/objects/documents.ts';
+
+const HEAD = 'apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n';
+const SECRET = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a' } };
+
+describe('parseObjects', () => {
+  test('gives the items of a typed list their kind', () => {
+    const text = 'apiVersion: v1\nkind: SecretList\nitems:\n- metadata: {name: a}\n---\nkind: List\nitems:';
+
+    expect(parseKubeObjects('a.yaml', text)).toEqual({ ok: true, value: [SECRET] });
+  });
+
+  test('names the line of a list item that is no object', () => {
+    const text =
+      'apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: A, metadata: {name: a}}\n- metadata: {name: b}';
+
+    expect(parseKubeObjects('a.yaml', text)).toEqual({
+      ok: false,
+      problem: 'a.yaml:5 is not a Kubernetes object: it has no kind',
+    });
+  });
+
+  test.each([
+    ['first', '', 'chart:6'],
+    ['later', `---\n# Source: shop/templates/other.yaml\n${HEAD}`, 'chart:11'],
+  ])('names the template of the %s object of a chart', (_name, before, place) => {
+    expect(
+      parseKubeObjects('chart', `${before}---\n# Source: shop/templates/secret.yaml\n${HEAD}data: *hunter2\n`),
+    ).toEqual({
+      ok: false,
+      problem: expect.stringContaining(
+        `${place} (line 4 of an object rendered from shop/templates/secret.yaml) is not valid YAML`,
+      ),
+    });
+  });
+});
+
+describe('readObjects', () => {
+  const UNUSUAL = `${HEAD}args: [hunter2:]\n`;
+  const CONVERTED = { ...SECRET, args: ['hunter2:'] };
+  const printAsHelm = (json: string): string => `---\n# Source: convert/templates/json.yaml\njson: "${btoa(json)}"\n`;
+
+  /** A program that has no output here is not installed. One whose output is null fails, and quotes its input. */
+  const createRunner = (outputs: Partial<Record<Program, string | null>>) => {
+    const calls: ({ readonly program: Program; readonly args: readonly string[] } & RunOptions)[] = [];
+    const files: string[] = [];
+    const run: Tools['run'] = async (program, args, options) => {
+      const stdout = outputs[program];
+      if (stdout === undefined) return { kind: 'not-installed' };
+      calls.push({ program, args, ...options });
+      return { kind: 'exited', code: stdout === null ? 1 : 0, stdout: stdout ?? '', stderr: options?.stdin ?? '' };
+    };
+    const writeFile = (name: string, content: string | Uint8Array): string => {
+      files.push(String(content));
+      return `private/${name}`;
+    };
+    const folder = {
+      path: 'private',
+      run,
+      writeFile,
+      writeSecret: () => 'private/secret',
+      readFile: () => null,
+    };
+    const tools: Tools = {
+      environment: {},
+      node: 'node',
+      readPath: () => null,
+      run,
+      withFolder: (use) => use(folder),
+      manifests: () => ({ kind: 'files', files: [] }),
+    };
+    return { tools, calls, files };
+  };
+
+  test('starts no program for a file that the reader accepts', async () => {
+    const { tools, calls } = createRunner({ kubectl: null, helm: null });
+
+    expect(await readManifestObjects(tools, 'a.yaml', HEAD)).toEqual({ ok: true, value: [SECRET] });
+    expect(calls).toEqual([]);
+  });
+
+  test.each([
+    ['kubectl', { kubectl: JSON.stringify(CONVERTED, null, 4) }],
+    ['helm', { helm: printAsHelm(JSON.stringify(CONVERTED)) }],
+  ])(
+    "lets %s convert only the refused document, through standard input and without the job's cluster",
+    async (program, outputs) => {
+      const { tools, calls, files } = createRunner(outputs);
+
+      expect(await readManifestObjects(tools, 'a.yaml', `${HEAD}---\n${UNUSUAL}---\n${HEAD}`)).toEqual({
+        ok: true,
+        value: [SECRET, CONVERTED, SECRET],
+      });
+      expect(calls).toMatchObject([{ program, environment: { KUBECONFIG: 'private/kubeconfig' } }]);
+      expect([...files, ...calls.flatMap(({ args }) => args)].join()).not.toContain('hunter2');
+    },
+  );
+
+  test.each([
+    ['no tool is installed', {}],
+    ['both tools refuse it', { kubectl: null, helm: printAsHelm('{"Error":"hunter2"}') }],
+    ['Helm may have rounded an integer', { helm: printAsHelm(JSON.stringify({ ...CONVERTED, id: 2 ** 53 })) }],
+  ])("keeps the reader's error if %s", async (_name, outputs) => {
+    expect(await readManifestObjects(createRunner(outputs).tools, 'a.yaml', UNUSUAL)).toEqual({
+      ok: false,
+      problem: expect.stringMatching(/^a\.yaml:4 is not valid YAML(?!.*hunter2)/),
+    });
+  });
+
+  test.each([
+    [
+      'aliases that a syntax error hides from the size limit',
+      `${UNUSUAL}a: &a ${'x'.repeat(50_000)}\nb: [${Array(9_000).fill('*a')}]`,
+    ],
+    ['a second document that the tool would ignore', `${UNUSUAL}...\n${HEAD}`],
+    ['an indented object, of which the tool would ignore the end', `${HEAD.replace(/^(?=.)/gm, ' ')}data: {}`],
+    ['objects in braces, of which the tool would read only the first', '---\n{a: 1}\n{a: 2}'],
+    ['an integer that would be rounded', `${HEAD}id: 9007199254740993`],
+  ])('does not hand over %s', async (_name, text) => {
+    const { tools, calls } = createRunner({ kubectl: JSON.stringify(CONVERTED) });
+
+    expect(await readManifestObjects(tools, 'a.yaml', text)).toMatchObject({ ok: false });
+    expect(calls).toEqual([]);
+  });
+});
+
+test('an integer beyond 2^53 is refused, except in text that Helm applies itself', () => {
+  const text = 'apiVersion: example.com/v1\nkind: Quota\nmetadata: { name: a }\nspec: { limit: 9007199254740993 }\n';
+
+  expect([parseKubeObjects('a.yaml', text).ok, parseKubeObjects('a.yaml', text, { mayRound: true }).ok]).toEqual([
+    false,
+    true,
+  ]);
+});
