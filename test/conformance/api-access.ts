@@ -2,12 +2,12 @@ import { beforeAll, expect, test } from 'vitest';
 import type { ApiClient } from './api-client.ts';
 import { at, failure } from './api-client.ts';
 
-interface Context {
+interface AccessTestContext {
   client: ApiClient;
 }
 
-const access = (context: Context): void => {
-  test('a token that nobody knows is a 401', async () => {
+const defineAuthTests = (context: AccessTestContext): void => {
+  test('responds with 401 to an unknown token', async () => {
     const path = `/api/v1/namespaces/${context.client.namespace}/configmaps`;
     const { body } = await context.client.get(path, { authorization: 'Bearer nobody' });
 
@@ -51,15 +51,18 @@ const access = (context: Context): void => {
       'get resource "services/proxy" in API group ""',
       { name: 'http:p:9090', kind: 'services' },
     ],
-  ])('%s without a right is a 403 that names verb, resource and namespace', async (path, subject, what, details) => {
-    const { namespace } = context.client;
-    const { body } = await context.client.get(path.replace('NS', namespace), {});
+  ])(
+    'denies an anonymous GET of %s with a 403 that names verb, resource and namespace',
+    async (path, subject, deniedAction, details) => {
+      const { namespace } = context.client;
+      const { body } = await context.client.get(path.replace('NS', namespace), {});
 
-    const message = `${subject} is forbidden: User "system:anonymous" cannot ${what} in the namespace "${namespace}"`;
-    expect(body).toEqual(failure(403, 'Forbidden', message, details));
-  });
+      const message = `${subject} is forbidden: User "system:anonymous" cannot ${deniedAction} in the namespace "${namespace}"`;
+      expect(body).toEqual(failure(403, 'Forbidden', message, details));
+    },
+  );
 
-  test('a refusal for the whole cluster says so', async () => {
+  test('names the cluster scope in the 403 for a cluster-wide list', async () => {
     const { body } = await context.client.get('/apis/apps/v1/deployments', {});
 
     const message =
@@ -67,7 +70,7 @@ const access = (context: Context): void => {
     expect(body).toEqual(failure(403, 'Forbidden', message, { group: 'apps', kind: 'deployments' }));
   });
 
-  test('an access review answers for who asks', async () => {
+  test('answers a SelfSubjectAccessReview for the calling user', async () => {
     const resourceAttributes = {
       verb: 'patch',
       group: 'apps',
@@ -87,11 +90,11 @@ const access = (context: Context): void => {
   });
 };
 
-const paths = (context: Context): void => {
-  const status = (path: string): Promise<{ code: number; contentType: string; body: unknown }> =>
+const defineDiscoveryAndNotFoundTests = (context: AccessTestContext): void => {
+  const getPath = (path: string): Promise<{ code: number; contentType: string; body: unknown }> =>
     context.client.get(path);
 
-  test('readiness and version are public', async () => {
+  test('serves /readyz and /version without credentials', async () => {
     const ready = await context.client.get('/readyz', {});
     const version = await context.client.get('/version', {});
 
@@ -99,8 +102,8 @@ const paths = (context: Context): void => {
     expect(at(version.body, 'gitVersion')).toMatch(/^v\d+\.\d+/);
   });
 
-  test('an unknown resource of a known group is a 404 with a Status', async () => {
-    const { body } = await status('/apis/apps/v1/namespaces/x/bogus/y');
+  test('responds with a 404 Status for an unknown resource of a known API group', async () => {
+    const { body } = await getPath('/apis/apps/v1/namespaces/x/bogus/y');
 
     expect(body).toEqual(failure(404, 'NotFound', 'the server could not find the requested resource', {}));
   });
@@ -110,18 +113,18 @@ const paths = (context: Context): void => {
     '/apis/bogus.io',
     '/apis/bogus.io/v1/namespaces/x/bogus/y',
     '/apis/gateway.networking.k8s.io/v1/namespaces/x/bogus',
-  ])('nothing is served at %s, and the 404 is plain text', async (path) => {
-    const { code, contentType } = await status(path);
+  ])('responds with a plain-text 404 at %s', async (path) => {
+    const { code, contentType } = await getPath(path);
 
     expect([code, contentType]).toEqual([404, 'text/plain; charset=utf-8']);
   });
 
-  test('discovery tells groups, versions and resources', async () => {
-    const roots = await status('/api');
-    const groups = at((await status('/apis')).body, 'groups') as { name: string }[];
-    const group = await status('/apis/gateway.networking.k8s.io');
-    const resources = at((await status('/apis/gateway.networking.k8s.io/v1')).body, 'resources') as object[];
-    const core = at((await status('/api/v1')).body, 'resources') as object[];
+  test('lists API groups, versions and resources in discovery', async () => {
+    const roots = await getPath('/api');
+    const groups = at((await getPath('/apis')).body, 'groups') as { name: string }[];
+    const group = await getPath('/apis/gateway.networking.k8s.io');
+    const resources = at((await getPath('/apis/gateway.networking.k8s.io/v1')).body, 'resources') as object[];
+    const core = at((await getPath('/api/v1')).body, 'resources') as object[];
 
     expect(at(roots.body, 'versions')).toEqual(['v1']);
     expect(groups.map(({ name }) => name)).toEqual(
@@ -139,18 +142,18 @@ const paths = (context: Context): void => {
     expect(core).toContainEqual(expect.objectContaining({ name: 'services', kind: 'Service' }));
   });
 
-  test('an object that is missing is a 404 that names its resource and group', async () => {
+  test('names the resource and API group in the 404 for a missing object', async () => {
     const { namespace } = context.client;
-    const { body } = await status(`/apis/apps/v1/namespaces/${namespace}/deployments/none`);
+    const { body } = await getPath(`/apis/apps/v1/namespaces/${namespace}/deployments/none`);
 
     const details = { name: 'none', group: 'apps', kind: 'deployments' };
     expect(body).toEqual(failure(404, 'NotFound', 'deployments.apps "none" not found', details));
   });
 
-  test('a proxied Service and the log of a Pod that are missing are a 404 of their own', async () => {
+  test('names the missing Service or Pod in the 404 for a proxy or log request', async () => {
     const { namespace } = context.client;
-    const proxied = await status(`/api/v1/namespaces/${namespace}/services/none:9090/proxy/x`);
-    const log = await status(`/api/v1/namespaces/${namespace}/pods/none/log`);
+    const proxied = await getPath(`/api/v1/namespaces/${namespace}/services/none:9090/proxy/x`);
+    const log = await getPath(`/api/v1/namespaces/${namespace}/pods/none/log`);
 
     expect(proxied.body).toEqual(
       failure(404, 'NotFound', 'services "none" not found', { name: 'none', kind: 'services' }),
@@ -160,10 +163,10 @@ const paths = (context: Context): void => {
 };
 
 export const accessRules = (connect: () => Promise<ApiClient>): void => {
-  const context = {} as Context;
+  const context = {} as AccessTestContext;
   beforeAll(async () => {
     context.client = await connect();
   });
-  access(context);
-  paths(context);
+  defineAuthTests(context);
+  defineDiscoveryAndNotFoundTests(context);
 };

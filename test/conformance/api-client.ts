@@ -1,7 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 
-/** A rule as a Role states it. */
+/** An RBAC rule, as written in a Role. */
 export interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -9,7 +9,7 @@ export interface Rule {
   readonly resourceNames?: readonly string[];
 }
 
-/** Where an API server is and how to enter it. The namespace exists and is empty. */
+/** The address and credentials of an API server. The namespace exists and is empty. */
 export interface Connection {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -18,7 +18,7 @@ export interface Connection {
 }
 
 export interface Entrance extends Connection {
-  /** Makes an identity that may do this in the namespace and nothing else; its token. */
+  /** Creates an identity that has only these RBAC permissions in the namespace, and returns its token. */
   grant(rules: readonly Rule[]): Promise<string>;
 }
 
@@ -26,11 +26,11 @@ export interface Reply {
   readonly code: number;
   readonly contentType: string;
   readonly text: string;
-  /** The body as JSON; null where it is none. */
+  /** The parsed body, or null if the body is not JSON. */
   readonly body: Tree;
 }
 
-/** A body as it came: read by `at`. */
+/** An unvalidated JSON response body. Read its fields with `getJsonField`. */
 export type Tree = unknown;
 
 export const at = (tree: Tree, ...path: readonly (string | number)[]): Tree =>
@@ -49,11 +49,11 @@ export interface ApiClient {
   mergePatch(path: string, patch: unknown): Promise<Reply>;
   patchAs(contentType: string, path: string, text: string): Promise<Reply>;
   delete(path: string, options?: unknown): Promise<Reply>;
-  /** Reads watch events until there are enough; gives what came after `timeoutMs` at the latest. */
+  /** Reads watch events until `enough` returns true. After `timeoutMs`, returns the events received so far. */
   watch(path: string, enough: (events: readonly Tree[]) => boolean, timeoutMs?: number): Promise<Tree[]>;
 }
 
-const parsed = (text: string): Tree => {
+const parseJsonOrNull = (text: string): Tree => {
   try {
     return JSON.parse(text);
   } catch {
@@ -61,7 +61,7 @@ const parsed = (text: string): Tree => {
   }
 };
 
-const open = (
+const openHttpRequest = (
   connection: Connection,
   method: string,
   path: string,
@@ -71,48 +71,48 @@ const open = (
   new Promise((resolve, reject) => {
     const url = new URL(path, connection.url);
     const client = url.protocol === 'https:' ? https : http;
-    // Node frames the body of a DELETE only when it is told its length.
-    const length = body === null ? {} : { 'content-length': String(Buffer.byteLength(body)) };
-    const options = { method, headers: { ...headers, ...length }, ca: connection.ca, agent: false };
+    // Node frames the body of a DELETE request only if Content-Length is set.
+    const lengthHeader = body === null ? {} : { 'content-length': String(Buffer.byteLength(body)) };
+    const options = { method, headers: { ...headers, ...lengthHeader }, ca: connection.ca, agent: false };
     const request = client.request(url, options, resolve);
     request.on('error', reject);
     request.end(body ?? undefined);
   });
 
-const call = async (
+const sendApiRequest = async (
   connection: Connection,
   method: string,
   path: string,
   headers: Readonly<Record<string, string>>,
   body: string | null,
 ): Promise<Reply> => {
-  const response = await open(connection, method, path, headers, body);
+  const response = await openHttpRequest(connection, method, path, headers, body);
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);
   const text = Buffer.concat(chunks).toString('utf8');
   const contentType = response.headers['content-type'] ?? '';
-  return { code: response.statusCode ?? 0, contentType, text, body: parsed(text) };
+  return { code: response.statusCode ?? 0, contentType, text, body: parseJsonOrNull(text) };
 };
 
-const watch = async (
+const collectWatchEvents = async (
   connection: Connection,
   path: string,
-  enough: (events: readonly Tree[]) => boolean,
+  hasEnoughEvents: (events: readonly Tree[]) => boolean,
   timeoutMs: number,
 ): Promise<Tree[]> => {
   const events: Tree[] = [];
-  const response = await open(connection, 'GET', path, connection.headers, null);
+  const response = await openHttpRequest(connection, 'GET', path, connection.headers, null);
   const timer = setTimeout(() => response.destroy(), timeoutMs);
-  let rest = '';
+  let partialLine = '';
   try {
     for await (const chunk of response) {
-      const lines = `${rest}${chunk}`.split('\n');
-      rest = lines.pop() ?? '';
-      events.push(...lines.filter((line) => line !== '').map(parsed));
-      if (enough(events)) break;
+      const lines = `${partialLine}${chunk}`.split('\n');
+      partialLine = lines.pop() ?? '';
+      events.push(...lines.filter((line) => line !== '').map(parseJsonOrNull));
+      if (hasEnoughEvents(events)) break;
     }
   } catch {
-    // The time was up.
+    // The timeout destroyed the response stream.
   } finally {
     clearTimeout(timer);
     response.destroy();
@@ -122,22 +122,29 @@ const watch = async (
 
 export const apiClient = (connection: Connection): ApiClient => {
   const send = (method: string, path: string, contentType: string, body: unknown): Promise<Reply> =>
-    call(connection, method, path, { ...connection.headers, 'content-type': contentType }, JSON.stringify(body));
+    sendApiRequest(
+      connection,
+      method,
+      path,
+      { ...connection.headers, 'content-type': contentType },
+      JSON.stringify(body),
+    );
   return {
     namespace: connection.namespace,
-    get: (path, headers = connection.headers) => call(connection, 'GET', path, headers, null),
+    get: (path, headers = connection.headers) => sendApiRequest(connection, 'GET', path, headers, null),
     post: (path, body) => send('POST', path, 'application/json', body),
     put: (path, body) => send('PUT', path, 'application/json', body),
     jsonPatch: (path, operations) => send('PATCH', path, 'application/json-patch+json', operations),
     mergePatch: (path, patch) => send('PATCH', path, 'application/merge-patch+json', patch),
     patchAs: (contentType, path, text) =>
-      call(connection, 'PATCH', path, { ...connection.headers, 'content-type': contentType }, text),
+      sendApiRequest(connection, 'PATCH', path, { ...connection.headers, 'content-type': contentType }, text),
     delete: (path, options = {}) => send('DELETE', path, 'application/json', options),
-    watch: (path, enough, timeoutMs = 5000) => watch(connection, path, enough, timeoutMs),
+    watch: (path, hasEnoughEvents, timeoutMs = 5000) =>
+      collectWatchEvents(connection, path, hasEnoughEvents, timeoutMs),
   };
 };
 
-/** A refusal as the API server words it. */
+/** Builds the Status object that the API server returns for a failed request. */
 export const failure = (code: number, reason: string, message: string, details?: object): object => ({
   kind: 'Status',
   apiVersion: 'v1',

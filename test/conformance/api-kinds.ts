@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from 'vitest';
 import type { ApiClient, Reply } from './api-client.ts';
 import { at, deployment, failure, route } from './api-client.ts';
 
-interface Context {
+interface KindTestContext {
   client: ApiClient;
   deployments: string;
   routes: string;
@@ -10,18 +10,18 @@ interface Context {
   leases: string;
 }
 
-const generationOf = ({ body }: Reply): unknown => at(body, 'metadata', 'generation');
+const getGeneration = ({ body }: Reply): unknown => at(body, 'metadata', 'generation');
 
-const deployments = (context: Context): void => {
+const defineDeploymentTests = (context: KindTestContext): void => {
   const create = (name: string, spec: object = {}, query = ''): Promise<Reply> =>
     context.client.post(`${context.deployments}${query}`, deployment(name, { replicas: 0, ...spec }));
   const patch = (name: string, body: object, query = ''): Promise<Reply> =>
     context.client.mergePatch(`${context.deployments}/${name}${query}`, body);
 
-  test('a Deployment gets its defaults', async () => {
+  test('fills in the defaults of a Deployment', async () => {
     const { body } = await context.client.post(context.deployments, deployment('defaults'));
 
-    expect(generationOf({ body } as Reply)).toBe(1);
+    expect(getGeneration({ body } as Reply)).toBe(1);
     expect(at(body, 'spec')).toMatchObject({
       replicas: 1,
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%', maxSurge: '25%' } },
@@ -48,24 +48,24 @@ const deployments = (context: Context): void => {
     });
   });
 
-  test('labels leave the generation of a Deployment alone, annotations and spec raise it', async () => {
+  test("increments a Deployment's generation for annotation and spec changes, but not for labels", async () => {
     await create('generations');
     const labelled = await patch('generations', { metadata: { labels: { a: 'b' } } });
     const annotated = await patch('generations', { metadata: { annotations: { a: 'b' } } });
     const scaled = await patch('generations', { spec: { minReadySeconds: 1 } });
 
-    expect([labelled, annotated, scaled].map(generationOf)).toEqual([1, 2, 3]);
+    expect([labelled, annotated, scaled].map(getGeneration)).toEqual([1, 2, 3]);
   });
 
-  test('a dry run shows the generation that the change would have', async () => {
+  test('returns the next generation from a dry-run patch, without storing it', async () => {
     await create('dry-generation');
-    const dry = await patch('dry-generation', { spec: { minReadySeconds: 1 } }, '?dryRun=All');
+    const dryRun = await patch('dry-generation', { spec: { minReadySeconds: 1 } }, '?dryRun=All');
 
-    expect(generationOf(dry)).toBe(2);
-    expect(generationOf(await context.client.get(`${context.deployments}/dry-generation`))).toBe(1);
+    expect(getGeneration(dryRun)).toBe(2);
+    expect(getGeneration(await context.client.get(`${context.deployments}/dry-generation`))).toBe(1);
   });
 
-  test('a status is written through its own path only', async () => {
+  test("writes a Deployment's status only through the status subresource", async () => {
     await create('statuses');
     const ignored = await patch('statuses', { status: { replicas: 7 } });
     const written = await patch('statuses/status', { status: { collisionCount: 3 }, spec: { replicas: 9 } });
@@ -73,10 +73,10 @@ const deployments = (context: Context): void => {
     expect(at(ignored.body, 'status', 'replicas')).not.toBe(7);
     expect(at(written.body, 'status', 'collisionCount')).toBe(3);
     expect(at(written.body, 'spec', 'replicas')).toBe(0);
-    expect(generationOf(written)).toBe(1);
+    expect(getGeneration(written)).toBe(1);
   });
 
-  test('the selector of a Deployment is immutable', async () => {
+  test("rejects a change to a Deployment's selector as immutable", async () => {
     await create('selector');
     const labels = { app: 'selector', x: 'y' };
     const { body } = await patch('selector', {
@@ -91,7 +91,7 @@ const deployments = (context: Context): void => {
     );
   });
 
-  test('a selector that does not match its template is a 422 with its cause', async () => {
+  test('rejects a selector that does not match the pod template, with a 422 and its cause', async () => {
     const { code, body } = await create('mismatch', { selector: { matchLabels: { app: 'other' } } });
 
     expect(code).toBe(422);
@@ -104,7 +104,7 @@ const deployments = (context: Context): void => {
     ]);
   });
 
-  test('a negative number of replicas is a 422 with its cause', async () => {
+  test('rejects a negative replica count, and gives the cause', async () => {
     await create('negative');
     const { body } = await patch('negative', { spec: { replicas: -1 } });
 
@@ -115,7 +115,7 @@ const deployments = (context: Context): void => {
     });
   });
 
-  test('strict validation refuses an unknown field, in a creation by 400, in a patch by 422', async () => {
+  test('rejects an unknown field under strict validation, with 400 on create and 422 on patch', async () => {
     const created = await create('strict', { bogus: 1 }, '?fieldValidation=Strict');
     await create('strict-patch');
     const patched = await patch('strict-patch', { spec: { bogus: 1 } }, '?fieldValidation=Strict');
@@ -128,7 +128,7 @@ const deployments = (context: Context): void => {
     expect(at(patched.body, 'details', 'causes', 0, 'field')).toBe('patch');
   });
 
-  test('the scale of a Deployment is read and written through its own path', async () => {
+  test("changes a Deployment's replicas through the scale subresource", async () => {
     await create('scale');
     const { body } = await context.client.mergePatch(`${context.deployments}/scale/scale`, { spec: { replicas: 2 } });
 
@@ -136,28 +136,28 @@ const deployments = (context: Context): void => {
     expect(at((await context.client.get(`${context.deployments}/scale`)).body, 'spec', 'replicas')).toBe(2);
   });
 
-  test('a foreground deletion of a Deployment answers with the marked object', async () => {
+  test('returns the Deployment with its finalizer from a foreground deletion', async () => {
     await create('foreground');
     const options = { propagationPolicy: 'Foreground' };
     const { body } = await context.client.delete(`${context.deployments}/foreground`, options);
 
     expect(at(body, 'kind')).toBe('Deployment');
     expect(at(body, 'metadata', 'finalizers')).toEqual(['foregroundDeletion']);
-    expect(generationOf({ body } as Reply)).toBe(2);
+    expect(getGeneration({ body } as Reply)).toBe(2);
   });
 };
 
-const routes = (context: Context): void => {
+const defineHttpRouteTests = (context: KindTestContext): void => {
   const create = (name: string, rules: object[] = [{ backendRefs: [{ name: 'stable', port: 80 }] }]): Promise<Reply> =>
     context.client.post(context.routes, route(name, rules));
   const patch = (name: string, operations: object[], query = ''): Promise<Reply> =>
     context.client.jsonPatch(`${context.routes}/${name}${query}`, operations);
-  const weight = '/spec/rules/0/backendRefs/0/weight';
+  const weightPath = '/spec/rules/0/backendRefs/0/weight';
 
-  test('an HTTPRoute gets its defaults', async () => {
+  test('fills in the defaults of an HTTPRoute', async () => {
     const { body } = await create('defaults');
 
-    expect(generationOf({ body } as Reply)).toBe(1);
+    expect(getGeneration({ body } as Reply)).toBe(1);
     expect(at(body, 'spec')).toEqual({
       parentRefs: [{ group: 'gateway.networking.k8s.io', kind: 'Gateway', name: 'nowhere' }],
       rules: [
@@ -169,53 +169,53 @@ const routes = (context: Context): void => {
     });
   });
 
-  test('two weights change in one request that tests what it read', async () => {
+  test('changes two HTTPRoute weights in one JSON Patch guarded by `test` operations', async () => {
     const { body: before } = await create('weights');
     const { code, body } = await patch('weights', [
       { op: 'test', path: '/metadata/uid', value: at(before, 'metadata', 'uid') },
       { op: 'test', path: '/metadata/generation', value: 1 },
       { op: 'test', path: '/spec/rules/0/backendRefs/0/name', value: 'stable' },
-      { op: 'replace', path: weight, value: 95 },
+      { op: 'replace', path: weightPath, value: 95 },
       { op: 'add', path: '/spec/rules/0/backendRefs/-', value: { name: 'canary', port: 80, weight: 5 } },
     ]);
 
     expect(code).toBe(200);
-    expect(generationOf({ body } as Reply)).toBe(2);
+    expect(getGeneration({ body } as Reply)).toBe(2);
     expect(at(body, 'spec', 'rules', 0, 'backendRefs')).toEqual([
       { group: '', kind: 'Service', name: 'stable', port: 80, weight: 95 },
       { group: '', kind: 'Service', name: 'canary', port: 80, weight: 5 },
     ]);
   });
 
-  test('a generation that has moved on fails its test', async () => {
+  test('rejects a JSON Patch that tests for an outdated generation', async () => {
     await create('moved');
-    await patch('moved', [{ op: 'replace', path: weight, value: 2 }]);
+    await patch('moved', [{ op: 'replace', path: weightPath, value: 2 }]);
     const { body } = await patch('moved', [{ op: 'test', path: '/metadata/generation', value: 1 }]);
 
     expect(body).toEqual(failure(422, 'Invalid', 'the server rejected our request due to an error in our request', {}));
   });
 
-  test('annotations and labels leave the generation of a route alone', async () => {
+  test("keeps an HTTPRoute's generation when its annotations and labels change", async () => {
     await create('annotated');
     const { body } = await context.client.mergePatch(`${context.routes}/annotated`, {
       metadata: { annotations: { a: 'b' }, labels: { a: 'b' } },
     });
 
-    expect(generationOf({ body } as Reply)).toBe(1);
+    expect(getGeneration({ body } as Reply)).toBe(1);
   });
 
-  test('a weight above the limit is a 422 with its cause', async () => {
+  test('rejects an HTTPRoute weight above 1,000,000, and gives the cause', async () => {
     await create('heavy');
-    const { body } = await patch('heavy', [{ op: 'replace', path: weight, value: 2_000_000 }]);
+    const { body } = await patch('heavy', [{ op: 'replace', path: weightPath, value: 2_000_000 }]);
 
     const field = 'spec.rules[0].backendRefs[0].weight';
     const message = `Invalid value: 2000000: ${field} in body should be less than or equal to 1000000`;
     expect(at(body, 'details', 'causes')).toEqual([{ reason: 'FieldValueInvalid', message, field }]);
   });
 
-  test('a weight that is text is a 422 with its cause', async () => {
+  test('rejects an HTTPRoute weight that is a string, and gives the cause', async () => {
     await create('text');
-    const { body } = await patch('text', [{ op: 'replace', path: weight, value: '5' }]);
+    const { body } = await patch('text', [{ op: 'replace', path: weightPath, value: '5' }]);
 
     expect(at(body, 'details', 'causes', 0)).toMatchObject({
       reason: 'FieldValueTypeInvalid',
@@ -223,7 +223,7 @@ const routes = (context: Context): void => {
     });
   });
 
-  test('strict validation refuses an unknown field of a backend', async () => {
+  test('rejects an unknown backendRef field under strict validation', async () => {
     await create('strict');
     const operations = [{ op: 'add', path: '/spec/rules/0/backendRefs/0/weigth', value: 1 }];
     const { code, body } = await patch('strict', operations, '?fieldValidation=Strict');
@@ -234,14 +234,14 @@ const routes = (context: Context): void => {
     );
   });
 
-  test('a custom resource without a kind is a 400', async () => {
+  test('rejects a custom resource without a `kind` with a 400', async () => {
     const { code, body } = await context.client.post(context.routes, { metadata: { name: 'kindless' } });
 
     expect(code).toBe(400);
     expect(at(body, 'message')).toMatch(/^the object provided is unrecognized \(must be of type HTTPRoute\)/);
   });
 
-  test('a route is served in its older version too', async () => {
+  test('serves a v1 HTTPRoute as v1beta1 too', async () => {
     await create('older');
     const { body } = await context.client.get(`${context.routes.replace('/v1/', '/v1beta1/')}/older`);
 
@@ -249,8 +249,8 @@ const routes = (context: Context): void => {
   });
 };
 
-const others = (context: Context): void => {
-  test('a Service gets its defaults, and a deletion answers with it', async () => {
+const defineServiceLeaseJobAndPodTests = (context: KindTestContext): void => {
+  test('fills in the defaults of a Service, and returns the Service when it is deleted', async () => {
     const spec = { selector: { app: 'x' }, ports: [{ port: 80 }] };
     const { body } = await context.client.post(context.services, { metadata: { name: 'plain' }, spec });
     const deleted = await context.client.delete(`${context.services}/plain`, { propagationPolicy: 'Background' });
@@ -261,7 +261,7 @@ const others = (context: Context): void => {
     expect(at(deleted.body, 'kind')).toBe('Service');
   });
 
-  test('several ports of a Service need names', async () => {
+  test('requires port names on a Service with several ports', async () => {
     const spec = { ports: [{ port: 80 }, { name: 'b', port: 81 }] };
     const { body } = await context.client.post(context.services, { metadata: { name: 'ports' }, spec });
 
@@ -270,7 +270,7 @@ const others = (context: Context): void => {
     ]);
   });
 
-  test('a Service whose name is too long is a 422 of its name', async () => {
+  test('rejects a Service name longer than 63 characters with a 422', async () => {
     const name = 'a'.repeat(64);
     const { code, body } = await context.client.post(context.services, {
       metadata: { name },
@@ -281,7 +281,7 @@ const others = (context: Context): void => {
     expect(at(body, 'details', 'causes', 0, 'field')).toBe('metadata.name');
   });
 
-  test('a Lease keeps its times to the microsecond, and lasts longer than nothing', async () => {
+  test("stores a Lease's renewTime to the microsecond, and rejects a duration of 0", async () => {
     const spec = { holderIdentity: 'me', leaseDurationSeconds: 30, renewTime: '2026-11-21T13:31:21.123456Z' };
     const { code, body } = await context.client.post(context.leases, { metadata: { name: 'lease' }, spec });
     const empty = await context.client.post(context.leases, {
@@ -294,33 +294,33 @@ const others = (context: Context): void => {
     expect(at(empty.body, 'details', 'causes', 0, 'field')).toBe('spec.leaseDurationSeconds');
   });
 
-  const job = (name: string, spec: object = {}): object => ({
+  const buildJob = (name: string, spec: object = {}): object => ({
     metadata: { name },
     spec: { template: { spec: { containers: [{ name: 'c', image: 'registry.example/app:1' }], ...spec } } },
   });
 
-  test('a Job says when its pods start again, and keeps its template', async () => {
+  test('requires a restartPolicy on a Job, and rejects changes to its pod template', async () => {
     const jobs = `/apis/batch/v1/namespaces/${context.client.namespace}/jobs`;
-    const without = await context.client.post(jobs, job('unsaid'));
-    const made = await context.client.post(jobs, job('said', { restartPolicy: 'OnFailure' }));
+    const withoutRestartPolicy = await context.client.post(jobs, buildJob('unsaid'));
+    const created = await context.client.post(jobs, buildJob('said', { restartPolicy: 'OnFailure' }));
     const changed = await context.client.mergePatch(`${jobs}/said`, {
       spec: { template: { spec: { terminationGracePeriodSeconds: 1 } } },
     });
 
-    expect(without.code).toBe(422);
-    expect(at(without.body, 'details', 'causes')).toEqual([
+    expect(withoutRestartPolicy.code).toBe(422);
+    expect(at(withoutRestartPolicy.body, 'details', 'causes')).toEqual([
       {
         reason: 'FieldValueRequired',
         message: 'Required value: valid values: "OnFailure", "Never"',
         field: 'spec.template.spec.restartPolicy',
       },
     ]);
-    expect(at(made.body, 'spec')).toMatchObject({ parallelism: 1, completions: 1, backoffLimit: 6, suspend: false });
+    expect(at(created.body, 'spec')).toMatchObject({ parallelism: 1, completions: 1, backoffLimit: 6, suspend: false });
     expect([changed.code, at(changed.body, 'details', 'causes', 0, 'field')]).toEqual([422, 'spec.template']);
     expect((await context.client.delete(`${jobs}/said`, { propagationPolicy: 'Background' })).code).toBe(200);
   });
 
-  test('a dry run of a Pod checks it and makes none', async () => {
+  test('accepts a dry-run Pod without creating it', async () => {
     const path = `/api/v1/namespaces/${context.client.namespace}/pods`;
     const spec = { automountServiceAccountToken: false, containers: [{ name: 'c', image: 'registry.example/app:1' }] };
     const { code } = await context.client.post(`${path}?dryRun=All`, { metadata: { name: 'dry-pod' }, spec });
@@ -331,7 +331,7 @@ const others = (context: Context): void => {
 };
 
 export const kindRules = (connect: () => Promise<ApiClient>): void => {
-  const context = {} as Context;
+  const context = {} as KindTestContext;
   beforeAll(async () => {
     context.client = await connect();
     const { namespace } = context.client;
@@ -340,7 +340,7 @@ export const kindRules = (connect: () => Promise<ApiClient>): void => {
     context.services = `/api/v1/namespaces/${namespace}/services`;
     context.leases = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`;
   });
-  deployments(context);
-  routes(context);
-  others(context);
+  defineDeploymentTests(context);
+  defineHttpRouteTests(context);
+  defineServiceLeaseJobAndPodTests(context);
 };

@@ -2,24 +2,24 @@ import { beforeAll, expect, test } from 'vitest';
 import type { ApiClient, Tree } from './api-client.ts';
 import { at, route } from './api-client.ts';
 
-interface Context {
+interface ListTestContext {
   client: ApiClient;
   path: string;
 }
 
-const namesIn = (body: Tree): unknown[] => {
+const listItemNames = (body: Tree): unknown[] => {
   const items = at(body, 'items');
   return Array.isArray(items) ? items.map((item) => at(item, 'metadata', 'name')) : [];
 };
 
-const typesIn = (events: readonly Tree[]): unknown[] =>
+const listEventTypesAndNames = (events: readonly Tree[]): unknown[] =>
   events
     .filter((event) => at(event, 'type') !== 'BOOKMARK')
     .map((event) => [at(event, 'type'), at(event, 'object', 'metadata', 'name')]);
 
-const selectors = (context: Context): void => {
-  const listed = async (query: string): Promise<unknown[]> =>
-    namesIn((await context.client.get(`${context.path}?labelSelector=${encodeURIComponent(query)}`)).body);
+const defineSelectorTests = (context: ListTestContext): void => {
+  const listNamesBySelector = async (query: string): Promise<unknown[]> =>
+    listItemNames((await context.client.get(`${context.path}?labelSelector=${encodeURIComponent(query)}`)).body);
 
   test.each([
     ['set=list', ['one', 'three', 'two']],
@@ -30,30 +30,30 @@ const selectors = (context: Context): void => {
     ['set=list,app notin (a,b)', ['three']],
     ['set=list,!tier', ['one', 'three']],
     ['set=none', []],
-  ])('the selector %s finds %j', async (query, names) => {
-    expect(await listed(query)).toEqual(names);
+  ])('the label selector %s matches %j', async (query, names) => {
+    expect(await listNamesBySelector(query)).toEqual(names);
   });
 
-  test('a selector that is none is a 400', async () => {
+  test('rejects a malformed label selector with a 400', async () => {
     const { code, body } = await context.client.get(`${context.path}?labelSelector=${encodeURIComponent('a in (')}`);
 
     expect(code).toBe(400);
     expect(body).toMatchObject({ kind: 'Status', reason: 'BadRequest', code: 400 });
   });
 
-  test('a field selector finds one name', async () => {
+  test('selects one object with a field selector on metadata.name', async () => {
     const { body } = await context.client.get(`${context.path}?fieldSelector=metadata.name%3Dtwo`);
 
-    expect(namesIn(body)).toEqual(['two']);
+    expect(listItemNames(body)).toEqual(['two']);
   });
 
-  test('an unknown field selector is a 400', async () => {
+  test('rejects an unsupported field selector with a 400', async () => {
     expect((await context.client.get(`${context.path}?fieldSelector=data.x%3D1`)).code).toBe(400);
   });
 };
 
-const lists = (context: Context): void => {
-  test('a list has a version, and its items no kind', async () => {
+const defineListTests = (context: ListTestContext): void => {
+  test('returns a ConfigMap list with a resourceVersion, and its items without `kind`', async () => {
     const { body } = await context.client.get(`${context.path}?labelSelector=set%3Dlist`);
 
     expect(body).toMatchObject({ kind: 'ConfigMapList', apiVersion: 'v1' });
@@ -61,34 +61,34 @@ const lists = (context: Context): void => {
     expect(at(body, 'items', 0, 'kind')).toBeUndefined();
   });
 
-  test('the items of a list of custom resources have a kind', async () => {
-    const routes = `/apis/gateway.networking.k8s.io/v1/namespaces/${context.client.namespace}/httproutes`;
-    await context.client.post(routes, route('listed', [{ backendRefs: [{ name: 'stable', port: 80 }] }]));
-    const { body } = await context.client.get(`${routes}?fieldSelector=metadata.name%3Dlisted`);
+  test('includes `kind` in the items of a custom resource list', async () => {
+    const routesPath = `/apis/gateway.networking.k8s.io/v1/namespaces/${context.client.namespace}/httproutes`;
+    await context.client.post(routesPath, route('listed', [{ backendRefs: [{ name: 'stable', port: 80 }] }]));
+    const { body } = await context.client.get(`${routesPath}?fieldSelector=metadata.name%3Dlisted`);
 
     expect(at(body, 'kind')).toBe('HTTPRouteList');
     expect(at(body, 'items', 0)).toMatchObject({ kind: 'HTTPRoute', apiVersion: 'gateway.networking.k8s.io/v1' });
   });
 
-  test('a limited list continues where it stopped', async () => {
+  test('paginates a list with `limit` and `continue`', async () => {
     const first = await context.client.get(`${context.path}?labelSelector=set%3Dlist&limit=2`);
     const token = encodeURIComponent(String(at(first.body, 'metadata', 'continue')));
     const second = await context.client.get(`${context.path}?labelSelector=set%3Dlist&limit=2&continue=${token}`);
 
-    expect(namesIn(first.body)).toEqual(['one', 'three']);
-    expect(namesIn(second.body)).toEqual(['two']);
+    expect(listItemNames(first.body)).toEqual(['one', 'three']);
+    expect(listItemNames(second.body)).toEqual(['two']);
     expect(at(second.body, 'metadata', 'continue') ?? '').toBe('');
   });
 
-  test('a list in a namespace that does not exist is empty', async () => {
+  test('returns an empty list for a namespace that does not exist', async () => {
     const { code, body } = await context.client.get('/api/v1/namespaces/no-such/configmaps');
 
-    expect([code, namesIn(body)]).toEqual([200, []]);
+    expect([code, listItemNames(body)]).toEqual([200, []]);
   });
 };
 
-const watches = (context: Context): void => {
-  test('a watch from a version tells what happened since, in order', async () => {
+const defineWatchTests = (context: ListTestContext): void => {
+  test("replays the events since a watch's resourceVersion, in order", async () => {
     const query = 'labelSelector=set%3Dwatch';
     const { body } = await context.client.get(`${context.path}?${query}`);
     const version = at(body, 'metadata', 'resourceVersion');
@@ -97,10 +97,10 @@ const watches = (context: Context): void => {
     await context.client.mergePatch(`${context.path}/seen`, { data: { k: 'v' } });
     await context.client.delete(`${context.path}/seen`);
 
-    const watch = `${context.path}?watch=true&${query}&resourceVersion=${version}&timeoutSeconds=5`;
-    const events = await context.client.watch(watch, (all) => all.length >= 3);
+    const watchPath = `${context.path}?watch=true&${query}&resourceVersion=${version}&timeoutSeconds=5`;
+    const events = await context.client.watch(watchPath, (received) => received.length >= 3);
 
-    expect(typesIn(events)).toEqual([
+    expect(listEventTypesAndNames(events)).toEqual([
       ['ADDED', 'seen'],
       ['MODIFIED', 'seen'],
       ['DELETED', 'seen'],
@@ -108,49 +108,49 @@ const watches = (context: Context): void => {
     expect(at(events[1], 'object')).toMatchObject({ kind: 'ConfigMap', apiVersion: 'v1', data: { k: 'v' } });
   });
 
-  test('an object that stops matching is deleted for the watcher, one that starts is added', async () => {
+  test("sends DELETED when an object stops matching a watch's selector, and ADDED when it matches again", async () => {
     const { body } = await context.client.post(context.path, { metadata: { name: 'moving', labels: { set: 'here' } } });
     const version = at(body, 'metadata', 'resourceVersion');
     await context.client.mergePatch(`${context.path}/moving`, { metadata: { labels: { set: 'there' } } });
     await context.client.mergePatch(`${context.path}/moving`, { metadata: { labels: { set: 'here' } } });
 
-    const watch = `${context.path}?watch=true&labelSelector=set%3Dhere&resourceVersion=${version}&timeoutSeconds=5`;
-    const events = await context.client.watch(watch, (all) => all.length >= 2);
+    const watchPath = `${context.path}?watch=true&labelSelector=set%3Dhere&resourceVersion=${version}&timeoutSeconds=5`;
+    const events = await context.client.watch(watchPath, (received) => received.length >= 2);
 
-    expect(typesIn(events)).toEqual([
+    expect(listEventTypesAndNames(events)).toEqual([
       ['DELETED', 'moving'],
       ['ADDED', 'moving'],
     ]);
   });
 
-  test('a watch without a version begins with what is there', async () => {
-    const watch = `${context.path}?watch=true&labelSelector=set%3Dlist&timeoutSeconds=5`;
-    const events = await context.client.watch(watch, (all) => all.length >= 3);
+  test('starts a watch without a resourceVersion with ADDED events for the existing objects', async () => {
+    const watchPath = `${context.path}?watch=true&labelSelector=set%3Dlist&timeoutSeconds=5`;
+    const events = await context.client.watch(watchPath, (received) => received.length >= 3);
 
-    expect(typesIn(events).toSorted()).toEqual([
+    expect(listEventTypesAndNames(events).toSorted()).toEqual([
       ['ADDED', 'one'],
       ['ADDED', 'three'],
       ['ADDED', 'two'],
     ]);
   });
 
-  test('a watch ends after its time', async () => {
-    const watch = `${context.path}?watch=true&labelSelector=set%3Dnobody&timeoutSeconds=1`;
+  test('ends a watch after its timeoutSeconds', async () => {
+    const watchPath = `${context.path}?watch=true&labelSelector=set%3Dnobody&timeoutSeconds=1`;
 
-    expect(typesIn(await context.client.watch(watch, () => false, 20_000))).toEqual([]);
+    expect(listEventTypesAndNames(await context.client.watch(watchPath, () => false, 20_000))).toEqual([]);
   });
 };
 
 export const listAndWatchRules = (connect: () => Promise<ApiClient>): void => {
-  const context = {} as Context;
+  const context = {} as ListTestContext;
   beforeAll(async () => {
     context.client = await connect();
     context.path = `/api/v1/namespaces/${context.client.namespace}/configmaps`;
     const labels = { one: { app: 'a' }, two: { app: 'b', tier: 'web' }, three: {} };
-    for (const [name, own] of Object.entries(labels))
-      await context.client.post(context.path, { metadata: { name, labels: { set: 'list', ...own } } });
+    for (const [name, extraLabels] of Object.entries(labels))
+      await context.client.post(context.path, { metadata: { name, labels: { set: 'list', ...extraLabels } } });
   });
-  selectors(context);
-  lists(context);
-  watches(context);
+  defineSelectorTests(context);
+  defineListTests(context);
+  defineWatchTests(context);
 };

@@ -2,58 +2,58 @@ import { beforeAll, expect, test } from 'vitest';
 import type { ApiClient, Entrance, Tree } from './api-client.ts';
 import { apiClient, at, failure } from './api-client.ts';
 
-interface Context {
+interface ResourceNamesTestContext {
   admin: ApiClient;
-  /** May get, list and watch the ConfigMap `mine`, by its name. */
+  /** A client whose RBAC permissions cover only the ConfigMap named `mine`. */
   limited: ApiClient;
   path: string;
 }
 
-const namesIn = (events: readonly Tree[]): unknown[] =>
+const listEventTypesAndNames = (events: readonly Tree[]): unknown[] =>
   events
     .filter((event) => at(event, 'type') !== 'BOOKMARK')
     .map((event) => [at(event, 'type'), at(event, 'object', 'metadata', 'name')]);
 
-const MINE = 'fieldSelector=metadata.name%3Dmine';
+const ALLOWED_NAME_SELECTOR = 'fieldSelector=metadata.name%3Dmine';
 
 /**
- * RBAC's resourceNames hold for lists and watches that select one name:
+ * RBAC's resourceNames also apply to lists and watches that select a single name:
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources
  */
 export const namedRights = (connect: () => Promise<Entrance>): void => {
-  const context = {} as Context;
+  const context = {} as ResourceNamesTestContext;
   beforeAll(async () => {
-    const entrance = await connect();
+    const connection = await connect();
     const rule = { apiGroups: [''], resources: ['configmaps'], resourceNames: ['mine'] };
-    const token = await entrance.grant([{ ...rule, verbs: ['get', 'list', 'watch', 'patch'] }]);
-    context.admin = apiClient(entrance);
-    context.limited = apiClient({ ...entrance, headers: { authorization: `Bearer ${token}` } });
-    context.path = `/api/v1/namespaces/${entrance.namespace}/configmaps`;
+    const token = await connection.grant([{ ...rule, verbs: ['get', 'list', 'watch', 'patch'] }]);
+    context.admin = apiClient(connection);
+    context.limited = apiClient({ ...connection, headers: { authorization: `Bearer ${token}` } });
+    context.path = `/api/v1/namespaces/${connection.namespace}/configmaps`;
     await context.admin.post(context.path, { metadata: { name: 'other' } });
     await context.admin.post(context.path, { metadata: { name: 'mine' } });
   });
 
-  test('are enough to list one name', async () => {
-    const { code, body } = await context.limited.get(`${context.path}?${MINE}`);
+  test('resourceNames allow a list that selects the permitted name', async () => {
+    const { code, body } = await context.limited.get(`${context.path}?${ALLOWED_NAME_SELECTOR}`);
 
     expect([code, at(body, 'items', 0, 'metadata', 'name')]).toEqual([200, 'mine']);
     expect(at(body, 'items')).toHaveLength(1);
   });
 
-  test('are enough to watch one name, and nothing else is told', async () => {
-    const watching = context.limited.watch(
-      `${context.path}?watch=1&${MINE}&timeoutSeconds=10`,
+  test('resourceNames allow a watch of the permitted name, which reports no other object', async () => {
+    const pendingEvents = context.limited.watch(
+      `${context.path}?watch=1&${ALLOWED_NAME_SELECTOR}&timeoutSeconds=10`,
       (events) => events.length >= 2,
       10_000,
     );
     await context.admin.mergePatch(`${context.path}/other`, { data: { k: '1' } });
-    // The watch may begin after the first of these, with what is there then.
+    // The watch may start after the first patch. Many patches make sure that it still receives a MODIFIED event.
     for (let change = 0; change < 50; change += 1) {
       await context.admin.mergePatch(`${context.path}/mine`, { data: { k: String(change) } });
     }
-    const events = await watching;
+    const events = await pendingEvents;
 
-    expect(namesIn(events.slice(0, 2))).toEqual([
+    expect(listEventTypesAndNames(events.slice(0, 2))).toEqual([
       ['ADDED', 'mine'],
       ['MODIFIED', 'mine'],
     ]);
@@ -64,7 +64,7 @@ export const namedRights = (connect: () => Promise<Entrance>): void => {
     ['a watch of all', '?watch=1', 'watch', ''],
     ['a list of another name', '?fieldSelector=metadata.name%3Dother', 'list', 'other'],
     ['a watch of another name', '?watch=1&fieldSelector=metadata.name%3Dother', 'watch', 'other'],
-  ])('do not allow %s', async (_what, query, verb, name) => {
+  ])('resourceNames do not allow %s', async (_description, query, verb, name) => {
     const { body } = await context.limited.get(`${context.path}${query}`);
 
     const message = String(at(body, 'message'));
@@ -74,8 +74,8 @@ export const namedRights = (connect: () => Promise<Entrance>): void => {
     expect(body).toEqual(failure(403, 'Forbidden', message, details));
   });
 
-  test('are told by an access review that names the object, and by none that does not', async () => {
-    const review = async (name: string | null): Promise<unknown> => {
+  test('an access review reports a resourceNames permission only if it names the permitted object', async () => {
+    const isWatchAllowed = async (name: string | null): Promise<unknown> => {
       const attributes = { verb: 'watch', group: '', resource: 'configmaps', namespace: context.limited.namespace };
       const { body } = await context.limited.post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', {
         apiVersion: 'authorization.k8s.io/v1',
@@ -85,6 +85,10 @@ export const namedRights = (connect: () => Promise<Entrance>): void => {
       return at(body, 'status', 'allowed');
     };
 
-    expect([await review('mine'), await review('other'), await review(null)]).toEqual([true, false, false]);
+    expect([await isWatchAllowed('mine'), await isWatchAllowed('other'), await isWatchAllowed(null)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 };

@@ -8,14 +8,15 @@ import { namedRights } from './api-names.ts';
 import { writeRules } from './api-writes.ts';
 
 /**
- * What this project relies on in an API server, over plain HTTP. The sandbox and a real kube-apiserver both pass it, so
- * that the sandbox cannot drift. Needs the Gateway API's CRDs. `connect` is called once for each group of rules.
+ * Tests the API server behaviour that this project relies on, over plain HTTP. Both the sandbox and a real
+ * kube-apiserver run these tests, so the sandbox cannot drift. Needs the Gateway API CRDs. `connect` is called once for
+ * each group of tests.
  */
 export const apiServerConformance = (connect: () => Promise<Entrance>): void => {
-  const client = (): Promise<ApiClient> => connect().then(apiClient);
-  describe('writes', () => writeRules(client));
-  describe('kinds', () => kindRules(client));
-  describe('lists and watches', () => listAndWatchRules(client));
-  describe('access and paths', () => accessRules(client));
-  describe('rights on one name', () => namedRights(connect));
+  const connectClient = (): Promise<ApiClient> => connect().then(apiClient);
+  describe('API server writes', () => writeRules(connectClient));
+  describe('defaults and validation of each kind', () => kindRules(connectClient));
+  describe('lists and watches', () => listAndWatchRules(connectClient));
+  describe('authentication, authorisation and discovery', () => accessRules(connectClient));
+  describe('RBAC permissions limited by resourceNames', () => namedRights(connect));
 };

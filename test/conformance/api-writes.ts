@@ -2,18 +2,23 @@ import { beforeAll, expect, test } from 'vitest';
 import type { ApiClient, Reply } from './api-client.ts';
 import { at, failure } from './api-client.ts';
 
-const REJECTED = failure(422, 'Invalid', 'the server rejected our request due to an error in our request', {});
-const SUBDOMAIN = /a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters/;
+const PATCH_REJECTED_STATUS = failure(
+  422,
+  'Invalid',
+  'the server rejected our request due to an error in our request',
+  {},
+);
+const INVALID_SUBDOMAIN_MESSAGE = /a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters/;
 
-interface Context {
+interface WriteTestContext {
   client: ApiClient;
   path: string;
 }
 
-const creation = (context: Context): void => {
+const defineCreateTests = (context: WriteTestContext): void => {
   const create = (body: object, query = ''): Promise<Reply> => context.client.post(`${context.path}${query}`, body);
 
-  test('a creation answers 201 with what the server owns', async () => {
+  test('responds to a create with 201 and the server-set uid, resourceVersion and creationTimestamp', async () => {
     const { code, body } = await create({ metadata: { name: 'new', labels: { a: 'b' } }, data: { k: 'v' } });
 
     expect(code).toBe(201);
@@ -29,7 +34,7 @@ const creation = (context: Context): void => {
     expect(at(body, 'metadata', 'generation')).toBeUndefined();
   });
 
-  test('an object that exists is a 409 AlreadyExists', async () => {
+  test('responds with 409 AlreadyExists to the creation of an existing object', async () => {
     await create({ metadata: { name: 'twice' } });
     const { body } = await create({ metadata: { name: 'twice' } });
 
@@ -37,24 +42,28 @@ const creation = (context: Context): void => {
     expect(body).toEqual(failure(409, 'AlreadyExists', 'configmaps "twice" already exists', details));
   });
 
-  test('a generated name is completed by five characters', async () => {
+  test('appends five characters to a generateName', async () => {
     const { body } = await create({ metadata: { generateName: 'some-' } });
 
     expect(at(body, 'metadata', 'name')).toMatch(/^some-[a-z0-9]{5}$/);
   });
 
-  test('a name that is none is a 422 with its cause', async () => {
+  test('rejects an invalid object name with a 422 and its cause', async () => {
     const { code, body } = await create({ metadata: { name: 'A_b' } });
 
     expect(code).toBe(422);
     expect(body).toMatchObject({ reason: 'Invalid', details: { name: 'A_b', kind: 'ConfigMap' } });
     expect(at(body, 'message')).toMatch(/^ConfigMap "A_b" is invalid: metadata.name: Invalid value: "A_b": /);
     expect(at(body, 'details', 'causes')).toEqual([
-      { reason: 'FieldValueInvalid', field: 'metadata.name', message: expect.stringMatching(SUBDOMAIN) },
+      {
+        reason: 'FieldValueInvalid',
+        field: 'metadata.name',
+        message: expect.stringMatching(INVALID_SUBDOMAIN_MESSAGE),
+      },
     ]);
   });
 
-  test('a missing name is a 422 with its cause', async () => {
+  test('rejects an object without a name, with a 422 and its cause', async () => {
     const { body } = await create({ metadata: {} });
 
     const message = 'Required value: name or generateName is required';
@@ -63,7 +72,7 @@ const creation = (context: Context): void => {
     expect(body).toEqual(failure(422, 'Invalid', `ConfigMap "" is invalid: metadata.name: ${message}`, details));
   });
 
-  test('a label value of more than 63 characters is a 422 with its cause', async () => {
+  test('rejects a label value longer than 63 characters, with a 422 and its cause', async () => {
     const value = 'a'.repeat(64);
     const { body } = await create({ metadata: { name: 'long', labels: { l: value } } });
 
@@ -76,14 +85,14 @@ const creation = (context: Context): void => {
     expect(body).toEqual(failure(422, 'Invalid', `ConfigMap "long" is invalid: metadata.labels: ${message}`, details));
   });
 
-  test('a creation in a namespace that does not exist is a 404 of the namespace', async () => {
+  test("responds with the namespace's 404 to a create in a missing namespace", async () => {
     const { body } = await context.client.post('/api/v1/namespaces/no-such/configmaps', { metadata: { name: 'a' } });
 
     const details = { name: 'no-such', kind: 'namespaces' };
     expect(body).toEqual(failure(404, 'NotFound', 'namespaces "no-such" not found', details));
   });
 
-  test('an unknown field is dropped, and refused under strict validation', async () => {
+  test('drops an unknown field by default, and rejects it under strict validation', async () => {
     const lenient = await create({ metadata: { name: 'lenient' }, bogus: 1 });
     const strict = await create({ metadata: { name: 'strict' }, bogus: 1 }, '?fieldValidation=Strict');
 
@@ -94,29 +103,29 @@ const creation = (context: Context): void => {
     expect(strict.body).toEqual(failure(400, 'BadRequest', message));
   });
 
-  test('a dry run answers like the creation and leaves nothing', async () => {
-    const dry = await create({ metadata: { name: 'dry' } }, '?dryRun=All');
+  test('responds to a dry-run create with 201, and stores nothing', async () => {
+    const dryRun = await create({ metadata: { name: 'dry' } }, '?dryRun=All');
 
-    expect(dry.code).toBe(201);
-    expect(at(dry.body, 'metadata', 'uid')).toBeDefined();
+    expect(dryRun.code).toBe(201);
+    expect(at(dryRun.body, 'metadata', 'uid')).toBeDefined();
     expect((await context.client.get(`${context.path}/dry`)).code).toBe(404);
   });
 
-  test('a dry run of something that exists is a 409 too', async () => {
+  test('responds with 409 to a dry-run create of an existing object', async () => {
     await create({ metadata: { name: 'there' } });
 
     expect((await create({ metadata: { name: 'there' } }, '?dryRun=All')).code).toBe(409);
   });
 };
 
-const jsonPatches = (context: Context): void => {
-  const made = async (name: string): Promise<Reply> =>
+const defineJsonPatchTests = (context: WriteTestContext): void => {
+  const createConfigMap = async (name: string): Promise<Reply> =>
     context.client.post(context.path, { metadata: { name, labels: { 'a/b': '1' } }, data: { k: 'v', list: '[]' } });
   const patch = (name: string, operations: unknown, query = ''): Promise<Reply> =>
     context.client.jsonPatch(`${context.path}/${name}${query}`, operations);
 
-  test('a JSON Patch whose tests hold is applied as a whole', async () => {
-    const { body: before } = await made('patched');
+  test('applies a whole JSON Patch if its `test` operations pass', async () => {
+    const { body: before } = await createConfigMap('patched');
     const { code, body } = await patch('patched', [
       { op: 'test', path: '/metadata/uid', value: at(before, 'metadata', 'uid') },
       { op: 'test', path: '/metadata/labels/a~1b', value: '1' },
@@ -140,32 +149,32 @@ const jsonPatches = (context: Context): void => {
     ['the replacement of an item that is missing', [{ op: 'replace', path: '/metadata/labels/0/x', value: 'x' }]],
     ['an addition below a parent that is missing', [{ op: 'add', path: '/metadata/annotations/x', value: '1' }]],
     ['an operation that is none', [{ op: 'bogus', path: '/data/k' }]],
-  ])('%s is a 422 with empty details and changes nothing', async (what, operations) => {
-    const name = what.replaceAll(/[^a-z]+/gi, '-').toLowerCase();
-    await made(name);
+  ])('rejects a JSON Patch with a 422 and changes nothing: %s', async (description, operations) => {
+    const name = description.replaceAll(/[^a-z]+/gi, '-').toLowerCase();
+    await createConfigMap(name);
     const { body } = await patch(name, [{ op: 'replace', path: '/data/list', value: 'changed' }, ...operations]);
 
-    expect(body).toEqual(REJECTED);
+    expect(body).toEqual(PATCH_REJECTED_STATUS);
     expect(at((await context.client.get(`${context.path}/${name}`)).body, 'data', 'list')).toBe('[]');
   });
 
-  test('a replacement of a member that is missing adds it, so that only a test can guard', async () => {
-    await made('replacing');
+  test('adds a missing member on a JSON Patch `replace`, so only `test` can guard a write', async () => {
+    await createConfigMap('replacing');
     const { body } = await patch('replacing', [{ op: 'replace', path: '/data/nope', value: 'x' }]);
 
     expect(at(body, 'data', 'nope')).toBe('x');
   });
 
-  test('a failed test is the same 422 in a dry run', async () => {
-    await made('dry-test');
+  test('returns the same 422 for a failed JSON Patch `test` in a dry run', async () => {
+    await createConfigMap('dry-test');
 
     expect((await patch('dry-test', [{ op: 'test', path: '/data/k', value: 'x' }], '?dryRun=All')).body).toEqual(
-      REJECTED,
+      PATCH_REJECTED_STATUS,
     );
   });
 
-  test('a dry run shows the change and keeps the version', async () => {
-    const { body: before } = await made('dry-patch');
+  test('returns the patched object from a dry run, and keeps its resourceVersion', async () => {
+    const { body: before } = await createConfigMap('dry-patch');
     const { body } = await patch('dry-patch', [{ op: 'replace', path: '/data/k', value: 'w' }], '?dryRun=All');
     const { body: after } = await context.client.get(`${context.path}/dry-patch`);
 
@@ -174,29 +183,29 @@ const jsonPatches = (context: Context): void => {
     expect(after).toEqual(before);
   });
 
-  test('a patch that changes nothing keeps the version', async () => {
-    const { body: before } = await made('same');
+  test('keeps the resourceVersion after a patch that changes nothing', async () => {
+    const { body: before } = await createConfigMap('same');
     const { body } = await patch('same', [{ op: 'replace', path: '/data/k', value: 'v' }]);
 
     expect(at(body, 'metadata', 'resourceVersion')).toBe(at(before, 'metadata', 'resourceVersion'));
   });
 
-  test('a patch of what does not exist is a 404', async () => {
+  test('responds with 404 to a patch of a missing object', async () => {
     const { body } = await patch('absent', [{ op: 'add', path: '/data/k', value: '1' }]);
 
     const details = { name: 'absent', kind: 'configmaps' };
     expect(body).toEqual(failure(404, 'NotFound', 'configmaps "absent" not found', details));
   });
 
-  test('a patch that is no list is a 400, another content type a 415', async () => {
-    await made('odd');
+  test('responds with 400 to a JSON Patch that is not an array, and with 415 to an unknown content type', async () => {
+    await createConfigMap('odd');
 
     expect((await patch('odd', { data: {} })).code).toBe(400);
     expect((await context.client.patchAs('text/plain', `${context.path}/odd`, '[]')).code).toBe(415);
   });
 
-  test('the field manager is recorded', async () => {
-    await made('managed');
+  test("records a patch's fieldManager in managedFields", async () => {
+    await createConfigMap('managed');
     const { body } = await patch('managed', [{ op: 'replace', path: '/data/k', value: 'w' }], '?fieldManager=somebody');
 
     expect(at(body, 'metadata', 'managedFields')).toContainEqual(
@@ -204,8 +213,8 @@ const jsonPatches = (context: Context): void => {
     );
   });
 
-  test('a dry run that is no dry run is a 422', async () => {
-    await made('half-dry');
+  test('rejects an invalid `dryRun` value with a 422', async () => {
+    await createConfigMap('half-dry');
     const { code, body } = await patch('half-dry', [], '?dryRun=Maybe');
 
     expect(code).toBe(422);
@@ -213,10 +222,10 @@ const jsonPatches = (context: Context): void => {
   });
 };
 
-const replacements = (context: Context): void => {
-  const made = (name: string): Promise<Reply> =>
+const defineMergePatchAndPutTests = (context: WriteTestContext): void => {
+  const createConfigMap = (name: string): Promise<Reply> =>
     context.client.post(context.path, { metadata: { name, annotations: { x: '1', y: '2' } }, data: { k: 'v' } });
-  const conflict = (name: string): object =>
+  const buildConflictStatus = (name: string): object =>
     failure(
       409,
       'Conflict',
@@ -224,8 +233,8 @@ const replacements = (context: Context): void => {
       { name, kind: 'configmaps' },
     );
 
-  test('a merge patch merges, and null removes', async () => {
-    await made('merged');
+  test('keeps other keys in a merge patch, and removes a key set to null', async () => {
+    await createConfigMap('merged');
     const { body } = await context.client.mergePatch(`${context.path}/merged`, {
       metadata: { annotations: { x: null, z: '3' } },
     });
@@ -234,16 +243,16 @@ const replacements = (context: Context): void => {
     expect(at(body, 'data')).toEqual({ k: 'v' });
   });
 
-  test('an old version in a merge patch or a replacement is a 409 Conflict', async () => {
-    await made('old');
+  test('responds with 409 Conflict to a stale resourceVersion in a merge patch or PUT', async () => {
+    await createConfigMap('old');
     const stale = { metadata: { name: 'old', resourceVersion: '1' }, data: { k: 'w' } };
 
-    expect((await context.client.mergePatch(`${context.path}/old`, stale)).body).toEqual(conflict('old'));
-    expect((await context.client.put(`${context.path}/old`, stale)).body).toEqual(conflict('old'));
+    expect((await context.client.mergePatch(`${context.path}/old`, stale)).body).toEqual(buildConflictStatus('old'));
+    expect((await context.client.put(`${context.path}/old`, stale)).body).toEqual(buildConflictStatus('old'));
   });
 
-  test('a replacement replaces the whole and keeps the uid', async () => {
-    const { body: before } = await made('replaced');
+  test('replaces the whole object on PUT, and keeps its uid', async () => {
+    const { body: before } = await createConfigMap('replaced');
     const { code, body } = await context.client.put(`${context.path}/replaced`, {
       metadata: { name: 'replaced', resourceVersion: at(before, 'metadata', 'resourceVersion') },
       data: { other: '1' },
@@ -255,8 +264,8 @@ const replacements = (context: Context): void => {
     expect(at(body, 'metadata', 'uid')).toBe(at(before, 'metadata', 'uid'));
   });
 
-  test('another name than the URL names is a 400', async () => {
-    await made('url');
+  test("rejects a PUT with a 400 if the object's name differs from the URL's", async () => {
+    await createConfigMap('url');
     const message = 'the name of the object (other) does not match the name on the URL (url)';
 
     const { body } = await context.client.put(`${context.path}/url`, { metadata: { name: 'other' } });
@@ -264,8 +273,8 @@ const replacements = (context: Context): void => {
     expect(body).toEqual(failure(400, 'BadRequest', message));
   });
 
-  test('a uid cannot be changed', async () => {
-    await made('uid');
+  test("rejects a change to an object's uid", async () => {
+    await createConfigMap('uid');
     const { code, body } = await context.client.mergePatch(`${context.path}/uid`, { metadata: { uid: 'other' } });
 
     expect(code).toBe(422);
@@ -277,13 +286,13 @@ const replacements = (context: Context): void => {
   });
 };
 
-const deletions = (context: Context): void => {
-  const made = (name: string): Promise<Reply> => context.client.post(context.path, { metadata: { name } });
+const defineDeleteTests = (context: WriteTestContext): void => {
+  const createConfigMap = (name: string): Promise<Reply> => context.client.post(context.path, { metadata: { name } });
   const remove = (name: string, options?: object, query = ''): Promise<Reply> =>
     context.client.delete(`${context.path}/${name}${query}`, options);
 
-  test('a deletion answers with a Status that names the object, and then it is gone', async () => {
-    const { body: before } = await made('gone');
+  test('deletes an object, and returns a Status that names it', async () => {
+    const { body: before } = await createConfigMap('gone');
     const { code, body } = await remove('gone');
 
     const details = { name: 'gone', kind: 'configmaps', uid: at(before, 'metadata', 'uid') };
@@ -292,15 +301,15 @@ const deletions = (context: Context): void => {
     expect((await context.client.get(`${context.path}/gone`)).code).toBe(404);
   });
 
-  test('a deletion of what does not exist is a 404', async () => {
+  test('responds with 404 to the deletion of a missing object', async () => {
     const { body } = await remove('never');
 
     const details = { name: 'never', kind: 'configmaps' };
     expect(body).toEqual(failure(404, 'NotFound', 'configmaps "never" not found', details));
   });
 
-  test('preconditions that do not hold are a 409 and delete nothing', async () => {
-    const { body: before } = await made('guarded');
+  test('responds with 409 and deletes nothing if a precondition fails', async () => {
+    const { body: before } = await createConfigMap('guarded');
     const uid = at(before, 'metadata', 'uid');
     const version = at(before, 'metadata', 'resourceVersion');
     const byUid = await remove('guarded', { preconditions: { uid: 'other' } });
@@ -315,8 +324,8 @@ const deletions = (context: Context): void => {
     expect((await context.client.get(`${context.path}/guarded`)).code).toBe(200);
   });
 
-  test('preconditions that hold let the deletion through', async () => {
-    const { body } = await made('matching');
+  test('accepts a deletion whose preconditions match', async () => {
+    const { body } = await createConfigMap('matching');
     const preconditions = {
       uid: at(body, 'metadata', 'uid'),
       resourceVersion: at(body, 'metadata', 'resourceVersion'),
@@ -325,22 +334,22 @@ const deletions = (context: Context): void => {
     expect((await remove('matching', { preconditions })).code).toBe(200);
   });
 
-  test('a dry run of a deletion, asked for in its options, leaves the object', async () => {
-    await made('kept');
+  test('keeps the object if DeleteOptions asks for a dry run', async () => {
+    await createConfigMap('kept');
 
     expect((await remove('kept', { dryRun: ['All'] })).code).toBe(200);
     expect((await context.client.get(`${context.path}/kept`)).code).toBe(200);
   });
 
-  test('a dry run asked for in the query is not seen beside options: the object is deleted', async () => {
-    await made('not-kept');
+  test('ignores `dryRun` in the query of a DELETE that has a body, and deletes the object', async () => {
+    await createConfigMap('not-kept');
 
     expect((await remove('not-kept', { propagationPolicy: 'Background' }, '?dryRun=All')).code).toBe(200);
     expect((await context.client.get(`${context.path}/not-kept`)).code).toBe(404);
   });
 
-  test('a foreground deletion marks the object and leaves it to its finalizer', async () => {
-    await made('foreground');
+  test('sets deletionTimestamp and a finalizer on a foreground deletion', async () => {
+    await createConfigMap('foreground');
     const { code, body } = await remove('foreground', { propagationPolicy: 'Foreground' });
 
     expect(code).toBe(200);
@@ -350,7 +359,7 @@ const deletions = (context: Context): void => {
     expect(at(body, 'metadata', 'deletionGracePeriodSeconds')).toBe(0);
   });
 
-  test('an object with a finalizer stays, marked, until the finalizer is removed', async () => {
+  test('keeps a deleted object until its finalizer is removed', async () => {
     await context.client.post(context.path, { metadata: { name: 'held', finalizers: ['example.com/hold'] } });
     const { body } = await remove('held');
     const released = await context.client.mergePatch(`${context.path}/held`, { metadata: { finalizers: null } });
@@ -362,13 +371,13 @@ const deletions = (context: Context): void => {
 };
 
 export const writeRules = (connect: () => Promise<ApiClient>): void => {
-  const context = {} as Context;
+  const context = {} as WriteTestContext;
   beforeAll(async () => {
     context.client = await connect();
     context.path = `/api/v1/namespaces/${context.client.namespace}/configmaps`;
   });
-  creation(context);
-  jsonPatches(context);
-  replacements(context);
-  deletions(context);
+  defineCreateTests(context);
+  defineJsonPatchTests(context);
+  defineMergePatchAndPutTests(context);
+  defineDeleteTests(context);
 };

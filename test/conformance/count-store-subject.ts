@@ -17,25 +17,28 @@ export const CANARY = 'checkout-canary-5c6b7-x8z9w';
 
 type Inputs = Readonly<Record<string, string>>;
 
-/** What is behind a source. */
+/** The vendor API behind a metrics provider: a mock, a recording or a real server. */
 export interface Behind {
   readonly name: string;
   readonly url: string;
   readonly namespace: string;
-  /** Where the first bucket begins: a whole minute. */
+  /** The start time of the first bucket, which is a whole minute. */
   readonly origin: number;
   readonly inputs?: Inputs;
   answer(call: Call): Promise<Reply>;
   add(hits: readonly Hit[]): Promise<void>;
 }
 
-/** A source as a workflow makes it. Each question is asked when so many buckets are trusted, and the next one nearly is. */
+/**
+ * A vendor's metrics provider, configured from workflow inputs. Each query method runs at the last moment at which
+ * exactly `buckets` buckets are old enough to be trusted.
+ */
 export interface Opened extends Pick<Behind, 'origin' | 'add'> {
   readonly bucketMs: number;
   readonly hasPods: boolean;
-  /** An ALB reports seconds. */
+  /** Milliseconds per latency unit. An ALB reports latency in seconds. */
   readonly latencyUnitMs: number;
-  /** Requests of one look, as a plan says. */
+  /** The number of API requests per poll, according to the plan. */
   readonly planned: number;
   requests(): number;
   counts(buckets: number): Promise<readonly Sample[]>;
@@ -55,12 +58,12 @@ export const readInputs = (inputs: Inputs, file: string | null = null): ConfigRe
   );
 
 export const specOf = (inputs: Inputs): Spec => {
-  const read = readInputs(inputs);
-  assert('spec' in read, JSON.stringify(read));
-  return read.spec;
+  const result = readInputs(inputs);
+  assert('spec' in result, JSON.stringify(result));
+  return result.spec;
 };
 
-const queriesOf = ({ metrics }: Spec, namespace: string): readonly BoundQuery[] =>
+const bindVendorQueries = ({ metrics }: Spec, namespace: string): readonly BoundQuery[] =>
   metrics.flatMap((metric) =>
     (['stable', 'canary'] as const).map((arm) => {
       assert(metric.store !== undefined && (metric.kind === 'counted' || metric.kind === 'measured'));
@@ -84,19 +87,26 @@ const queriesOf = ({ metrics }: Spec, namespace: string): readonly BoundQuery[] 
     }),
   );
 
-const waysTo = (answer: Behind['answer'], namespace: string, now: () => number): MetricsProviderOptions => {
-  const call = (method: string, url: string, body: string, given: HttpOptions['headers']): Promise<Reply> =>
+const createProviderOptions = (
+  answer: Behind['answer'],
+  namespace: string,
+  now: () => number,
+): MetricsProviderOptions => {
+  const callBackend = (method: string, url: string, body: string, headers: HttpOptions['headers']): Promise<Reply> =>
     answer({
       method,
       url: new URL(url, 'http://service'),
       body,
-      headers: Object.fromEntries(given.map(([name, value]) => [name.toLowerCase(), value])),
+      headers: Object.fromEntries(headers.map(([name, value]) => [name.toLowerCase(), value])),
     });
   const http: Http = {
-    get: async (url, { headers }) => ({ kind: 'answer', ...(await call('GET', url, '', headers)) }),
-    send: async (method, url, body, { headers }) => ({ kind: 'answer', ...(await call(method, url, body, headers)) }),
+    get: async (url, { headers }) => ({ kind: 'answer', ...(await callBackend('GET', url, '', headers)) }),
+    send: async (method, url, body, { headers }) => ({
+      kind: 'answer',
+      ...(await callBackend(method, url, body, headers)),
+    }),
   };
-  const isUnreachable = (): never => assert.fail('no store needs this');
+  const failIfCalled = (): never => assert.fail('no store needs this');
   const cluster: MetricsProviderOptions['cluster'] = {
     list: async () => ({
       kind: 'ok',
@@ -104,53 +114,54 @@ const waysTo = (answer: Behind['answer'], namespace: string, now: () => number):
     }),
     proxy: async (_service, path, _signal, headers = []) => ({
       kind: 'ok',
-      value: await call('GET', path, '', headers),
+      value: await callBackend('GET', path, '', headers),
     }),
-    read: isUnreachable,
-    podProxy: isUnreachable,
+    read: failIfCalled,
+    podProxy: failIfCalled,
   };
-  const clock = { now, sleepUntil: isUnreachable };
+  const clock = { now, sleepUntil: failIfCalled };
   return {
-    ...createAuthenticators({ http, clock, environment: AWS_KEYS, readFile: isUnreachable, mask: () => undefined }),
+    ...createAuthenticators({ http, clock, environment: AWS_KEYS, readFile: failIfCalled, mask: () => undefined }),
     cluster,
     clock,
   };
 };
 
-export const openStore = ({ name, url, namespace, origin, answer, add, inputs: own }: Behind): Opened => {
-  const inputs = { ...storeInputs(name, url), ...own };
+export const openStore = ({ name, url, namespace, origin, answer, add, inputs: extraInputs }: Behind): Opened => {
+  const inputs = { ...storeInputs(name, url), ...extraInputs };
   const spec = specOf(inputs);
-  const measured = specOf({
+  const measuredSpec = specOf({
     ...inputs,
     metrics: JSON.stringify([{ name: 'latency', query: usageOf(name).query, max: 500 }]),
   });
   let [now, requests] = [origin, 0];
-  const counting: Behind['answer'] = (call) => {
+  const countAndAnswer: Behind['answer'] = (call) => {
     requests += 1;
     return answer(call);
   };
-  const source = createMetricsProvider(
+  const provider = createMetricsProvider(
     spec.sources,
-    waysTo(counting, namespace, () => now),
+    createProviderOptions(countAndAnswer, namespace, () => now),
   );
-  assert(source !== null && spec.sources.store !== undefined);
+  assert(provider !== null && spec.sources.store !== undefined);
   const { bucketMs, delayMs, settings } = spec.sources.store;
-  const at = (buckets: number): number => {
+  const advanceToBuckets = (buckets: number): number => {
     now = origin + (buckets + 1) * bucketMs + delayMs - 1;
     return now;
   };
   const { signal } = new AbortController();
-  const ofStable = queriesOf(spec, namespace).filter(({ arm }) => arm === 'stable');
+  const stableQueries = bindVendorQueries(spec, namespace).filter(({ arm }) => arm === 'stable');
   return {
     ...{ origin, add, bucketMs, hasPods: Boolean(settings['pod']), planned: spec.metrics[0]?.store?.requests ?? 0 },
     latencyUnitMs: name === 'cloudwatch' ? 1000 : 1,
     requests: () => requests,
-    counts: (buckets) => source.sample(queriesOf(spec, namespace), origin, at(buckets), signal),
-    values: (buckets) => source.sample(queriesOf(measured, namespace), origin, at(buckets), signal),
-    history: async (buckets) => (await source.history(ofStable, origin, at(buckets), signal))[0],
+    counts: (buckets) => provider.sample(bindVendorQueries(spec, namespace), origin, advanceToBuckets(buckets), signal),
+    values: (buckets) =>
+      provider.sample(bindVendorQueries(measuredSpec, namespace), origin, advanceToBuckets(buckets), signal),
+    history: async (buckets) => (await provider.history(stableQueries, origin, advanceToBuckets(buckets), signal))[0],
     check: async (buckets) => {
-      at(buckets);
-      return (await source.check(ofStable, signal)).findings;
+      advanceToBuckets(buckets);
+      return (await provider.check(stableQueries, signal)).findings;
     },
   };
 };
@@ -163,11 +174,11 @@ export const standIn = (name: string, trouble: Trouble | null = null): Behind =>
     namespace: 'shop',
     origin: Date.parse('2026-03-01T10:00:00Z'),
     answer: async (call) => answerOf(name, call, hits, trouble),
-    add: async (more) => void hits.push(...more),
+    add: async (newHits) => void hits.push(...newHits),
   };
 };
 
-/** What a real store was asked for a shape, and said. */
+/** The recorded requests to a real vendor API and its responses, by conformance case. */
 export interface Recording {
   readonly origin: number;
   readonly shapes: Readonly<Record<string, readonly (Reply & { readonly request: string })[]>>;

@@ -11,10 +11,10 @@ import {
   type Scripted,
 } from './metric-source-subject.ts';
 
-/** What is found before a rollout begins. */
+/** Defines the tests of a metrics provider's pre-flight check. */
 export const checkRules = (name: string, { signal, subject, checkOf, playable }: Asking): void => {
-  describe(`${name}: a check`, () => {
-    test('of a query that answers finds nothing', async () => {
+  describe(`${name}: pre-flight check`, () => {
+    test('reports no findings for a query that returns a value', async () => {
       expect((await checkOf({ kind: 'value', value: 1 })).findings).toEqual([]);
     });
 
@@ -27,24 +27,24 @@ export const checkRules = (name: string, { signal, subject, checkOf, playable }:
         ['silence', { kind: 'silent' }, 'metrics-unreachable'],
         ['an answer that is not all', { kind: 'partial', answer: { kind: 'value', value: 1 } }, 'metrics-unreachable'],
       ]),
-    )('tells %s apart', async (_name, scripted, code) => {
+    )('reports the matching error code for %s', async (_name, scripted, code) => {
       const { findings } = await checkOf(scripted);
 
       expect(findings).toMatchObject([{ severity: 'error', code }]);
     });
 
-    test('warns of a value that is no number', async () => {
+    test('warns if a query returns NaN', async () => {
       expect((await checkOf({ kind: 'nan' })).findings).toMatchObject([
         { severity: 'warning', code: 'metric-not-found' },
       ]);
     });
 
-    test('says once that the store is unreachable, however many queries there are', async () => {
+    test('reports an unreachable metrics provider only once for several queries', async () => {
       const { findings } = await subject(
         () => ({ kind: 'status', status: 503 }),
-        (made) =>
-          made.source.check(
-            [measuredOf(made), made.endpoint?.kind === 'external' ? measuredOf(made) : countedOf(made)],
+        (fixture) =>
+          fixture.source.check(
+            [measuredOf(fixture), fixture.endpoint?.kind === 'external' ? measuredOf(fixture) : countedOf(fixture)],
             signal,
           ),
       );
@@ -52,16 +52,16 @@ export const checkRules = (name: string, { signal, subject, checkOf, playable }:
       expect(findings).toMatchObject([{ code: 'metrics-unreachable' }]);
     });
 
-    test('says how often it may be asked', async () => {
+    test('returns a minimum interval between polls', async () => {
       expect((await checkOf({ kind: 'value', value: 1 })).paceMs).toBeGreaterThan(0);
     });
   });
 };
 
-/** The same of a source that keeps series and has a language for them. */
+/** Defines the pre-flight check tests for a metrics provider that stores time series and has a query language. */
 export const storedCheckRules = (name: string, { signal, subject, checkOf }: Asking): void => {
-  describe(`${name}: a check of stored series`, () => {
-    test('reads the time between two scrapes from the raw points', async () => {
+  describe(`${name}: pre-flight check of time series`, () => {
+    test("derives the scrape interval from a counter's raw points", async () => {
       const points = [0, 15, 30, 45].map((second): [number, number] => [FROM + second * 1_000, second]);
 
       const { scrapeIntervalMs } = await checkOf({ kind: 'counter', points }, countedOf);
@@ -69,7 +69,7 @@ export const storedCheckRules = (name: string, { signal, subject, checkOf }: Ask
       expect(scrapeIntervalMs).toBe(15_000);
     });
 
-    test('of a histogram finds nothing, and reads its scrapes', async () => {
+    test('accepts a histogram, and derives the scrape interval from its points', async () => {
       const series = HISTOGRAM.map(({ labels }) => ({
         labels,
         points: [0, 15, 30, 45].map((second) => [FROM + second * 1_000, second] as const),
@@ -86,37 +86,37 @@ export const storedCheckRules = (name: string, { signal, subject, checkOf }: Ask
       ['that is native', { kind: 'native-histogram' }, 'metric-invalid', 'native'],
       ['without bounds', { kind: 'counter', points: [[FROM, 1]] }, 'metric-invalid', '`le`'],
       ['without +Inf', { kind: 'series', series: HISTOGRAM.slice(0, -1) }, 'metric-invalid', '+Inf'],
-    ])('tells a histogram %s', async (_name, scripted, code, words) => {
+    ])('reports an error for a histogram %s', async (_name, scripted, code, expectedText) => {
       expect((await checkOf(scripted, latencyOf)).findings).toMatchObject([
-        { severity: 'error', code, message: expect.stringContaining(words) },
+        { severity: 'error', code, message: expect.stringContaining(expectedText) },
       ]);
     });
 
-    test('of a bound that the histogram does not have names the nearest', async () => {
-      const boundAt =
+    test('suggests the nearest bounds if the histogram lacks the configured `bound`', async () => {
+      const buildQueryWithBound =
         (bound: number | null) =>
-        (made: MetricSourceSubject): BoundQuery => ({
-          ...latencyOf(made),
+        (fixture: MetricSourceSubject): BoundQuery => ({
+          ...latencyOf(fixture),
           kind: 'latency',
-          histogram: made.histogram,
+          histogram: fixture.histogram,
           bound,
         });
-      const findingsFor = async (bound: number | null) =>
-        (await checkOf({ kind: 'series', series: HISTOGRAM }, boundAt(bound))).findings;
+      const checkBound = async (bound: number | null) =>
+        (await checkOf({ kind: 'series', series: HISTOGRAM }, buildQueryWithBound(bound))).findings;
 
-      expect(await findingsFor(0.5)).toEqual([]);
-      expect(await findingsFor(null)).toEqual([]);
-      expect(await findingsFor(0.3)).toMatchObject([
+      expect(await checkBound(0.5)).toEqual([]);
+      expect(await checkBound(null)).toEqual([]);
+      expect(await checkBound(0.3)).toMatchObject([
         { code: 'metric-invalid', where: 'metric "slow"', advice: expect.stringContaining('0.1 and 0.5') },
       ]);
-      expect(await findingsFor(2)).toMatchObject([{ advice: expect.stringMatching(/: 0\.5\.$/) }]);
+      expect(await checkBound(2)).toMatchObject([{ advice: expect.stringMatching(/: 0\.5\.$/) }]);
     });
 
-    test('of counters without failures finds nothing', async () => {
+    test('reports no findings if the failure counter has no series', async () => {
       const { findings } = await subject(
-        (query, made) =>
-          query.includes(made().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[FROM, 1]] },
-        (made) => made.source.check([countedOf(made)], signal),
+        (query, getFixture) =>
+          query.includes(getFixture().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[FROM, 1]] },
+        (fixture) => fixture.source.check([countedOf(fixture)], signal),
       );
 
       expect(findings).toEqual([]);

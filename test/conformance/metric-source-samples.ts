@@ -11,18 +11,21 @@ import {
   TO,
 } from './metric-source-subject.ts';
 
-/** What one tick gives, and what stays out of it. */
+/** Defines the tests of the samples that one poll returns, and that they contain no secrets. */
 export const sampleRules = (name: string, { signal, subject, sampleOf, playable }: Asking): void => {
-  describe(`${name}: a sample`, () => {
-    test('is the value, and when it was', async () => {
+  describe(`${name}: samples`, () => {
+    test("returns a query's value with its timestamp", async () => {
       const [sample] = await sampleOf({ kind: 'value', value: 0.25 });
 
       expect(sample).toMatchObject({ metric: 'latency', arm: 'canary', kind: 'value', value: 0.25, at: TO });
     });
 
-    test.each(['empty', 'nan', 'several'] as const)('is no data, never 0, when the answer is %s', async (kind) => {
-      expect(await sampleOf({ kind })).toEqual([{ metric: 'latency', arm: 'canary', kind: 'no-data', why: kind }]);
-    });
+    test.each(['empty', 'nan', 'several'] as const)(
+      'returns no data, never 0, if the query result is %s',
+      async (kind) => {
+        expect(await sampleOf({ kind })).toEqual([{ metric: 'latency', arm: 'canary', kind: 'no-data', why: kind }]);
+      },
+    );
 
     test.each(
       playable([
@@ -38,30 +41,33 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
         ['something broken', { kind: 'broken' }, 'not JSON'],
         ['silence', { kind: 'silent' }, ''],
       ]),
-    )('of a store that answers %s is an error: unreachable', async (_name, scripted, words) => {
-      const [sample] = await sampleOf(scripted);
+    )(
+      'returns `metrics-unreachable` if the metrics provider responds with %s',
+      async (_name, scripted, expectedText) => {
+        const [sample] = await sampleOf(scripted);
 
-      expect(sample).toMatchObject({
-        kind: 'error',
-        code: 'metrics-unreachable',
-        message: expect.stringContaining(words),
-      });
-    });
+        expect(sample).toMatchObject({
+          kind: 'error',
+          code: 'metrics-unreachable',
+          message: expect.stringContaining(expectedText),
+        });
+      },
+    );
 
-    test('of a store that asks for patience says for how long', async () => {
+    test('passes on the Retry-After delay of a 429 response', async () => {
       const [sample] = await sampleOf({ kind: 'status', status: 429, headers: { 'retry-after': '9' } });
 
       expect(sample).toMatchObject({ kind: 'error', code: 'metrics-unreachable', retryAfterMs: 9_000 });
     });
 
-    test('that is given up is an error, not a throw', async () => {
+    test('returns an error sample instead of throwing when the poll is aborted', async () => {
       const controller = new AbortController();
       const samples = await subject(
         () => {
           controller.abort();
           return { kind: 'silent' };
         },
-        (made) => made.source.sample([measuredOf(made)], FROM, TO, controller.signal),
+        (fixture) => fixture.source.sample([measuredOf(fixture)], FROM, TO, controller.signal),
       );
 
       expect(samples).toMatchObject([{ kind: 'error', code: 'metrics-unreachable' }]);
@@ -75,13 +81,13 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
       ['a server error', { kind: 'status', status: 500 }],
       ['an answer that is not all', { kind: 'partial', answer: { kind: 'value', value: 1 } }],
       ['silence', { kind: 'silent' }],
-    ])('stay out of the message about %s', async (_name, scripted) => {
+    ])('keeps secrets out of the message about %s', async (_name, scripted) => {
       const texts = await subject(
         () => scripted,
-        async (made) => ({
-          secret: made.secret,
-          sample: JSON.stringify(await made.source.sample([measuredOf(made)], FROM, TO, signal)),
-          check: JSON.stringify(await made.source.check([measuredOf(made)], signal)),
+        async (fixture) => ({
+          secret: fixture.secret,
+          sample: JSON.stringify(await fixture.source.sample([measuredOf(fixture)], FROM, TO, signal)),
+          check: JSON.stringify(await fixture.source.check([measuredOf(fixture)], signal)),
         }),
       );
 
@@ -92,10 +98,10 @@ export const sampleRules = (name: string, { signal, subject, sampleOf, playable 
   });
 };
 
-/** The same of a source that keeps series and has a language for them. */
+/** Defines the sample tests for a metrics provider that stores time series and has a query language. */
 export const storedSampleRules = (name: string, { signal, subject, sampleOf }: Asking): void => {
-  describe(`${name}: a sample of stored series`, () => {
-    test('of a counter is its raw points with their own times', async () => {
+  describe(`${name}: samples of time series`, () => {
+    test("returns a counter's raw points with their own timestamps", async () => {
       const points = [
         [FROM - 5_000, 7],
         [FROM + 5_250, 9],
@@ -106,17 +112,17 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
       expect(sample).toMatchObject({ metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ points }] });
     });
 
-    test('of counters without failures has requests and no failures', async () => {
+    test('returns requests and no failures if the failure counter has no series', async () => {
       const [sample] = await subject(
-        (query, made) =>
-          query.includes(made().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[FROM, 1]] },
-        (made) => made.source.sample([countedOf(made)], FROM, TO, signal),
+        (query, getFixture) =>
+          query.includes(getFixture().failures) ? { kind: 'empty' } : { kind: 'counter', points: [[FROM, 1]] },
+        (fixture) => fixture.source.sample([countedOf(fixture)], FROM, TO, signal),
       );
 
       expect(sample).toMatchObject({ kind: 'counters', requests: [{ points: [[FROM, 1]] }], failures: [] });
     });
 
-    test('of counters that match nothing is no data', async () => {
+    test('returns no data if the counters match no series', async () => {
       expect(await sampleOf({ kind: 'empty' }, countedOf)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     });
 
@@ -125,26 +131,26 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
       ['of counters', countedOf, { kind: 'counter', points: [[FROM, 1]] }],
       ['of counters that match nothing', countedOf, { kind: 'empty' }],
       ['of a histogram', latencyOf, { kind: 'series', series: HISTOGRAM }],
-    ])('%s is an error where the store says that it is not all', async (_name, query, answer) => {
+    ])('treats a partial response as an error in a sample %s', async (_name, query, answer) => {
       expect(await sampleOf({ kind: 'partial', answer }, query)).toMatchObject([
         { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('partial response') },
       ]);
     });
 
-    test('of counters is an error where only the answer about failures is not all', async () => {
+    test('returns an error if only the response for the failure counter is partial', async () => {
       const points = [[FROM, 1]] as const;
       const [sample] = await subject(
-        (query, made) =>
-          query.includes(made().failures)
+        (query, getFixture) =>
+          query.includes(getFixture().failures)
             ? { kind: 'partial', answer: { kind: 'empty' } }
             : { kind: 'counter', points },
-        (made) => made.source.sample([countedOf(made)], FROM, TO, signal),
+        (fixture) => fixture.source.sample([countedOf(fixture)], FROM, TO, signal),
       );
 
       expect(sample).toMatchObject({ kind: 'error', code: 'metrics-unreachable' });
     });
 
-    test('of a query that the store refuses is an error with its words', async () => {
+    test("returns `metric-invalid` with the provider's message for a rejected query", async () => {
       const [sample] = await sampleOf({ kind: 'invalid' });
 
       expect(sample).toMatchObject({
@@ -154,10 +160,11 @@ export const storedSampleRules = (name: string, { signal, subject, sampleOf }: A
       });
     });
 
-    test('comes for each query in order, also when one fails', async () => {
+    test('returns one sample per query, in order, even if a query fails', async () => {
       const samples = await subject(
-        (query, made) => (query.includes(made().measured) ? { kind: 'value', value: 1 } : { kind: 'invalid' }),
-        (made) => made.source.sample([countedOf(made), measuredOf(made)], FROM, TO, signal),
+        (query, getFixture) =>
+          query.includes(getFixture().measured) ? { kind: 'value', value: 1 } : { kind: 'invalid' },
+        (fixture) => fixture.source.sample([countedOf(fixture), measuredOf(fixture)], FROM, TO, signal),
       );
 
       expect(samples.map(({ kind }) => kind)).toEqual(['error', 'value']);

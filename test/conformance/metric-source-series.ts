@@ -11,10 +11,10 @@ import {
   TO,
 } from './metric-source-subject.ts';
 
-/** Series that several replicas read, buckets of histograms, and the time before the rollout. */
+/** Defines the tests for series that several Prometheus replicas scrape, for histogram buckets, and for history. */
 export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf }: Asking): void => {
-  describe(`${name}: a sample of many series`, () => {
-    test('has one series for those that differ in replica labels only, each time once', async () => {
+  describe(`${name}: samples with several series`, () => {
+    test('merges series that differ only in replica labels, with one point per timestamp', async () => {
       const series = [
         {
           labels: { pod: 'a-1', replica: 'b' },
@@ -47,7 +47,7 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
       ]);
     });
 
-    test('of two replicas that answer in turn has the points of the one that answered, and no others', async () => {
+    test("returns only the responding replica's points when two replicas alternate", async () => {
       const answers = [
         [
           [FROM - 400, 100],
@@ -58,17 +58,17 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
           [FROM + 100, 97],
         ],
       ] as const;
-      let asked = 0;
+      let requestCount = 0;
 
       const [first, second] = await subject(
-        (query, made) => {
-          if (query.includes(made().failures)) return { kind: 'empty' };
-          asked += 1;
-          return { kind: 'counter', points: answers[asked === 1 ? 0 : 1] };
+        (query, getFixture) => {
+          if (query.includes(getFixture().failures)) return { kind: 'empty' };
+          requestCount += 1;
+          return { kind: 'counter', points: answers[requestCount === 1 ? 0 : 1] };
         },
-        async (made) => {
-          const one = await made.source.sample([countedOf(made)], FROM, TO, signal);
-          return [one[0], (await made.source.sample([countedOf(made)], FROM, TO, signal))[0]];
+        async (fixture) => {
+          const firstPoll = await fixture.source.sample([countedOf(fixture)], FROM, TO, signal);
+          return [firstPoll[0], (await fixture.source.sample([countedOf(fixture)], FROM, TO, signal))[0]];
         },
       );
 
@@ -77,7 +77,7 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
       expect(idsOf(first)).toEqual(idsOf(second));
     });
 
-    test('of a histogram has its buckets with their bounds, one name for all of them', async () => {
+    test("returns a histogram's buckets with their bounds, under one series id", async () => {
       const [sample] = await sampleOf({ kind: 'series', series: HISTOGRAM }, latencyOf);
 
       expect(sample).toMatchObject({ metric: 'slow', arm: 'stable', kind: 'buckets' });
@@ -90,7 +90,7 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
       expect(new Set(idsOf(sample)).size).toBe(1);
     });
 
-    test('of a histogram that two replicas read has each bucket once', async () => {
+    test('returns each bucket once for a histogram that two replicas scrape', async () => {
       const series = HISTOGRAM.flatMap(({ labels, points }) => [
         { labels: { ...labels, replica: 'a' }, points },
         { labels: { ...labels, replica: 'b' }, points: points.map(([at, value]) => [at + 400, value] as const) },
@@ -104,24 +104,24 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
       expect(new Set(idsOf(sample)).size).toBe(1);
     });
 
-    test('of a histogram that matches nothing is no data', async () => {
+    test('returns no data for a histogram that matches no series', async () => {
       expect(await sampleOf({ kind: 'empty' }, latencyOf)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     });
 
     test.each<[string, Scripted]>([
       ['a native histogram', { kind: 'native-histogram' }],
       ['series without bounds', { kind: 'counter', points: [[FROM, 1]] }],
-    ])('of %s in the place of buckets is an error that says so', async (_name, scripted) => {
+    ])('returns `metric-invalid` if a latency query finds %s', async (_name, scripted) => {
       expect(await sampleOf(scripted, latencyOf)).toMatchObject([
         { kind: 'error', code: 'metric-invalid', message: expect.stringContaining('histogram') },
       ]);
     });
   });
 
-  describe(`${name}: the history`, () => {
+  describe(`${name}: history`, () => {
     const points = [0, 5, 10].map((second) => [FROM + second * 1_000, second * 10] as const);
 
-    test('is raw points, of counters and of histograms', async () => {
+    test('returns history as raw points, for counters and histograms', async () => {
       expect(await historyOf({ kind: 'counter', points })).toMatchObject([
         { metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ points }] },
       ]);
@@ -130,29 +130,29 @@ export const seriesRules = (name: string, { signal, subject, sampleOf, historyOf
       ]);
     });
 
-    test('of a long time has each point once', async () => {
+    test('returns each point only once in an hour of history', async () => {
       const [sample] = await historyOf({ kind: 'counter', points }, countedOf, FROM - 3_600_000);
 
       expect(sample).toMatchObject({ kind: 'counters', requests: [{ points }] });
     });
 
-    test('of what the store knows nothing about is no data', async () => {
+    test('returns no data if the metrics provider has no history for the series', async () => {
       expect(await historyOf({ kind: 'empty' })).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     });
 
-    test('of a store that does not answer is an error, not a throw', async () => {
+    test('returns an error sample instead of throwing if the history request fails', async () => {
       expect(await historyOf({ kind: 'status', status: 500 })).toMatchObject([
         { kind: 'error', code: 'metrics-unreachable' },
       ]);
     });
 
-    test('is an error where the store says that it is not all', async () => {
+    test('treats a partial response to a history request as an error', async () => {
       expect(await historyOf({ kind: 'partial', answer: { kind: 'counter', points } })).toMatchObject([
         { kind: 'error', code: 'metrics-unreachable', message: expect.stringContaining('partial response') },
       ]);
     });
 
-    test('leaves out queries that give a value', async () => {
+    test('returns no history for queries that yield a single value', async () => {
       expect(await historyOf({ kind: 'value', value: 1 }, measuredOf)).toEqual([]);
     });
   });

@@ -6,22 +6,22 @@ import type { MetricsProvider, ProviderCheckResult } from '../../src/ports/metri
 type Points = readonly (readonly [at: number, value: number])[];
 type Labels = Readonly<Record<string, string>>;
 
-/** What the store behind a source does with a query, in words that every source can play. */
+/** Describes how the mock server responds to a query, in terms that every provider's mock can implement. */
 export type Scripted =
   | { readonly kind: 'value'; readonly value: number }
   | { readonly kind: 'counter'; readonly points: Points }
-  /** Several counters, or buckets by their label `le`. */
+  /** Several counters, or histogram buckets that differ in their `le` label. */
   | { readonly kind: 'series'; readonly series: readonly { readonly labels: Labels; readonly points: Points }[] }
   | { readonly kind: 'native-histogram' }
   | { readonly kind: 'empty' | 'nan' | 'several' | 'invalid' }
-  /** It has an answer, and says itself that this is not all. */
+  /** The server returns a result, but flags it as a partial response. */
   | { readonly kind: 'partial'; readonly answer: Scripted }
   | { readonly kind: 'status'; readonly status: number; readonly headers?: Readonly<Record<string, string>> }
   | { readonly kind: 'silent' | 'broken' };
 
 export interface MetricSourceSubject {
   readonly source: MetricsProvider;
-  /** In the headers or the address the source was made with; echoed by the store where it can be. */
+  /** A secret in the provider's headers or URL. The mock server echoes it where it can. */
   readonly secret: string;
   readonly measured: string;
   readonly requests: string;
@@ -31,17 +31,20 @@ export interface MetricSourceSubject {
   close(): Promise<void>;
 }
 
-/** A source before a store that answers by script. Its timeout is short: tests wait for it. */
+/**
+ * Starts a metrics provider against a mock server with scripted responses. Its timeout is short, because tests wait for
+ * it.
+ */
 export type StartMetricSource = (script: (query: string) => Scripted) => Promise<MetricSourceSubject>;
 
 export const FROM = Date.parse('2026-03-01T10:00:00Z');
 export const TO = FROM + 10_000;
 
-const COMMON = { replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
+const COMMON_QUERY_FIELDS = { replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
 
 export const measuredOf = ({ measured, endpoint }: MetricSourceSubject): BoundQuery => ({
   ...(endpoint && { endpoint }),
-  ...COMMON,
+  ...COMMON_QUERY_FIELDS,
   metric: 'latency',
   arm: 'canary',
   kind: 'measured',
@@ -49,7 +52,7 @@ export const measuredOf = ({ measured, endpoint }: MetricSourceSubject): BoundQu
 });
 export const countedOf = ({ requests, failures, endpoint }: MetricSourceSubject): BoundQuery => ({
   ...(endpoint && { endpoint }),
-  ...COMMON,
+  ...COMMON_QUERY_FIELDS,
   metric: 'errors',
   arm: 'stable',
   kind: 'counted',
@@ -57,7 +60,7 @@ export const countedOf = ({ requests, failures, endpoint }: MetricSourceSubject)
   failures,
 });
 export const latencyOf = ({ histogram }: MetricSourceSubject): BoundQuery => ({
-  ...COMMON,
+  ...COMMON_QUERY_FIELDS,
   metric: 'slow',
   arm: 'stable',
   kind: 'latency',
@@ -79,13 +82,13 @@ export const idsOf = (sample: Sample | undefined): readonly string[] => {
 
 export type QueryOf = (subject: MetricSourceSubject) => BoundQuery;
 
-type Row = [name: string, scripted: Scripted, expected: string];
+type ResponseCase = [name: string, scripted: Scripted, expected: string];
 
-/** Asks a source that was started for one question. */
+/** Helpers that start a metrics provider, make one call to it, and close it. */
 export interface Asking {
   readonly signal: AbortSignal;
-  /** Without the answers that this kind of source cannot get. */
-  playable(rows: readonly Row[]): readonly Row[];
+  /** Filters out the responses that this kind of metrics provider cannot receive. */
+  playable(rows: readonly ResponseCase[]): readonly ResponseCase[];
   subject<Value>(
     script: (query: string, subject: () => MetricSourceSubject) => Scripted,
     act: (subject: MetricSourceSubject) => Promise<Value>,
@@ -95,45 +98,45 @@ export interface Asking {
   checkOf(scripted: Scripted, query?: QueryOf): Promise<ProviderCheckResult>;
 }
 
-export const asking = (start: StartMetricSource, never: readonly string[] = []): Asking => {
-  const subject = async <Value>(
+export const asking = (start: StartMetricSource, impossibleResponses: readonly string[] = []): Asking => {
+  const runWithFixture = async <Value>(
     script: (query: string, subject: () => MetricSourceSubject) => Scripted,
     act: (subject: MetricSourceSubject) => Promise<Value>,
   ): Promise<Value> => {
-    let made: MetricSourceSubject | null = null;
-    const current = (): MetricSourceSubject => {
-      if (made === null) throw new Error('asked before it was started');
-      return made;
+    let fixture: MetricSourceSubject | null = null;
+    const getFixture = (): MetricSourceSubject => {
+      if (fixture === null) throw new Error('asked before it was started');
+      return fixture;
     };
-    made = await start((query) => script(query, current));
+    fixture = await start((query) => script(query, getFixture));
     try {
-      return await act(made);
+      return await act(fixture);
     } finally {
-      await made.close();
+      await fixture.close();
     }
   };
   const signal = new AbortController().signal;
-  const sampleOf = (scripted: Scripted, query = measuredOf): Promise<readonly Sample[]> =>
-    subject(
+  const runSample = (scripted: Scripted, buildQuery = measuredOf): Promise<readonly Sample[]> =>
+    runWithFixture(
       () => scripted,
-      (made) => made.source.sample([query(made)], FROM, TO, signal),
+      (fixture) => fixture.source.sample([buildQuery(fixture)], FROM, TO, signal),
     );
-  const historyOf = (scripted: Scripted, query = countedOf, from = FROM): Promise<readonly Sample[]> =>
-    subject(
+  const runHistory = (scripted: Scripted, buildQuery = countedOf, from = FROM): Promise<readonly Sample[]> =>
+    runWithFixture(
       () => scripted,
-      (made) => made.source.history([query(made)], from, TO, signal),
+      (fixture) => fixture.source.history([buildQuery(fixture)], from, TO, signal),
     );
-  const checkOf = (scripted: Scripted, query = measuredOf) =>
-    subject(
+  const runCheck = (scripted: Scripted, buildQuery = measuredOf) =>
+    runWithFixture(
       () => scripted,
-      (made) => made.source.check([query(made)], signal),
+      (fixture) => fixture.source.check([buildQuery(fixture)], signal),
     );
   return {
     signal,
-    subject,
-    sampleOf,
-    historyOf,
-    checkOf,
-    playable: (rows) => rows.filter(([name]) => !never.includes(name)),
+    subject: runWithFixture,
+    sampleOf: runSample,
+    historyOf: runHistory,
+    checkOf: runCheck,
+    playable: (rows) => rows.filter(([name]) => !impossibleResponses.includes(name)),
   };
 };

@@ -3,19 +3,26 @@ import { sampleRules, storedSampleRules } from './metric-source-samples.ts';
 import { seriesRules } from './metric-source-series.ts';
 import { asking, type StartMetricSource } from './metric-source-subject.ts';
 
-/** What every metric source must do, whatever it reads from. */
+/** Defines the tests that every metrics provider with time series must pass, whatever it reads from. */
 export const metricSourceConformance = (name: string, start: StartMetricSource): void => {
-  const asked = asking(start);
-  sampleRules(name, asked);
-  storedSampleRules(name, asked);
-  seriesRules(name, asked);
-  storedCheckRules(name, asked);
-  checkRules(name, asked);
+  const harness = asking(start);
+  sampleRules(name, harness);
+  storedSampleRules(name, harness);
+  seriesRules(name, harness);
+  storedCheckRules(name, harness);
+  checkRules(name, harness);
 };
 
-/** Its rules for one number, for a source that keeps no series. `never`: names of answers that do not exist there. */
-export const oneNumberConformance = (name: string, never: readonly string[], start: StartMetricSource): void => {
-  const asked = asking(start, never);
-  sampleRules(name, asked);
-  checkRules(name, asked);
+/**
+ * Defines the subset of the tests for a metrics provider that returns single values. `impossibleResponses` names the
+ * cases to skip.
+ */
+export const oneNumberConformance = (
+  name: string,
+  impossibleResponses: readonly string[],
+  start: StartMetricSource,
+): void => {
+  const harness = asking(start, impossibleResponses);
+  sampleRules(name, harness);
+  checkRules(name, harness);
 };

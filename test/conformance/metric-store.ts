@@ -6,8 +6,9 @@ import { createPrometheusProvider } from '../../src/providers/prometheus/index.t
 import { createHttpClient } from '../../src/system/http/http.ts';
 
 /**
- * A store that has found `http_requests_total` and `http_request_duration_seconds_bucket` with the bounds 0.25 and 0.5 and the
- * labels `namespace`, `pod` and `code` a few times; users still ask.
+ * A Prometheus-compatible server that has scraped `http_requests_total` and `http_request_duration_seconds_bucket` a
+ * few times. The histogram has the bounds 0.25 and 0.5, and the labels are `namespace`, `pod` and `code`. The
+ * application still gets traffic.
  */
 export interface LiveStore {
   readonly url: string;
@@ -15,10 +16,10 @@ export interface LiveStore {
   readonly scrapeIntervalMs: number;
 }
 
-interface Context {
+interface PrometheusTestContext {
   store: LiveStore;
   source: MetricsProvider;
-  /** A moment whose points are all there. */
+  /** A time up to which all points have been ingested. */
   now: number;
 }
 
@@ -26,43 +27,46 @@ const LOOKBACK_MS = 300_000;
 const HOUR_MS = 3_600_000;
 const { signal } = new AbortController();
 
-const seriesOf = (sample: Sample | undefined): readonly Series[] =>
+const getRequestSeries = (sample: Sample | undefined): readonly Series[] =>
   sample?.kind === 'counters' ? sample.requests : [];
-const bucketsOf = (sample: Sample | undefined): readonly BucketSeries[] =>
+const getBucketSeries = (sample: Sample | undefined): readonly BucketSeries[] =>
   sample?.kind === 'buckets' ? sample.buckets : [];
-const timesOf = ({ points }: Series): readonly number[] => points.map(([at]) => at);
-const byId = <One extends Series>(all: readonly One[]): ReadonlyMap<string, One> =>
-  new Map(all.map((one) => [one.id, one]));
+const listTimestamps = ({ points }: Series): readonly number[] => points.map(([at]) => at);
+const indexSeriesById = <One extends Series>(seriesList: readonly One[]): ReadonlyMap<string, One> =>
+  new Map(seriesList.map((series) => [series.id, series]));
 
-/** What the source makes of a real store and of the sandbox's: both have to be read alike. */
+/**
+ * Defines tests that run against both a real Prometheus-compatible server and the sandbox's. The provider must read
+ * both alike.
+ */
 export const metricStoreConformance = (open: () => Promise<LiveStore>): void => {
-  const context = {} as Context;
+  const context = {} as PrometheusTestContext;
   const common = {
     metric: 'm',
     arm: 'stable',
     replicaLabels: ['prometheus_replica'],
     pods: createListRef(POD, 'shop'),
   } as const;
-  const matchers = (more = '') => `{namespace="${context.store.namespace}"${more}}`;
-  const counted = (): BoundQuery => ({
+  const formatMatchers = (extraMatchers = '') => `{namespace="${context.store.namespace}"${extraMatchers}}`;
+  const buildCounterQuery = (): BoundQuery => ({
     ...common,
     kind: 'counted',
-    requests: `http_requests_total${matchers()}`,
-    failures: `http_requests_total${matchers(', code=~"5.."')}`,
+    requests: `http_requests_total${formatMatchers()}`,
+    failures: `http_requests_total${formatMatchers(', code=~"5.."')}`,
   });
-  const latency = (
+  const buildHistogramQuery = (
     histogram = 'http_request_duration_seconds_bucket',
-    more = '',
+    extraMatchers = '',
   ): BoundQuery & { kind: 'latency' } => ({
     ...common,
     kind: 'latency',
-    histogram: `${histogram}${matchers(more)}`,
+    histogram: `${histogram}${formatMatchers(extraMatchers)}`,
   });
-  const sampleOf = async (query: BoundQuery, from = context.now - 5_000, to = context.now) =>
+  const fetchSample = async (query: BoundQuery, from = context.now - 5_000, to = context.now) =>
     (await context.source.sample([query], from, to, signal))[0];
-  const historyOf = async (query: BoundQuery, ms: number) =>
+  const fetchHistory = async (query: BoundQuery, ms: number) =>
     (await context.source.history([query], context.now - ms, context.now, signal))[0];
-  const findingsFor = async (query: BoundQuery) => (await context.source.check([query], signal)).findings;
+  const checkQuery = async (query: BoundQuery) => (await context.source.check([query], signal)).findings;
 
   beforeAll(async () => {
     context.store = await open();
@@ -71,26 +75,29 @@ export const metricStoreConformance = (open: () => Promise<LiveStore>): void => 
       http: createHttpClient({ environment: {} }),
       cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
     });
-    // A scrape has the time when it began, and is there when it has ended.
+    // A scrape is timestamped when it starts, but its points appear only when it ends.
     context.now = Date.now() - 2 * context.store.scrapeIntervalMs;
   });
 
-  describe('a metrics store', () => {
-    test('is found to have what a release asks for, and how often it scrapes', async () => {
-      const { findings, scrapeIntervalMs } = await context.source.check([counted(), latency()], signal);
+  describe('a Prometheus-compatible server', () => {
+    test('passes the pre-flight check, which also estimates the scrape interval', async () => {
+      const { findings, scrapeIntervalMs } = await context.source.check(
+        [buildCounterQuery(), buildHistogramQuery()],
+        signal,
+      );
 
       expect(findings).toEqual([]);
       expect(scrapeIntervalMs).toBeGreaterThan(context.store.scrapeIntervalMs / 3);
       expect(scrapeIntervalMs).toBeLessThan(context.store.scrapeIntervalMs * 3);
     });
 
-    test('gives raw points of each pod with their own times, none from before and none after', async () => {
-      const found = seriesOf(await sampleOf(counted()));
+    test("returns each pod's raw points in order, and none outside the queried range", async () => {
+      const requestSeries = getRequestSeries(await fetchSample(buildCounterQuery()));
 
-      expect(found.length).toBeGreaterThan(0);
-      expect(new Set(found.map(({ id }) => id)).size).toBe(found.length);
-      for (const series of found) {
-        const times = timesOf(series);
+      expect(requestSeries.length).toBeGreaterThan(0);
+      expect(new Set(requestSeries.map(({ id }) => id)).size).toBe(requestSeries.length);
+      for (const series of requestSeries) {
+        const times = listTimestamps(series);
         expect(series.pod).not.toBeNull();
         expect(times.length).toBeGreaterThan(1);
         expect(times.every((at, index) => at > (times[index - 1] ?? context.now - 5_000 - LOOKBACK_MS - 1))).toBe(true);
@@ -100,9 +107,13 @@ export const metricStoreConformance = (open: () => Promise<LiveStore>): void => 
       }
     });
 
-    test('gives the same points again in a later tick, under the same names', async () => {
-      const earlier = byId(seriesOf(await sampleOf(counted(), context.now - 8_000, context.now - 3_000)));
-      const later = byId(seriesOf(await sampleOf(counted(), context.now - 3_000, context.now)));
+    test('returns the same points under the same series ids in a later poll', async () => {
+      const earlier = indexSeriesById(
+        getRequestSeries(await fetchSample(buildCounterQuery(), context.now - 8_000, context.now - 3_000)),
+      );
+      const later = indexSeriesById(
+        getRequestSeries(await fetchSample(buildCounterQuery(), context.now - 3_000, context.now)),
+      );
 
       expect(earlier.size).toBeGreaterThan(0);
       for (const [id, { points }] of earlier) {
@@ -112,85 +123,85 @@ export const metricStoreConformance = (open: () => Promise<LiveStore>): void => 
       }
     });
 
-    test('gives buckets that count up to all requests of the same labels', async () => {
-      const buckets = bucketsOf(await sampleOf(latency()));
-      const requests = byId(seriesOf(await sampleOf(counted())));
+    test('returns cumulative buckets whose +Inf bucket equals the request counter', async () => {
+      const buckets = getBucketSeries(await fetchSample(buildHistogramQuery()));
+      const requests = indexSeriesById(getRequestSeries(await fetchSample(buildCounterQuery())));
       const ids = new Set(buckets.map(({ id }) => id));
 
       expect(ids.size).toBe(requests.size);
       for (const id of ids) {
-        const own = buckets.filter((one) => one.id === id).sort((a, b) => a.bound - b.bound);
-        expect(own.map(({ bound }) => bound)).toEqual(expect.arrayContaining([0.25, 0.5]));
-        expect(own.at(-1)?.bound).toBe(Number.POSITIVE_INFINITY);
-        // A histogram may be read less far back than a counter.
-        const points = own.at(-1)?.points ?? [];
+        const seriesBuckets = buckets.filter((bucket) => bucket.id === id).sort((a, b) => a.bound - b.bound);
+        expect(seriesBuckets.map(({ bound }) => bound)).toEqual(expect.arrayContaining([0.25, 0.5]));
+        expect(seriesBuckets.at(-1)?.bound).toBe(Number.POSITIVE_INFINITY);
+        // A histogram may be queried over a shorter range than a counter.
+        const points = seriesBuckets.at(-1)?.points ?? [];
         expect(points.length).toBeGreaterThan(1);
         expect(points).toEqual(requests.get(id)?.points.slice(-points.length));
-        const newest = own.map(({ points }) => points.at(-1)?.[1] ?? Number.NaN);
+        const newest = seriesBuckets.map(({ points }) => points.at(-1)?.[1] ?? Number.NaN);
         expect(newest).toEqual([...newest].sort((a, b) => a - b));
       }
     });
 
-    test('gives its history over several pieces as one, each point once', async () => {
-      const history = byId(seriesOf(await historyOf(counted(), HOUR_MS)));
-      const tick = byId(seriesOf(await sampleOf(counted())));
+    test('joins history from several range queries, with each point once', async () => {
+      const history = indexSeriesById(getRequestSeries(await fetchHistory(buildCounterQuery(), HOUR_MS)));
+      const polled = indexSeriesById(getRequestSeries(await fetchSample(buildCounterQuery())));
 
-      for (const [id, series] of tick) {
-        const times = timesOf(history.get(id) ?? series);
+      for (const [id, series] of polled) {
+        const times = listTimestamps(history.get(id) ?? series);
         expect(times).toEqual([...new Set(times)].sort((a, b) => a - b));
-        expect(times.slice(-series.points.length)).toEqual(timesOf(series));
+        expect(times.slice(-series.points.length)).toEqual(listTimestamps(series));
       }
-      expect(bucketsOf(await historyOf(latency(), 60_000)).length).toBeGreaterThan(0);
+      expect(getBucketSeries(await fetchHistory(buildHistogramQuery(), 60_000)).length).toBeGreaterThan(0);
     });
 
-    test('knows nothing of a time long ago', async () => {
+    test('returns no data for history from 30 days ago', async () => {
       const to = context.now - 30 * 24 * HOUR_MS;
-      const query = counted();
+      const query = buildCounterQuery();
 
       expect(await context.source.history([query], to - 60_000, to, signal)).toMatchObject([
         { kind: 'no-data', why: 'empty' },
       ]);
     });
 
-    test('gives as one what differs in replica labels only', async () => {
-      const apart = seriesOf(await sampleOf(counted()));
-      const [merged] = seriesOf(
-        await sampleOf({
-          ...counted(),
+    test('merges series that differ only in replica labels', async () => {
+      const unmerged = getRequestSeries(await fetchSample(buildCounterQuery()));
+      const [merged] = getRequestSeries(
+        await fetchSample({
+          ...buildCounterQuery(),
           replicaLabels: ['prometheus_replica', 'pod', 'instance', 'kubernetes_pod_name'],
         }),
       );
 
-      expect(apart.length).toBeGreaterThan(1);
+      expect(unmerged.length).toBeGreaterThan(1);
       expect(merged?.id).not.toContain('"pod"');
-      const times = timesOf(merged ?? { id: '', pod: null, points: [] });
+      const times = listTimestamps(merged ?? { id: '', pod: null, points: [] });
       expect(times).toEqual([...new Set(times)].sort((a, b) => a - b));
-      expect(times.length).toBeGreaterThanOrEqual(Math.min(...apart.map(({ points }) => points.length)));
+      expect(times.length).toBeGreaterThanOrEqual(Math.min(...unmerged.map(({ points }) => points.length)));
     });
   });
 
-  describe('a check of a histogram', () => {
-    test('names the bounds next to one that it does not have', async () => {
-      expect(await findingsFor({ ...latency(), bound: 0.5 })).toEqual([]);
-      expect(await findingsFor({ ...latency(), bound: 0.3 })).toMatchObject([
+  describe('pre-flight check of a histogram', () => {
+    test('suggests the neighbouring bounds if the histogram lacks the configured `bound`', async () => {
+      expect(await checkQuery({ ...buildHistogramQuery(), bound: 0.5 })).toEqual([]);
+      expect(await checkQuery({ ...buildHistogramQuery(), bound: 0.3 })).toMatchObject([
         { code: 'metric-invalid', advice: expect.stringContaining('0.25 and 0.5') },
       ]);
     });
 
-    test('tells that the bucket of all requests is left out', async () => {
-      expect(await findingsFor(latency(undefined, ', le!="+Inf"'))).toMatchObject([
+    test('reports a histogram selector that excludes the +Inf bucket', async () => {
+      expect(await checkQuery(buildHistogramQuery(undefined, ', le!="+Inf"'))).toMatchObject([
         { code: 'metric-invalid', message: expect.stringContaining('+Inf') },
       ]);
     });
 
-    test('tells that something else was selected', async () => {
-      expect(await findingsFor(latency('http_requests_total'))).toMatchObject([
+    test('reports a histogram selector that names a counter, omits `_bucket` or matches nothing', async () => {
+      expect(await checkQuery(buildHistogramQuery('http_requests_total'))).toMatchObject([
         { code: 'metric-invalid', message: expect.stringContaining('`le`') },
       ]);
-      expect(await findingsFor(latency('http_request_duration_seconds'))).toMatchObject([
+      expect(await checkQuery(buildHistogramQuery('http_request_duration_seconds'))).toMatchObject([
         { code: 'metric-not-found', advice: expect.stringContaining('http_request_duration_seconds_bucket') },
       ]);
-      expect(await findingsFor(latency('nothing_bucket'))).toMatchObject([
+      expect(await checkQuery(buildHistogramQuery('nothing_bucket'))).toMatchObject([
         { code: 'metric-not-found', message: expect.stringContaining('"nothing_bucket"') },
       ]);
     });

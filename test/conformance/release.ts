@@ -6,46 +6,49 @@ import { targetOf } from '../unit/routers/routes.ts';
 import { driverOf, unmark } from './router-fixture.ts';
 import { objectAt, type Placed, type World, worldOf } from './world.ts';
 
-/** The user's objects as they are at one time of a release. */
+/** A snapshot of the user's objects at one stage of a release. */
 export interface Stage {
-  /** `at 25 %`. */
+  /** A label for the stage, such as `at 25 %`. */
   readonly what: string;
-  /** 0 to 1. */
+  /** The canary's share of traffic, from 0 to 1. */
   readonly canary: number;
   readonly objects: readonly KubeObject[];
 }
 
 export interface Release {
-  /** What is said before the first write. */
+  /** The router's findings before the first write. */
   readonly findings: readonly { readonly severity: string; readonly message: string }[];
   readonly stages: readonly Stage[];
 }
 
 const WEIGHTS: readonly BasisPoints[] = [0, 500, 2500, 10_000];
 
-/** What a router writes to a route of the Service `shop/checkout`, from before the release until after it, refused or not. */
-export const releaseOf = (name: string, route: ObjectRef, placed: readonly Placed[]): Release => {
-  const router = routers.find((one) => one.name === name);
+/**
+ * Simulates a router's writes to a route of the Service `shop/checkout`, from before the release until after it. It
+ * runs even if the router's check rejects the route.
+ */
+export const releaseOf = (name: string, route: ObjectRef, entries: readonly Placed[]): Release => {
+  const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const target = targetOf([route], { router: name });
   const guard = createFencingGuard('shop', 'checkout', 'token', 'r-1');
   const driver = driverOf({ router, target, written: [route] }, guard);
-  const before = worldOf(placed);
-  const stage = (what: string, weight: BasisPoints, world: World): Stage => ({
-    what,
+  const before = worldOf(entries);
+  const captureStage = (label: string, weight: BasisPoints, world: World): Stage => ({
+    what: label,
     canary: weight / 10_000,
-    objects: placed.map(({ ref }) => objectAt(world, ref)),
+    objects: entries.map(({ ref }) => objectAt(world, ref)),
   });
-  const stages = [stage('before', 0, before)];
+  const stages = [captureStage('before', 0, before)];
   const { world, original } = driver.start(before);
-  let now = world;
+  let snapshot = world;
   for (const weight of WEIGHTS) {
-    now = driver.set(now, weight, original);
-    stages.push(stage(`at ${weight / 100} %`, weight, now));
+    snapshot = driver.set(snapshot, weight, original);
+    stages.push(captureStage(`at ${weight / 100} %`, weight, snapshot));
   }
-  now = driver.back(now, original);
-  stages.push(stage('back at 0 %', 0, now));
-  now = unmark(driver.restore(now, original), [route], [guard.holder.key, guard.wayBack.key]);
-  stages.push(stage('after', 0, now));
+  snapshot = driver.back(snapshot, original);
+  stages.push(captureStage('back at 0 %', 0, snapshot));
+  snapshot = unmark(driver.restore(snapshot, original), [route], [guard.holder.key, guard.wayBack.key]);
+  stages.push(captureStage('after', 0, snapshot));
   return { findings: router.check(driver.read(before), target), stages };
 };

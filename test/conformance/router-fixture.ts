@@ -12,116 +12,152 @@ import type { BasisPoints, Json } from '../../src/util/units.ts';
 import type { OneBackend } from './router-one-backend.ts';
 import { type OnWrite, objectAt, seenOf, sendAll, type World, write } from './world.ts';
 
-/** Everything the suite must know about a router: how its objects look, told without the help of the adapter. */
+/** Describes a router and its objects for the conformance suite, independently of the router's own code. */
 export interface RouterFixture {
-  /** `gateway-api, HTTPRoute with a foreign backend` */
+  /** The suite's title, such as `gateway-api, HTTPRoute with a foreign backend`. */
   readonly title: string;
   readonly router: TrafficRouter;
   readonly target: Target;
   /** The objects that the router writes. */
   readonly written: readonly ObjectRef[];
-  /** Where the router makes the written objects itself: the user's, which stay as they are. Only they are in the worlds. */
+  /**
+   * The user's objects, which stay unchanged. Set only if the router creates the `written` objects itself, so the
+   * initial snapshots contain only these.
+   */
   readonly kept?: readonly ObjectRef[];
-  /** Ready to start, accepted by the controller, without marks. */
+  /**
+   * A snapshot that is ready for a rollout. The controller has accepted the routes, and they have no fencing tokens.
+   */
   readonly world: World;
-  /** Random worlds of that kind. */
+  /** Generates random snapshots that are ready for a rollout, like `world`. */
   readonly worlds: fc.Arbitrary<World>;
-  /** Weights that the router can express exactly, rising, in basis points. */
+  /** Weights that the router can express exactly, in ascending order and in basis points. */
   readonly weights: readonly BasisPoints[];
   readonly onWrite?: OnWrite;
   /**
-   * What the real controller, or its schema, refuses of an object that the router writes: a sentence each, [] where it is
-   * right. Asked after every write of the suite. Taken from its source or documentation, which a comment cites.
+   * Returns a sentence for each reason why the real controller or its schema would reject a written object. The suite
+   * calls it after every write. Base it on the controller's source or documentation, and cite that in a comment.
    */
   readonly faults: (object: KubeObject) => readonly string[];
-  /** The controller catches up with the spec. */
+  /** Simulates the controller catching up with the spec. */
   readonly settle: (world: World) => World;
-  /** The controller's no, and what the verdict is then; null where the router has no way to tell. */
+  /**
+   * Simulates the controller rejecting the route, and gives the expected reason code. Null if the router cannot detect
+   * a rejection.
+   */
   readonly refuse: { readonly world: (world: World) => World; readonly code: ReasonCode } | null;
-  /** What stable and canary get natively, for each place that splits traffic. */
+  /** Returns the native weights of stable and the canary, for each place that splits traffic. */
   readonly splits: (world: World) => readonly { readonly stable: number; readonly canary: number }[];
-  /** The object without everything that the router owns: must never change by its hand. */
+  /** Returns the object without the fields that the router owns. The router must never change this part. */
   readonly foreign: (object: KubeObject) => unknown;
-  /** Somebody inserts something before our entries, in one way or another; none where the objects have no lists. */
+  /**
+   * Each function simulates another writer inserting a list item before the rollout's entries. Empty if the objects
+   * have no lists.
+   */
   readonly inserts: readonly ((object: KubeObject) => KubeObject)[];
-  /** Somebody removes our entries, or sets our fields back. */
+  /** Simulates another writer removing the rollout's entries or resetting its fields. */
   readonly revert: (object: KubeObject, start: KubeObject) => KubeObject;
-  /** Worlds that must be refused before the first write. */
-  readonly broken: readonly Broken[];
-  /** Whether `restore` puts the written fields back; false where the object is created and removed by the workload. */
+  /** Snapshots that the router must reject before the first write. */
+  readonly broken: readonly InvalidRouteCase[];
+  /** True if `restore` resets the written fields. False if the workload creates and removes the object. */
   readonly restores: boolean;
-  /** Whether forward patches test the generation. */
+  /** True if patches that advance the rollout test the object's generation. */
   readonly testsGeneration: boolean;
-  /** The weights are one text, tested as a whole: a way back from before another write is refused, and has to be made again. */
+  /**
+   * True if the weights are one string that patches test as a whole. A rollback patch planned before another write then
+   * fails, and must be planned again.
+   */
   readonly wholeText?: boolean;
-  /** What a second backend does to the settings that users may have. */
+  /** Describes how adding the canary backend affects each of the user's route settings. */
   readonly oneBackend?: OneBackend;
 }
 
-/** What the API server does to an object on a write; the test fails where the controller would refuse the result. */
+/**
+ * Creates a write hook that applies the API server's defaults, and fails the test if the controller would reject the
+ * result.
+ */
 export const checkedWrite =
   ({ onWrite, faults }: Partial<Pick<RouterFixture, 'onWrite' | 'faults'>>): OnWrite =>
   (object) => {
     const written = onWrite?.(object) ?? object;
-    const found = faults?.(written) ?? [];
-    if (found.length === 0) return written;
-    throw new Error(`${written.kind} would be refused: ${found.join('; ')}\n${JSON.stringify(written)}`);
+    const violations = faults?.(written) ?? [];
+    if (violations.length === 0) return written;
+    throw new Error(`${written.kind} would be refused: ${violations.join('; ')}\n${JSON.stringify(written)}`);
   };
 
-type Driven = Pick<RouterFixture, 'router' | 'target' | 'written' | 'kept'> &
+type RouterDriverOptions = Pick<RouterFixture, 'router' | 'target' | 'written' | 'kept'> &
   Partial<Pick<RouterFixture, 'onWrite' | 'faults'>>;
 
-/** What the driver would do, on an imitated API server. */
-export const driverOf = ({ router, target, written, kept, ...fixture }: Driven, guard: FencingGuard) => {
+/** Creates helpers that call a router as a rollout would, and apply its requests to an in-memory snapshot. */
+export const driverOf = ({ router, target, written, kept, ...fixture }: RouterDriverOptions, guard: FencingGuard) => {
   const onWrite = checkedWrite(fixture);
-  const read = (world: World) => seenOf(world, router.reads(target));
-  const claim = (world: World): World =>
-    presentIn(world, [...(kept ?? []), ...written]).reduce((now, ref) => {
-      const object = objectAt(now, ref);
+  const readCache = (world: World) => seenOf(world, router.reads(target));
+  const addFencingTokens = (world: World): World =>
+    filterExistingRefs(world, [...(kept ?? []), ...written]).reduce((snapshot, ref) => {
+      const object = objectAt(snapshot, ref);
       const field = getFencingTokenField(object.kind);
-      const marks = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-      return write(now, ref, {
+      const tokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+      return write(snapshot, ref, {
         ...object,
-        metadata: { ...object.metadata, [field]: { ...object.metadata[field], ...marks } },
+        metadata: { ...object.metadata, [field]: { ...object.metadata[field], ...tokens } },
       });
     }, world);
-  const planned = (world: World, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
-    const result = router.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
+  const planWeight = (world: World, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
+    const result = router.plan(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
-  const set = (world: World, weight: BasisPoints, original: Json): World =>
-    sendAll(world, planned(world, weight, original), onWrite);
-  const back = (world: World, original: Json): World =>
-    sendAll(world, router.planRollback(read(world), target, guard, original), onWrite);
-  const restore = (world: World, original: Json): World =>
-    sendAll(world, router.restore(read(world), target, original, guard), onWrite);
-  const share = (world: World, original: Json): BasisPoints | string => {
-    const current = router.current(read(world), target, original);
+  const setWeight = (world: World, weight: BasisPoints, original: Json): World =>
+    sendAll(world, planWeight(world, weight, original), onWrite);
+  const rollBack = (world: World, original: Json): World =>
+    sendAll(world, router.planRollback(readCache(world), target, guard, original), onWrite);
+  const restoreRoutes = (world: World, original: Json): World =>
+    sendAll(world, router.restore(readCache(world), target, original, guard), onWrite);
+  const readWeight = (world: World, original: Json): BasisPoints | string => {
+    const current = router.current(readCache(world), target, original);
     return current.ok ? current.value.canary : current.problem;
   };
-  const start = (world: World) => ({ original: router.original(read(world), target), world: claim(world) });
-  /** After the stage that enters the canary without traffic, where its objects have to be made first. */
-  const enter = (world: World) => {
-    const started = start(world);
-    return kept === undefined ? started : { ...started, world: set(started.world, 0, started.original) };
+  const startRollout = (world: World) => ({
+    original: router.original(readCache(world), target),
+    world: addFencingTokens(world),
+  });
+  /** Starts a rollout. If the router creates its own objects, also creates them at weight 0. */
+  const startWithRouterObjects = (world: World) => {
+    const started = startRollout(world);
+    return kept === undefined ? started : { ...started, world: setWeight(started.world, 0, started.original) };
   };
-  return { read, claim, planned, set, back, restore, share, start, enter };
+  return {
+    read: readCache,
+    claim: addFencingTokens,
+    planned: planWeight,
+    set: setWeight,
+    back: rollBack,
+    restore: restoreRoutes,
+    share: readWeight,
+    start: startRollout,
+    enter: startWithRouterObjects,
+  };
 };
 
-const presentIn = (world: World, refs: readonly ObjectRef[]): readonly ObjectRef[] =>
+const filterExistingRefs = (world: World, refs: readonly ObjectRef[]): readonly ObjectRef[] =>
   refs.filter((ref) => world.has(toCacheKey(ref)));
 
-/** Takes marks off, as the end of a rollout does. */
+/** Removes fencing tokens from the objects, as the end of a rollout does. */
 export const unmark = (world: World, written: readonly ObjectRef[], keys: readonly string[]): World =>
-  presentIn(world, written).reduce((now, ref) => {
-    const object = objectAt(now, ref);
+  filterExistingRefs(world, written).reduce((snapshot, ref) => {
+    const object = objectAt(snapshot, ref);
     const field = getFencingTokenField(object.kind);
-    const rest = Object.entries(object.metadata[field] ?? {}).filter(([key]) => !keys.includes(key));
-    return write(now, ref, { ...object, metadata: { ...object.metadata, [field]: Object.fromEntries(rest) } });
+    const remaining = Object.entries(object.metadata[field] ?? {}).filter(([key]) => !keys.includes(key));
+    return write(snapshot, ref, {
+      ...object,
+      metadata: { ...object.metadata, [field]: Object.fromEntries(remaining) },
+    });
   }, world);
 
-/** Everything of the objects that a restoring has to give back: all but status, counters and our marks. null: none is there. */
+/**
+ * Returns the parts of each object that the router's `restore` must reproduce: everything but the status, server-set
+ * metadata and the rollout's annotations. A missing object yields null.
+ */
 export const specs = (world: World, refs: readonly ObjectRef[]): unknown =>
   refs.map((ref) => {
     if (!world.has(toCacheKey(ref))) return null;
@@ -132,18 +168,23 @@ export const specs = (world: World, refs: readonly ObjectRef[]): unknown =>
     return { ...content, labels: metadata.labels ?? {}, annotations: Object.fromEntries(annotations) };
   });
 
-/** The rule of a finding, and what its message names: objects, fields, numbers. */
+/** A finding's expected rule id, and a pattern for the objects, fields or numbers in its message. */
 export interface Expected {
   readonly rule: RuleId;
   readonly data?: RegExp | undefined;
 }
 
-type Broken = Expected & { readonly name: string; readonly world: World };
+type InvalidRouteCase = Expected & { readonly name: string; readonly world: World };
 
-export const wrong = (name: string, world: World, rule: RuleId, data?: RegExp): Broken => ({ name, world, rule, data });
+export const wrong = (name: string, world: World, rule: RuleId, data?: RegExp): InvalidRouteCase => ({
+  name,
+  world,
+  rule,
+  data,
+});
 
 export const findingOf = ({ rule, data }: Expected): unknown =>
   expect.objectContaining({ rule, message: expect.stringMatching(data ?? /./) });
 
-/** `warning rule-id message`, to match the rule and the data by one pattern. */
-export const lineOf = (found?: Finding): string => `${found?.severity} ${found?.rule} ${found?.message}`;
+/** Formats a finding as `warning rule-id message`, so that one pattern can match both its rule and its message. */
+export const lineOf = (finding?: Finding): string => `${finding?.severity} ${finding?.rule} ${finding?.message}`;

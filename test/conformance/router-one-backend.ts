@@ -3,7 +3,10 @@ import { createFencingGuard } from '../../src/kube/objects/fencing-tokens.ts';
 import { driverOf, type Expected, findingOf, type RouterFixture } from './router-fixture.ts';
 import type { World } from './world.ts';
 
-/** What users may have set while their Service was the only backend, and what a second one must not change for them. */
+/**
+ * A route setting that users may have made while stable was the only backend. Adding the canary backend must not change
+ * its effect.
+ */
 export type Setting =
   | 'authentication'
   | 'rewrites'
@@ -15,61 +18,70 @@ export type Setting =
   | 'rate limits'
   | 'choice of a pod';
 
-/** How the setting fares once the canary has its entry. `source`: the file and version, or the page, that says so. */
+/**
+ * Describes the effect of adding the canary backend on one setting. `source` cites the file and version, or the page,
+ * that shows it.
+ */
 export type Fares =
-  /** The router has none, or holds it where neither the number of backends nor their names count. */
+  /** The router lacks the setting, or the setting does not depend on the number or names of the backends. */
   | { readonly how: 'not touched'; readonly source: string }
-  /** It lies with each backend: the canary gets stable's, and stable keeps it. `read`: of the Service, by its name. */
+  /**
+   * The setting is per backend. The canary gets stable's value, and stable keeps it. `read` returns it for the named
+   * Service.
+   */
   | {
       readonly how: 'with each backend';
       readonly source: string;
       readonly world: World;
       readonly read: (world: World, service: string) => unknown;
     }
-  /** It would change for users on stable, or be missing for the canary: refused before the first write. */
+  /**
+   * The setting would change for stable's users or be missing on the canary, so the route is rejected before the first
+   * write.
+   */
   | ({ readonly how: 'refused'; readonly source: string; readonly world: World } & Expected)
-  /** Users notice something that cannot be avoided, and are told before. */
+  /** Users will notice an unavoidable change, so the pre-flight check warns about it. */
   | ({ readonly how: 'warned of'; readonly source: string; readonly world: World } & Expected);
 
 export type OneBackend = Readonly<Record<Setting, Fares>>;
 
-/** Adding a second backend must not change how the first is served. */
+/** Defines tests that adding the canary backend does not change how stable is served. */
 export const oneBackendConformance = (fixture: RouterFixture): void => {
   const { oneBackend } = fixture;
-  // A suite without a test fails.
+  // Vitest fails a `describe` block that has no tests.
   if (oneBackend !== undefined && Object.values(oneBackend).some(({ how }) => how !== 'not touched'))
-    describe('a second backend', () => settle(fixture, oneBackend));
+    describe('adding the canary as a second backend', () => defineBackendSettingTests(fixture, oneBackend));
 };
 
-const settle = (fixture: RouterFixture, settings: OneBackend): void => {
+const defineBackendSettingTests = (fixture: RouterFixture, settings: OneBackend): void => {
   const { router, target, weights } = fixture;
   const { service, canaryService } = target;
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
-  const found = (world: World, severity: 'error' | 'warning') =>
+  const listFindings = (world: World, severity: 'error' | 'warning') =>
     router.check(driver.read(world), target).filter((finding) => finding.severity === severity);
 
-  for (const [setting, fares] of Object.entries(settings)) {
-    if (fares.how === 'refused')
-      test(`${setting} that a second backend would change are refused`, () => {
-        expect(found(fares.world, 'error')).toContainEqual(findingOf(fares));
+  for (const [setting, effect] of Object.entries(settings)) {
+    if (effect.how === 'refused')
+      test(`rejects a route whose ${setting} would change with a second backend`, () => {
+        expect(listFindings(effect.world, 'error')).toContainEqual(findingOf(effect));
       });
-    if (fares.how === 'warned of')
-      test(`${setting} that a second backend changes are told before`, () => {
-        expect(found(fares.world, 'error')).toEqual([]);
-        expect(found(fares.world, 'warning')).toContainEqual(findingOf(fares));
+    if (effect.how === 'warned of')
+      test(`warns that a second backend changes the route's ${setting}`, () => {
+        expect(listFindings(effect.world, 'error')).toEqual([]);
+        expect(listFindings(effect.world, 'warning')).toContainEqual(findingOf(effect));
       });
-    if (fares.how === 'with each backend')
-      test(`${setting} of stable are the canary's too, at every weight, and stay as they were`, () => {
-        const { world: started, original } = driver.start(fares.world);
-        const before = fares.read(started, service ?? '');
+    if (effect.how === 'with each backend')
+      test(`copies stable's ${setting} to the canary at every weight, and leaves stable's unchanged`, () => {
+        const { world: started, original } = driver.start(effect.world);
+        const before = effect.read(started, service ?? '');
 
-        expect(found(fares.world, 'error')).toEqual([]);
+        expect(listFindings(effect.world, 'error')).toEqual([]);
         expect(before ?? null).not.toBeNull();
         for (const weight of weights) {
-          const now = driver.set(started, weight, original);
-          expect(fares.read(now, service ?? '')).toEqual(before);
-          expect(fares.read(now, canaryService ?? '')).toEqual(before);
+          const snapshot = driver.set(started, weight, original);
+          expect(effect.read(snapshot, service ?? '')).toEqual(before);
+          expect(effect.read(snapshot, canaryService ?? '')).toEqual(before);
         }
       });
   }

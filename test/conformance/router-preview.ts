@@ -12,185 +12,215 @@ const COHORTS: readonly Cohort[] = [
   { kind: 'cookie', name: 'canary', value: 'always' },
 ];
 
-const OWN = { deployment: 'preview-checkout', service: 'preview-checkout', relabel: { app: 'preview-checkout' } };
+const PREVIEW_POD = {
+  deployment: 'preview-checkout',
+  service: 'preview-checkout',
+  relabel: { app: 'preview-checkout' },
+};
 
-/** What is asked of a router that leads chosen requests to the new version, with one kind of them. */
-const conformanceFor = (fixture: RouterFixture, cohort: Cohort, use: 'preview' | 'match'): void => {
+/** Defines the tests for routing one kind of cohort (header or cookie) to the new version. */
+const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: 'preview' | 'match'): void => {
   const { router, world, weights, written, kept, inserts } = fixture;
   const target: Target = {
     ...fixture.target,
     preview:
       use === 'match'
         ? { cohort, own: null, match: true }
-        : { cohort, own: router.preview?.ownPod === true ? OWN : null },
+        : { cohort, own: router.preview?.ownPod === true ? PREVIEW_POD : null },
   };
   const onWrite = checkedWrite(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf({ ...fixture, target }, guard);
-  const made: readonly ObjectRef[] = router.creates?.(target) ?? [];
-  const users: readonly ObjectRef[] = kept ?? written;
-  const marked = [...users, ...made];
-  const [first = 0, second = 0] = weights;
-  const want = (canary: number, isOpen = true): Traffic => ({ canary, cohort: isOpen ? cohort : null, mirror: 0 });
-  const planned = (now: World, traffic: Traffic, original: Json): readonly WriteRequest[] => {
-    const result = router.plan(driver.read(now), target, traffic, guard, original);
+  const createdRefs: readonly ObjectRef[] = router.creates?.(target) ?? [];
+  const userRefs: readonly ObjectRef[] = kept ?? written;
+  const fencedRefs = [...userRefs, ...createdRefs];
+  const [firstWeight = 0, secondWeight = 0] = weights;
+  const buildTraffic = (canary: number, isOpen = true): Traffic => ({
+    canary,
+    cohort: isOpen ? cohort : null,
+    mirror: 0,
+  });
+  const planTraffic = (snapshot: World, traffic: Traffic, original: Json): readonly WriteRequest[] => {
+    const result = router.plan(driver.read(snapshot), target, traffic, guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
-  const set = (now: World, traffic: Traffic, original: Json): World =>
-    sendAll(now, planned(now, traffic, original), onWrite);
-  const seenIn = (now: World, original: Json): unknown => {
-    const current = router.current(driver.read(now), target, original);
+  const setTraffic = (snapshot: World, traffic: Traffic, original: Json): World =>
+    sendAll(snapshot, planTraffic(snapshot, traffic, original), onWrite);
+  const readTraffic = (snapshot: World, original: Json): unknown => {
+    const current = router.current(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
 
-  describe(`a ${use} by ${cohort.kind}`, () => {
+  describe(`${use} routing by ${cohort.kind}`, () => {
     if (use === 'match')
-      test('leaves no rule behind that would keep the cohort from the weights', () => {
+      test('removes the `match` rule when it ends, so that the weights apply to the cohort again', () => {
         const { world: started, original } = driver.start(world);
-        const entered = set(started, want(0, false), original);
-        const ended = set(set(entered, want(0), original), want(0, false), original);
-        const [after, without] = [set(ended, want(first, false), original), set(entered, want(first, false), original)];
+        const entered = setTraffic(started, buildTraffic(0, false), original);
+        const ended = setTraffic(setTraffic(entered, buildTraffic(0), original), buildTraffic(0, false), original);
+        const [after, neverMatched] = [
+          setTraffic(ended, buildTraffic(firstWeight, false), original),
+          setTraffic(entered, buildTraffic(firstWeight, false), original),
+        ];
 
-        expect([...after.keys()].sort()).toEqual([...without.keys()].sort());
-        expect(specs(after, users)).toEqual(specs(without, users));
+        expect([...after.keys()].sort()).toEqual([...neverMatched.keys()].sort());
+        expect(specs(after, userRefs)).toEqual(specs(neverMatched, userRefs));
       });
 
-    test('opens without a share for the users, and stands beside every weight', () => {
-      let { world: now, original } = driver.start(world);
-      for (const weight of [0, first, second]) {
-        now = set(now, want(weight), original);
-        expect(seenIn(now, original)).toEqual(want(weight));
-        expect(planned(now, want(weight), original)).toEqual([]);
+    test('routes the cohort to the new version at weight 0 and at higher weights', () => {
+      let { world: snapshot, original } = driver.start(world);
+      for (const weight of [0, firstWeight, secondWeight]) {
+        snapshot = setTraffic(snapshot, buildTraffic(weight), original);
+        expect(readTraffic(snapshot, original)).toEqual(buildTraffic(weight));
+        expect(planTraffic(snapshot, buildTraffic(weight), original)).toEqual([]);
       }
     });
 
-    test('closes when it is wanted no more, and the weight stands', () => {
+    test('stops routing the cohort when asked, and keeps the weight', () => {
       const { world: started, original } = driver.start(world);
-      const now = set(set(started, want(first), original), want(first, false), original);
+      const snapshot = setTraffic(
+        setTraffic(started, buildTraffic(firstWeight), original),
+        buildTraffic(firstWeight, false),
+        original,
+      );
 
-      expect(seenIn(now, original)).toEqual(want(first, false));
-      expect(planned(now, want(first, false), original)).toEqual([]);
+      expect(readTraffic(snapshot, original)).toEqual(buildTraffic(firstWeight, false));
+      expect(planTraffic(snapshot, buildTraffic(firstWeight, false), original)).toEqual([]);
     });
 
-    test('is closed by the way back, whoever holds the rollout, and by nobody after the point of no return', () => {
+    test('stops cohort routing on rollback, even after a takeover, but not after the point of no return', () => {
       const { world: started, original } = driver.start(world);
-      for (const weight of [0, first]) {
-        const open = set(started, want(weight), original);
-        const taken = driverOf(
+      for (const weight of [0, firstWeight]) {
+        const open = setTraffic(started, buildTraffic(weight), original);
+        const takenOver = driverOf(
           { ...fixture, target },
           { ...guard, holder: { ...guard.holder, value: 'token-2' } },
         ).claim(open);
-        const committed = unmark(open, marked, [guard.wayBack.key]);
+        const committed = unmark(open, fencedRefs, [guard.wayBack.key]);
         for (const requests of [
           router.planRollback(driver.read(open), target, guard, original),
-          // Before the first weight they are for an entry that is still to come, where it comes with a weight.
+          // The deferred rollback is skipped at weight 0, because some routers add the canary backend only with the
+          // first weight.
           ...(weight === 0 ? [] : [router.planDeferredRollback(driver.read(open), target, guard)]),
         ]) {
           expect(requests.length).toBeGreaterThan(0);
-          // One write for each object: no proxy sees the weights returned and the preview open in one route.
+          // Each object gets one write, so no proxy sees a route with rolled-back weights and an open preview.
           expect(new Set(requests.map(({ ref }) => toCacheKey(ref))).size).toBe(requests.length);
-          const home = sendAll(taken, requests, onWrite);
-          expect(seenIn(home, original)).toEqual(want(0, false));
-          expect(router.planRollback(driver.read(home), target, guard, original)).toEqual([]);
+          const rolledBack = sendAll(takenOver, requests, onWrite);
+          expect(readTraffic(rolledBack, original)).toEqual(buildTraffic(0, false));
+          expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
           for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
         }
       }
     });
 
-    test('leaves the objects of the user as they were, open or closed', () => {
+    test("restores the user's objects, whether or not cohort routing is still active", () => {
       const { world: started, original } = driver.start(world);
-      const open = set(started, want(first), original);
+      const open = setTraffic(started, buildTraffic(firstWeight), original);
 
-      for (const now of [open, driver.back(open, original)]) {
-        const restored = driver.restore(now, original);
-        expect(specs(restored, users)).toEqual(specs(started, users));
-        for (const ref of made) expect(restored.has(toCacheKey(ref))).toBe(false);
+      for (const snapshot of [open, driver.back(open, original)]) {
+        const restored = driver.restore(snapshot, original);
+        expect(specs(restored, userRefs)).toEqual(specs(started, userRefs));
+        for (const ref of createdRefs) expect(restored.has(toCacheKey(ref))).toBe(false);
         expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
       }
     });
 
-    test('is taken for nothing of the user: neither for a rule that was added, nor for a route to release by', () => {
+    test("does not mistake the cohort's rule or route for one that the user added", () => {
       const { world: started, original } = driver.start(world);
-      const findings = (now: World): unknown => router.check(driver.read(now), target, original);
-      const routes = (now: World): unknown =>
-        router.candidates([...now.values()], { namespace: target.namespace, name: target.service ?? '' });
+      const listFindings = (snapshot: World): unknown => router.check(driver.read(snapshot), target, original);
+      const listCandidateRoutes = (snapshot: World): unknown =>
+        router.candidates([...snapshot.values()], { namespace: target.namespace, name: target.service ?? '' });
 
-      for (const weight of [0, first]) {
-        const [closed, open] = [false, true].map((isOpen) => set(started, want(weight, isOpen), original));
+      for (const weight of [0, firstWeight]) {
+        const [closed, open] = [false, true].map((isOpen) =>
+          setTraffic(started, buildTraffic(weight, isOpen), original),
+        );
         if (closed === undefined || open === undefined) throw new Error('there are two');
-        for (const now of [open, set(open, want(weight, false), original)]) {
-          expect(findings(now)).toEqual(findings(closed));
-          expect(routes(now)).toEqual(routes(closed));
+        for (const snapshot of [open, setTraffic(open, buildTraffic(weight, false), original)]) {
+          expect(listFindings(snapshot)).toEqual(listFindings(closed));
+          expect(listCandidateRoutes(snapshot)).toEqual(listCandidateRoutes(closed));
         }
       }
     });
 
-    test('whoever comes after a kill between any two writes finds the way back to the objects of the user', () => {
+    test("lets the next run restore the user's objects after a kill between any two writes", () => {
       const { world: started, original } = driver.start(world);
-      const next = driverOf(
-        { ...fixture, target, written: [...written, ...made] },
+      const nextRunDriver = driverOf(
+        { ...fixture, target, written: [...written, ...createdRefs] },
         { ...guard, holder: { ...guard.holder, value: 'token-2' } },
       );
-      const steps = [want(0), want(first), want(second, false), want(0)];
-      const left: World[] = [started];
+      const steps = [buildTraffic(0), buildTraffic(firstWeight), buildTraffic(secondWeight, false), buildTraffic(0)];
+      const crashPoints: World[] = [started];
       for (const step of steps)
-        for (const request of planned(left.at(-1) ?? started, step, original))
-          left.push(sendAll(left.at(-1) ?? started, [request], onWrite));
+        for (const request of planTraffic(crashPoints.at(-1) ?? started, step, original))
+          crashPoints.push(sendAll(crashPoints.at(-1) ?? started, [request], onWrite));
 
-      for (const killed of left) {
-        const home = next.back(next.claim(killed), original);
-        expect(specs(next.restore(home, original), users)).toEqual(specs(started, users));
-        expect(specs(next.restore(next.claim(killed), original), users)).toEqual(specs(started, users));
-        for (const ref of made) expect(next.restore(home, original).has(toCacheKey(ref))).toBe(false);
+      for (const crashPoint of crashPoints) {
+        const rolledBack = nextRunDriver.back(nextRunDriver.claim(crashPoint), original);
+        expect(specs(nextRunDriver.restore(rolledBack, original), userRefs)).toEqual(specs(started, userRefs));
+        expect(specs(nextRunDriver.restore(nextRunDriver.claim(crashPoint), original), userRefs)).toEqual(
+          specs(started, userRefs),
+        );
+        for (const ref of createdRefs)
+          expect(nextRunDriver.restore(rolledBack, original).has(toCacheKey(ref))).toBe(false);
       }
     });
 
     for (const [index, insert] of inserts.entries())
-      test(`is closed and removed after foreign insertion ${index}, which stays`, () => {
+      test(`removes the cohort's rule after another writer's insertion ${index}, and keeps the insertion`, () => {
         const { world: started, original } = driver.start(world);
-        const inserted = (now: World): World =>
-          written.reduce((all, ref) => write(all, ref, insert(objectAt(all, ref)), onWrite), now);
-        const foreign = (now: World): unknown => users.map((ref) => fixture.foreign(objectAt(now, ref)));
-        const [closed, open] = [false, true].map((isOpen) => inserted(set(started, want(first, isOpen), original)));
+        const applyInsertion = (snapshot: World): World =>
+          written.reduce((updated, ref) => write(updated, ref, insert(objectAt(updated, ref)), onWrite), snapshot);
+        const getUserOwnedParts = (snapshot: World): unknown =>
+          userRefs.map((ref) => fixture.foreign(objectAt(snapshot, ref)));
+        const [closed, open] = [false, true].map((isOpen) =>
+          applyInsertion(setTraffic(started, buildTraffic(firstWeight, isOpen), original)),
+        );
         if (closed === undefined || open === undefined) throw new Error('there are two');
 
-        const home = driver.back(open, original);
+        const rolledBack = driver.back(open, original);
 
-        expect(seenIn(home, original)).toEqual(want(0, false));
-        expect(foreign(driver.restore(home, original))).toEqual(foreign(driver.restore(closed, original)));
+        expect(readTraffic(rolledBack, original)).toEqual(buildTraffic(0, false));
+        expect(getUserOwnedParts(driver.restore(rolledBack, original))).toEqual(
+          getUserOwnedParts(driver.restore(closed, original)),
+        );
       });
 
-    test('a run that lost the rollout opens nothing', () => {
+    test('does not let a run that lost the lock start cohort routing', () => {
       const { world: started, original } = driver.start(world);
-      const entered = set(started, want(0, false), original);
-      const taken = driverOf({ ...fixture, target }, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
-        entered,
-      );
+      const entered = setTraffic(started, buildTraffic(0, false), original);
+      const takenOver = driverOf(
+        { ...fixture, target },
+        { ...guard, holder: { ...guard.holder, value: 'token-2' } },
+      ).claim(entered);
 
-      for (const request of planned(entered, want(0), original)) {
-        const after = send(taken, request, onWrite) ?? taken;
-        expect(seenIn(after, original)).toEqual(want(0, false));
+      for (const request of planTraffic(entered, buildTraffic(0), original)) {
+        const after = send(takenOver, request, onWrite) ?? takenOver;
+        expect(readTraffic(after, original)).toEqual(buildTraffic(0, false));
       }
     });
   });
 };
 
-/** Routes that know no headers are refused, and nothing more is asked of them. */
+/**
+ * Defines the `preview` and `match` tests for a router. If the route cannot match a cohort, tests only that it is
+ * rejected.
+ */
 export const previewConformance = (fixture: RouterFixture): void => {
   const { router, target, world } = fixture;
   if (router.preview === undefined) return;
-  const own = router.preview.ownPod ? OWN : null;
+  const previewPod = router.preview.ownPod ? PREVIEW_POD : null;
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   for (const cohort of COHORTS) {
-    const asked = { ...target, preview: { cohort, own } };
-    const seen = driverOf({ ...fixture, target: asked }, guard).read(world);
-    if (router.check(seen, asked).every(({ severity }) => severity !== 'error'))
-      for (const use of ['preview', 'match'] as const) conformanceFor(fixture, cohort, use);
+    const previewTarget = { ...target, preview: { cohort, own: previewPod } };
+    const cache = driverOf({ ...fixture, target: previewTarget }, guard).read(world);
+    if (router.check(cache, previewTarget).every(({ severity }) => severity !== 'error'))
+      for (const use of ['preview', 'match'] as const) defineCohortRoutingTests(fixture, cohort, use);
     else
-      test(`a preview by ${cohort.kind} is refused with the reason`, () => {
-        const refused = router.check(seen, asked).filter(({ severity }) => severity === 'error');
-        expect(refused.map(({ rule }) => rule)).toContain('preview-route-unsupported');
+      test(`rejects a preview by ${cohort.kind} on an unsupported route with \`preview-route-unsupported\``, () => {
+        const errors = router.check(cache, previewTarget).filter(({ severity }) => severity === 'error');
+        expect(errors.map(({ rule }) => rule)).toContain('preview-route-unsupported');
         expect(
           router.check(driverOf(fixture, guard).read(world), target).filter(({ severity }) => severity === 'error'),
         ).toEqual([]);

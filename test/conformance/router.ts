@@ -18,40 +18,40 @@ import { previewConformance } from './router-preview.ts';
 import { stickyConformance } from './router-sticky.ts';
 import { objectAt, operationsOf, send, sendAll, type World, without, write } from './world.ts';
 
-/** What is asked beside the rest of a router that makes the objects which hold its weights. */
-const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): void => {
+/** Defines the extra tests for a router that creates the objects which hold its weights. */
+const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly ObjectRef[]): void => {
   const { router, target, written, world, weights } = fixture;
   const onWrite = checkedWrite(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
-  const [first = 0] = weights;
-  const creations = (requests: readonly WriteRequest[]) => requests.filter(({ verb }) => verb === 'create');
-  /** A namesake that somebody else made. */
-  const strange = (now: World): World =>
+  const [firstWeight = 0] = weights;
+  const filterCreateRequests = (requests: readonly WriteRequest[]) => requests.filter(({ verb }) => verb === 'create');
+  /** Makes the router's objects look like someone else's objects with the same names. */
+  const withForeignOwnership = (snapshot: World): World =>
     unmark(
-      written.reduce((all, ref) => {
-        const object = objectAt(all, ref);
+      written.reduce((updated, ref) => {
+        const object = objectAt(updated, ref);
         const labels = { app: 'other' };
-        return write(all, ref, { ...object, metadata: { ...object.metadata, labels } });
-      }, now),
+        return write(updated, ref, { ...object, metadata: { ...object.metadata, labels } });
+      }, snapshot),
       written,
       [guard.holder.key, guard.wayBack.key],
     );
 
-  describe('making objects', () => {
-    test('names them before they are there, in what it reads too', () => {
+  describe('objects that the router creates', () => {
+    test('lists the objects it will create in `creates` and `reads`', () => {
       expect(router.creates?.(target)).toEqual(written);
       for (const ref of written) expect(router.reads(target)).toContainEqual(ref);
     });
 
-    test('makes them with both marks and the label of what is managed, and without traffic', () => {
-      const { world: now, original } = driver.start(world);
+    test('creates its objects with both fencing tokens and the managed-by label, and no canary traffic', () => {
+      const { world: snapshot, original } = driver.start(world);
 
-      for (const weight of [0, first]) {
-        const created = creations(driver.planned(now, weight, original));
+      for (const weight of [0, firstWeight]) {
+        const created = filterCreateRequests(driver.planned(snapshot, weight, original));
         expect(created.map(({ ref }) => ref)).toEqual(written);
         for (const request of created) {
-          const after = send(now, request, onWrite) ?? now;
+          const after = send(snapshot, request, onWrite) ?? snapshot;
           const object = objectAt(after, request.ref);
           expect(object.metadata.labels?.[MANAGED_BY_LABEL]).toBe(MANAGED_BY_VALUE);
           expect(readFencingToken(object, guard.holder)).toBe(guard.holder.value);
@@ -61,66 +61,67 @@ const makingConformance = (fixture: RouterFixture, kept: readonly ObjectRef[]): 
       }
     });
 
-    test('a creation that comes twice is refused, and its first answer stands', () => {
+    test('fails a repeated create request, and plans no further write', () => {
       const { world: started, original } = driver.start(world);
-      const created = creations(driver.planned(started, 0, original));
-      const now = sendAll(started, created, onWrite);
+      const created = filterCreateRequests(driver.planned(started, 0, original));
+      const snapshot = sendAll(started, created, onWrite);
 
-      for (const request of created) expect(send(now, request, onWrite)).toBeNull();
-      expect(driver.planned(now, 0, original)).toEqual([]);
+      for (const request of created) expect(send(snapshot, request, onWrite)).toBeNull();
+      expect(driver.planned(snapshot, 0, original)).toEqual([]);
     });
 
-    test('one that was removed after the point of no return comes back without a way back', () => {
+    test('recreates an object deleted after the point of no return without the rollback token', () => {
       const { world: started, original } = driver.start(world);
-      const committed = unmark(driver.set(started, first, original), [...kept, ...written], [guard.wayBack.key]);
+      const committed = unmark(driver.set(started, firstWeight, original), [...kept, ...written], [guard.wayBack.key]);
 
-      const again = driver.set(without(committed, written), first, original);
+      const recreated = driver.set(without(committed, written), firstWeight, original);
 
-      expect(driver.share(again, original)).toBe(first);
-      for (const ref of written) expect(readFencingToken(objectAt(again, ref), guard.wayBack)).toBeNull();
-      for (const request of router.planDeferredRollback(driver.read(again), target, guard))
-        expect(send(again, request, onWrite)).toBeNull();
+      expect(driver.share(recreated, original)).toBe(firstWeight);
+      for (const ref of written) expect(readFencingToken(objectAt(recreated, ref), guard.wayBack)).toBeNull();
+      for (const request of router.planDeferredRollback(driver.read(recreated), target, guard))
+        expect(send(recreated, request, onWrite)).toBeNull();
     });
 
-    test("somebody else's object of that name is neither changed nor deleted", () => {
+    test("neither changes nor deletes someone else's object with the same name", () => {
       const { world: started, original } = driver.start(world);
-      const now = strange(driver.set(started, first, original));
-      const seen = driver.read(now);
+      const snapshot = withForeignOwnership(driver.set(started, firstWeight, original));
+      const cache = driver.read(snapshot);
 
-      expect(router.planRollback(seen, target, guard, original)).toEqual([]);
-      expect(router.planDeferredRollback(seen, target, guard)).toEqual([]);
-      expect(router.restore(seen, target, original, guard)).toEqual([]);
-      for (const request of driver.planned(now, 0, original)) expect(send(now, request, onWrite)).toBeNull();
+      expect(router.planRollback(cache, target, guard, original)).toEqual([]);
+      expect(router.planDeferredRollback(cache, target, guard)).toEqual([]);
+      expect(router.restore(cache, target, original, guard)).toEqual([]);
+      for (const request of driver.planned(snapshot, 0, original)) expect(send(snapshot, request, onWrite)).toBeNull();
     });
 
-    test('a deletion is refused when the object was changed since it was read', () => {
+    test('fails to delete an object that changed after it was read', () => {
       const { world: started, original } = driver.start(world);
-      const now = driver.set(started, first, original);
-      const requests = router.restore(driver.read(now), target, original, guard);
-      const moved = driver.back(now, original);
+      const snapshot = driver.set(started, firstWeight, original);
+      const requests = router.restore(driver.read(snapshot), target, original, guard);
+      const changed = driver.back(snapshot, original);
 
       expect(requests.map(({ verb }) => verb)).toEqual(written.map(() => 'delete'));
-      for (const request of requests) expect(send(moved, request, onWrite)).toBeNull();
-      const restored = driver.restore(moved, original);
+      for (const request of requests) expect(send(changed, request, onWrite)).toBeNull();
+      const restored = driver.restore(changed, original);
       for (const ref of written) expect(restored.has(toCacheKey(ref))).toBe(false);
     });
 
-    test('weight 0 can be had whatever became of the user objects', () => {
+    test("can set weight 0 even after the user's routes are deleted", () => {
       const { world: started, original } = driver.start(world);
-      const now = without(driver.set(started, first, original), kept);
+      const snapshot = without(driver.set(started, firstWeight, original), kept);
 
-      expect(router.current(driver.read(now), target, original).ok).toBe(false);
+      expect(router.current(driver.read(snapshot), target, original).ok).toBe(false);
       expect(
-        router.plan(driver.read(now), target, { canary: first, cohort: null, mirror: 0 }, guard, original).ok,
+        router.plan(driver.read(snapshot), target, { canary: firstWeight, cohort: null, mirror: 0 }, guard, original)
+          .ok,
       ).toBe(false);
-      for (const home of [driver.set(now, 0, original), driver.back(now, original)])
-        for (const { canary } of fixture.splits(home)) expect(canary).toBe(0);
+      for (const rolledBack of [driver.set(snapshot, 0, original), driver.back(snapshot, original)])
+        for (const { canary } of fixture.splits(rolledBack)) expect(canary).toBe(0);
     });
   });
 };
 
-/** Reason codes are public: the catalog must not change them. */
-const CODES: Partial<Record<RuleId, ReasonCode>> = {
+/** The expected reason code of each rule. Reason codes are public, so the rule catalog must not change them. */
+const REASON_CODE_BY_RULE: Partial<Record<RuleId, ReasonCode>> = {
   'route-missing': 'route-not-found',
   'route-no-stable-backend': 'route-not-found',
   'route-delegates': 'route-not-found',
@@ -130,63 +131,69 @@ const CODES: Partial<Record<RuleId, ReasonCode>> = {
   'replicas-stable-empty': 'stable-not-healthy',
 };
 
-/** What a router has to refuse before the first write, and what it says that it cannot do. */
-const refusingConformance = (fixture: RouterFixture): void => {
+/** Defines the tests of the routes that a router must reject before the first write, and of its declared limits. */
+const defineRouteRejectionTests = (fixture: RouterFixture): void => {
   const { router, target, world, weights } = fixture;
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
-  const [first = 0] = weights;
+  const [firstWeight = 0] = weights;
 
-  describe('refusing', () => {
-    test.each(fixture.broken)('$name is refused by $rule', ({ world: broken, ...expected }) => {
+  describe('rejected routes and unsupported features', () => {
+    test.each(fixture.broken)('rejects the route ($name) with $rule', ({ world: broken, ...expected }) => {
       const errors = router.check(driver.read(broken), target).filter(({ severity }) => severity === 'error');
 
       expect(errors).toContainEqual(findingOf(expected));
-      expect(errors.find(({ rule }) => rule === expected.rule)?.code).toBe(CODES[expected.rule] ?? 'route-unsupported');
+      expect(errors.find(({ rule }) => rule === expected.rule)?.code).toBe(
+        REASON_CODE_BY_RULE[expected.rule] ?? 'route-unsupported',
+      );
     });
 
-    test.each(fixture.broken)('$name never makes a method throw', ({ world: broken }) => {
-      const seen = driver.read(broken);
-      const original = router.original(seen, target);
+    test.each(fixture.broken)('never throws on an invalid route: $name', ({ world: broken }) => {
+      const cache = driver.read(broken);
+      const original = router.original(cache, target);
 
       expect(() => {
-        router.current(seen, target, original);
-        router.plan(seen, target, toWeightOnlyTraffic(first), guard, original);
-        router.planRollback(seen, target, guard, original);
-        router.planDeferredRollback(seen, target, guard);
-        router.restore(seen, target, original, guard);
-        router.verify(seen, target, toWeightOnlyTraffic(first), original);
-        router.fields(seen, target);
-        router.settleMs?.(seen, target);
+        router.current(cache, target, original);
+        router.plan(cache, target, toWeightOnlyTraffic(firstWeight), guard, original);
+        router.planRollback(cache, target, guard, original);
+        router.planDeferredRollback(cache, target, guard);
+        router.restore(cache, target, original, guard);
+        router.verify(cache, target, toWeightOnlyTraffic(firstWeight), original);
+        router.fields(cache, target);
+        router.settleMs?.(cache, target);
       }).not.toThrow();
     });
 
-    test('a header, a cookie or a mirror that the router cannot do is a problem, not a silence', () => {
-      const { world: now, original } = driver.start(world);
-      const plan = (want: Parameters<TrafficRouter['plan']>[2]) =>
-        router.plan(driver.read(now), target, want, guard, original).ok;
+    test('plans header, cookie and mirror traffic only if its capabilities include them', () => {
+      const { world: snapshot, original } = driver.start(world);
+      const canPlan = (traffic: Parameters<TrafficRouter['plan']>[2]) =>
+        router.plan(driver.read(snapshot), target, traffic, guard, original).ok;
       const { header, cookie, mirror } = router.abilities;
 
-      expect(plan({ canary: first, cohort: { kind: 'header', name: 'x-canary', value: '1' }, mirror: 0 })).toBe(header);
-      expect(plan({ canary: first, cohort: { kind: 'cookie', name: 'canary', value: '1' }, mirror: 0 })).toBe(cookie);
-      expect(plan({ canary: first, cohort: null, mirror: 1000 })).toBe(mirror);
+      expect(
+        canPlan({ canary: firstWeight, cohort: { kind: 'header', name: 'x-canary', value: '1' }, mirror: 0 }),
+      ).toBe(header);
+      expect(canPlan({ canary: firstWeight, cohort: { kind: 'cookie', name: 'canary', value: '1' }, mirror: 0 })).toBe(
+        cookie,
+      );
+      expect(canPlan({ canary: firstWeight, cohort: null, mirror: 1000 })).toBe(mirror);
     });
 
-    test('all traffic on the canary is possible exactly when the router says so', () => {
-      const { world: now, original } = driver.start(world);
+    test('plans 100% canary traffic only if its capabilities include `allTraffic`', () => {
+      const { world: snapshot, original } = driver.start(world);
 
-      const result = router.plan(driver.read(now), target, toWeightOnlyTraffic(10_000), guard, original);
+      const result = router.plan(driver.read(snapshot), target, toWeightOnlyTraffic(10_000), guard, original);
 
       expect(result.ok).toBe(router.abilities.allTraffic);
     });
   });
 };
 
-/** Where a random test fails, its seed is in the message: the runs are the same each time. */
-const RUNS = { seed: 20_261_121, numRuns: cases(25, 150) };
+/** The seed is fixed, so every run generates the same cases. A failure message includes it. */
+const PROPERTY_TEST_OPTIONS = { seed: 20_261_121, numRuns: cases(25, 150) };
 
-/** The same patch with texts in place of the numbers that it writes, also of those in the text of an annotation. */
-const spoilt = (body: unknown): readonly unknown[] =>
+/** Replaces each number that a patch writes with a string, including numbers inside an annotation's value. */
+const withNonNumericWeights = (body: unknown): readonly unknown[] =>
   asArray(body).map((operation) =>
     asRecord(operation)['op'] === 'test'
       ? operation
@@ -198,18 +205,19 @@ const spoilt = (body: unknown): readonly unknown[] =>
         ),
   );
 
-/** The suite that every router must pass; what is special about one has tests of its own. */
+/** Defines the tests that every router must pass. Behaviour that is specific to one router has its own tests. */
 export const routerConformance = (fixture: RouterFixture): void => {
   const { router, target, written, kept, world, weights, refuse } = fixture;
   const onWrite = checkedWrite(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = driverOf(fixture, guard);
-  const [first = 0, second = 0] = weights;
-  const last = weights.at(-1) ?? 0;
-  const expectNeverEmpty = (now: World): void => {
-    for (const { stable, canary } of fixture.splits(now)) expect(stable + canary).toBeGreaterThan(0);
+  const [firstWeight = 0, secondWeight = 0] = weights;
+  const lastWeight = weights.at(-1) ?? 0;
+  const expectNeverEmpty = (snapshot: World): void => {
+    for (const { stable, canary } of fixture.splits(snapshot)) expect(stable + canary).toBeGreaterThan(0);
   };
-  const foreign = (now: World): unknown => (kept ?? written).map((ref) => fixture.foreign(objectAt(now, ref)));
+  const getUserOwnedParts = (snapshot: World): unknown =>
+    (kept ?? written).map((ref) => fixture.foreign(objectAt(snapshot, ref)));
 
   describe(`router ${fixture.title}`, () => {
     previewConformance(fixture);
@@ -217,256 +225,275 @@ export const routerConformance = (fixture: RouterFixture): void => {
     stickyConformance(fixture);
 
     describe('setting a weight', () => {
-      test('finds nothing wrong with a valid world', () => {
+      test('reports no errors and weight 0 for a valid route', () => {
         expect(router.check(driver.read(world), target).filter(({ severity }) => severity === 'error')).toEqual([]);
         expect(driver.share(world, router.original(driver.read(world), target))).toBe(0);
       });
 
-      test('a weight that is no number would be found in each object that it writes', () => {
-        const { world: now, original } = driver.enter(world);
+      test("the fixture's validation catches a non-numeric weight in each written object", () => {
+        const { world: snapshot, original } = driver.enter(world);
 
-        for (const { ref, body } of driver.planned(now, last, original)) {
-          expect(fixture.faults(objectAt(now, ref))).toEqual([]);
-          expect(fixture.faults(patched(objectAt(now, ref), spoilt(body)))).not.toEqual([]);
+        for (const { ref, body } of driver.planned(snapshot, lastWeight, original)) {
+          expect(fixture.faults(objectAt(snapshot, ref))).toEqual([]);
+          expect(fixture.faults(patched(objectAt(snapshot, ref), withNonNumericWeights(body)))).not.toEqual([]);
         }
       });
 
-      test('reads back every weight that it has set, split natively as asked', () => {
-        let { world: now, original } = driver.start(world);
-        for (const weight of [...weights, first]) {
-          now = driver.set(now, weight, original);
-          expect(driver.share(now, original)).toBe(weight);
-          for (const { stable, canary } of fixture.splits(now))
+      test('reads back every weight that it sets, and the native weights match', () => {
+        let { world: snapshot, original } = driver.start(world);
+        for (const weight of [...weights, firstWeight]) {
+          snapshot = driver.set(snapshot, weight, original);
+          expect(driver.share(snapshot, original)).toBe(weight);
+          for (const { stable, canary } of fixture.splits(snapshot))
             if (stable + canary > 0) expect(Math.floor((canary * 10_000) / (canary + stable))).toBe(weight);
-          expectNeverEmpty(now);
+          expectNeverEmpty(snapshot);
         }
       });
 
-      test('writes nothing when it is so already', () => {
-        const { world: now, original } = driver.start(world);
+      test('writes nothing if the weight is already set', () => {
+        const { world: snapshot, original } = driver.start(world);
 
         for (const weight of [0, ...weights]) {
-          const once = driver.set(now, weight, original);
+          const once = driver.set(snapshot, weight, original);
           expect(driver.planned(once, weight, original)).toEqual([]);
         }
       });
 
-      test('sends one patch per object, with both weights in it', () => {
-        const { world: now, original } = driver.enter(world);
+      test('sends at most one patch per object to set a weight', () => {
+        const { world: snapshot, original } = driver.enter(world);
 
-        const requests = driver.planned(now, last, original);
+        const requests = driver.planned(snapshot, lastWeight, original);
 
         expect(requests.length).toBeGreaterThan(0);
         expect(new Set(requests.map(({ ref }) => ref.name)).size).toBe(requests.length);
       });
 
-      test('leaves everything foreign, and its order, as it was', () => {
-        let { world: now, original } = driver.start(world);
-        const before = foreign(now);
+      test("leaves the user's other fields and their order unchanged", () => {
+        let { world: snapshot, original } = driver.start(world);
+        const before = getUserOwnedParts(snapshot);
 
         for (const weight of weights) {
-          now = driver.set(now, weight, original);
-          expect(foreign(now)).toEqual(before);
+          snapshot = driver.set(snapshot, weight, original);
+          expect(getUserOwnedParts(snapshot)).toEqual(before);
         }
-        now = driver.back(now, original);
-        expect(foreign(now)).toEqual(before);
-        expect(foreign(driver.restore(now, original))).toEqual(before);
+        snapshot = driver.back(snapshot, original);
+        expect(getUserOwnedParts(snapshot)).toEqual(before);
+        expect(getUserOwnedParts(driver.restore(snapshot, original))).toEqual(before);
       });
 
-      test('touches only the fields that it declares', () => {
+      test('declares its written fields for as many objects as it writes', () => {
         const declared = Object.keys(router.fields(driver.read(world), target));
 
         expect(declared).toHaveLength(written.length);
       });
 
-      test('reports a reverted entry, and can set it again', () => {
-        const { world: now, original } = driver.start(world);
-        let reverted = driver.set(now, first, original);
+      test('detects a reverted canary backend, and can set the weight again', () => {
+        const { world: snapshot, original } = driver.start(world);
+        let reverted = driver.set(snapshot, firstWeight, original);
         if (kept !== undefined) reverted = without(reverted, written);
         else
           for (const ref of written)
-            reverted = write(reverted, ref, fixture.revert(objectAt(reverted, ref), objectAt(now, ref)), onWrite);
+            reverted = write(reverted, ref, fixture.revert(objectAt(reverted, ref), objectAt(snapshot, ref)), onWrite);
 
-        expect(driver.share(reverted, original)).not.toBe(first);
-        expect(driver.share(driver.set(reverted, first, original), original)).toBe(first);
+        expect(driver.share(reverted, original)).not.toBe(firstWeight);
+        expect(driver.share(driver.set(reverted, firstWeight, original), original)).toBe(firstWeight);
       });
     });
 
     describe('fencing', () => {
-      test('a forward patch is refused after another run has taken the rollout over', () => {
-        const { world: now, original } = driver.enter(world);
-        const taken = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(now);
+      test('a weight patch fails after another run takes over the rollout', () => {
+        const { world: snapshot, original } = driver.enter(world);
+        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
+          snapshot,
+        );
 
-        for (const request of driver.planned(now, first, original)) expect(send(taken, request, onWrite)).toBeNull();
+        for (const request of driver.planned(snapshot, firstWeight, original))
+          expect(send(takenOver, request, onWrite)).toBeNull();
       });
 
-      test('restoring is refused after another run has taken the rollout over', () => {
+      test('a restore request fails after another run takes over the rollout', () => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, first, original);
-        const taken = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(now);
+        const snapshot = driver.set(started, firstWeight, original);
+        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
+          snapshot,
+        );
 
-        const requests = router.restore(driver.read(now), target, original, guard);
+        const requests = router.restore(driver.read(snapshot), target, original, guard);
 
         expect(requests.length > 0).toBe(fixture.restores);
-        for (const request of requests) expect(send(taken, request, onWrite)).toBeNull();
+        for (const request of requests) expect(send(takenOver, request, onWrite)).toBeNull();
       });
 
-      test('the way back works after another run has taken the rollout over', () => {
+      test('a rollback patch still works after another run takes over the rollout', () => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, first, original);
-        const taken = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(now);
+        const snapshot = driver.set(started, firstWeight, original);
+        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
+          snapshot,
+        );
 
-        const home = sendAll(taken, router.planRollback(driver.read(now), target, guard, original), onWrite);
+        const rolledBack = sendAll(
+          takenOver,
+          router.planRollback(driver.read(snapshot), target, guard, original),
+          onWrite,
+        );
 
-        expect(driver.share(home, original)).toBe(0);
+        expect(driver.share(rolledBack, original)).toBe(0);
       });
 
-      test('the way back is refused when its mark is gone', () => {
+      test('a rollback patch fails once the rollback token is removed', () => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, first, original);
-        const requests = router.planRollback(driver.read(now), target, guard, original);
-        const committed = unmark(now, written, [guard.wayBack.key]);
+        const snapshot = driver.set(started, firstWeight, original);
+        const requests = router.planRollback(driver.read(snapshot), target, guard, original);
+        const committed = unmark(snapshot, written, [guard.wayBack.key]);
 
         expect(requests.length).toBeGreaterThan(0);
         for (const request of requests) expect(send(committed, request, onWrite)).toBeNull();
       });
 
-      test('every patch tests a mark, and only the way back does without the identity of what was read', () => {
+      test('weight patches test the uid and holder token, and rollback patches test the rollback token', () => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, first, original);
-        const tests = (request: WriteRequest) =>
+        const snapshot = driver.set(started, firstWeight, original);
+        const listTestedPaths = (request: WriteRequest) =>
           operationsOf(request).flatMap(({ op, path }) => (op === 'test' ? [path.replaceAll('~1', '/')] : []));
 
-        for (const request of driver.planned(now, second, original)) {
-          expect(tests(request)).toContain('/metadata/uid');
-          expect(tests(request).some((path) => path.endsWith(guard.holder.key))).toBe(true);
-          expect(tests(request).includes('/metadata/generation')).toBe(fixture.testsGeneration);
+        for (const request of driver.planned(snapshot, secondWeight, original)) {
+          expect(listTestedPaths(request)).toContain('/metadata/uid');
+          expect(listTestedPaths(request).some((path) => path.endsWith(guard.holder.key))).toBe(true);
+          expect(listTestedPaths(request).includes('/metadata/generation')).toBe(fixture.testsGeneration);
         }
-        for (const request of router.planRollback(driver.read(now), target, guard, original)) {
-          expect(tests(request)).not.toContain('/metadata/generation');
-          expect(tests(request).some((path) => path.endsWith(guard.wayBack.key))).toBe(true);
-          expect(tests(request).some((path) => path.endsWith(guard.holder.key))).toBe(false);
+        for (const request of router.planRollback(driver.read(snapshot), target, guard, original)) {
+          expect(listTestedPaths(request)).not.toContain('/metadata/generation');
+          expect(listTestedPaths(request).some((path) => path.endsWith(guard.wayBack.key))).toBe(true);
+          expect(listTestedPaths(request).some((path) => path.endsWith(guard.holder.key))).toBe(false);
         }
       });
 
       if (fixture.testsGeneration || kept !== undefined)
-        test('a patch from an old read is refused, and one from a fresh read works', () => {
-          const { world: now, original } = driver.enter(world);
-          const stale = driver.planned(now, first, original);
-          const moved = driver.set(now, second, original);
+        test('a patch planned from a stale read fails, and one from a fresh read works', () => {
+          const { world: snapshot, original } = driver.enter(world);
+          const stale = driver.planned(snapshot, firstWeight, original);
+          const changed = driver.set(snapshot, secondWeight, original);
 
-          for (const request of stale) expect(send(moved, request, onWrite)).toBeNull();
-          expect(driver.share(driver.set(moved, first, original), original)).toBe(first);
+          for (const request of stale) expect(send(changed, request, onWrite)).toBeNull();
+          expect(driver.share(driver.set(changed, firstWeight, original), original)).toBe(firstWeight);
         });
     });
 
-    describe('the way back', () => {
-      test('returns all traffic from every weight, and writes nothing when it is there', () => {
-        const { world: now, original } = driver.start(world);
+    describe('rollback', () => {
+      test('rolls back from every weight, and writes nothing once stable has all traffic', () => {
+        const { world: snapshot, original } = driver.start(world);
 
         for (const weight of [0, ...weights]) {
-          const home = driver.back(driver.set(now, weight, original), original);
-          expect(driver.share(home, original)).toBe(0);
-          expectNeverEmpty(home);
-          expect(router.planRollback(driver.read(home), target, guard, original)).toEqual([]);
+          const rolledBack = driver.back(driver.set(snapshot, weight, original), original);
+          expect(driver.share(rolledBack, original)).toBe(0);
+          expectNeverEmpty(rolledBack);
+          expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
         }
       });
 
-      test('has nothing to do before the first weight', () => {
-        const { world: now, original } = driver.start(world);
+      test('plans no rollback patch before the first weight', () => {
+        const { world: snapshot, original } = driver.start(world);
 
-        expect(router.planRollback(driver.read(now), target, guard, original)).toEqual([]);
+        expect(router.planRollback(driver.read(snapshot), target, guard, original)).toEqual([]);
       });
 
-      test(`${fixture.wholeText === true ? 'made again, ' : ''}undoes a forward write that lands after it was made`, () => {
-        const { world: now, original } = driver.start(world);
-        const low = driver.set(now, first, original);
+      test(`${fixture.wholeText === true ? 'made again, ' : ''}a rollback patch undoes a weight that was written after it was first planned`, () => {
+        const { world: snapshot, original } = driver.start(world);
+        const low = driver.set(snapshot, firstWeight, original);
         const requests = router.planRollback(driver.read(low), target, guard, original);
-        const high = driver.set(low, second, original);
+        const high = driver.set(low, secondWeight, original);
 
         if (fixture.wholeText === true) for (const request of requests) expect(send(high, request, onWrite)).toBeNull();
-        const home = fixture.wholeText === true ? driver.back(high, original) : sendAll(high, requests, onWrite);
+        const rolledBack = fixture.wholeText === true ? driver.back(high, original) : sendAll(high, requests, onWrite);
 
-        expect(driver.share(home, original)).toBe(0);
-        expectNeverEmpty(home);
+        expect(driver.share(rolledBack, original)).toBe(0);
+        expectNeverEmpty(rolledBack);
       });
 
       for (const [index, insert] of fixture.inserts.entries())
-        test(`made before foreign insertion ${index} works or is refused, and made after it works`, () => {
+        test(`a rollback keeps another writer's insertion ${index}, whether planned before or after it`, () => {
           const { world: started, original } = driver.start(world);
-          const now = driver.set(started, first, original);
-          const early = router.planRollback(driver.read(now), target, guard, original);
-          const moved = written.reduce((all, ref) => write(all, ref, insert(objectAt(all, ref)), onWrite), now);
-          const before = foreign(moved);
+          const snapshot = driver.set(started, firstWeight, original);
+          const staleRollback = router.planRollback(driver.read(snapshot), target, guard, original);
+          const changed = written.reduce(
+            (updated, ref) => write(updated, ref, insert(objectAt(updated, ref)), onWrite),
+            snapshot,
+          );
+          const before = getUserOwnedParts(changed);
 
-          for (const request of early) expect(foreign(send(moved, request, onWrite) ?? moved)).toEqual(before);
-          const home = driver.back(moved, original);
+          for (const request of staleRollback)
+            expect(getUserOwnedParts(send(changed, request, onWrite) ?? changed)).toEqual(before);
+          const rolledBack = driver.back(changed, original);
 
-          expect(driver.share(home, original)).toBe(0);
-          expect(foreign(home)).toEqual(before);
-          expect(foreign(driver.restore(moved, original))).toEqual(before);
+          expect(driver.share(rolledBack, original)).toBe(0);
+          expect(getUserOwnedParts(rolledBack)).toEqual(before);
+          expect(getUserOwnedParts(driver.restore(changed, original))).toEqual(before);
         });
     });
 
-    describe('the way back for somebody else', () => {
-      // Where weight 0 takes the entry out, there is none to return from before the first weight, nor after a return.
+    describe('deferred rollback for the watchdog', () => {
+      // If weight 0 removes the canary backend, there is nothing to roll back before the first weight or after a
+      // rollback.
       const { zeroWeightEntry, unit } = router.abilities;
       const keepsEntry = zeroWeightEntry || unit === 'pods' || target.selectors !== undefined;
-      const entered = keepsEntry ? 0 : first;
+      const initialWeight = keepsEntry ? 0 : firstWeight;
 
-      test('made at the first entry, returns all traffic from every weight, and works again or is refused', () => {
+      test('a deferred rollback patch returns all traffic from every weight, and is safe to repeat', () => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, entered, original);
-        const requests = router.planDeferredRollback(driver.read(now), target, guard);
+        const snapshot = driver.set(started, initialWeight, original);
+        const requests = router.planDeferredRollback(driver.read(snapshot), target, guard);
 
         expect(requests.map(({ ref }) => ref.name)).toEqual(written.map(({ name }) => name));
-        for (const weight of [entered, ...weights]) {
-          const home = sendAll(driver.set(now, weight, original), requests, onWrite);
-          expect(driver.share(home, original)).toBe(0);
-          expectNeverEmpty(home);
-          expect(foreign(home)).toEqual(foreign(now));
-          if (keepsEntry) expect(specs(sendAll(home, requests, onWrite), written)).toEqual(specs(home, written));
-          else for (const request of requests) expect(send(home, request, onWrite)).toBeNull();
+        for (const weight of [initialWeight, ...weights]) {
+          const rolledBack = sendAll(driver.set(snapshot, weight, original), requests, onWrite);
+          expect(driver.share(rolledBack, original)).toBe(0);
+          expectNeverEmpty(rolledBack);
+          expect(getUserOwnedParts(rolledBack)).toEqual(getUserOwnedParts(snapshot));
+          if (keepsEntry)
+            expect(specs(sendAll(rolledBack, requests, onWrite), written)).toEqual(specs(rolledBack, written));
+          else for (const request of requests) expect(send(rolledBack, request, onWrite)).toBeNull();
         }
       });
 
-      test('tests the way-back mark, and no other', () => {
+      test('a deferred rollback patch tests the rollback token, but not the holder token', () => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, first, original);
-        const taken = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(now);
+        const snapshot = driver.set(started, firstWeight, original);
+        const takenOver = driverOf(fixture, { ...guard, holder: { ...guard.holder, value: 'token-2' } }).claim(
+          snapshot,
+        );
 
-        for (const request of router.planDeferredRollback(driver.read(now), target, guard)) {
-          expect(send(unmark(now, written, [guard.wayBack.key]), request, onWrite)).toBeNull();
-          sendAll(taken, [request], onWrite);
+        for (const request of router.planDeferredRollback(driver.read(snapshot), target, guard)) {
+          expect(send(unmark(snapshot, written, [guard.wayBack.key]), request, onWrite)).toBeNull();
+          sendAll(takenOver, [request], onWrite);
         }
       });
     });
 
-    describe('restoring', () => {
-      test('gives back the spec that was found, absent fields absent', () => {
-        const { world: now, original } = driver.start(world);
+    describe('restoring the original route', () => {
+      test('restores the original spec, and leaves absent fields absent', () => {
+        const { world: snapshot, original } = driver.start(world);
 
         for (const weight of [0, ...weights]) {
-          const restored = driver.restore(driver.set(now, weight, original), original);
+          const restored = driver.restore(driver.set(snapshot, weight, original), original);
           if (fixture.restores) expect(specs(restored, written)).toEqual(specs(world, written));
           expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
         }
       });
 
-      test('has nothing to do before the first write', () => {
-        const { world: now, original } = driver.start(world);
+      test('plans no restore request before the first write', () => {
+        const { world: snapshot, original } = driver.start(world);
 
-        expect(router.restore(driver.read(now), target, original, guard)).toEqual([]);
+        expect(router.restore(driver.read(snapshot), target, original, guard)).toEqual([]);
       });
 
-      test('the original survives the journey through the state', () => {
-        const { world: now, original } = driver.start(world);
+      test('restores the route from an `original` that was saved as JSON and read back', () => {
+        const { world: snapshot, original } = driver.start(world);
         const saved: Json = JSON.parse(JSON.stringify(original));
 
-        const restored = driver.restore(driver.set(now, last, saved), saved);
+        const restored = driver.restore(driver.set(snapshot, lastWeight, saved), saved);
 
         if (fixture.restores) expect(specs(restored, written)).toEqual(specs(world, written));
-        expect(driver.share(driver.set(now, last, saved), saved)).toBe(last);
+        expect(driver.share(driver.set(snapshot, lastWeight, saved), saved)).toBe(lastWeight);
       });
 
       test.each([
@@ -474,80 +501,85 @@ export const routerConformance = (fixture: RouterFixture): void => {
         ['a text', 'x'],
         ['a list', [1, 2]],
         ['an object of something else', { a: { b: [null, { index: 'x' }] } }],
-      ])('a state that holds %s in place of the original breaks nothing', (_name, broken) => {
+      ])('still rolls back if the saved `original` is %s', (_name, corruptOriginal) => {
         const { world: started, original } = driver.start(world);
-        const now = driver.set(started, first, original);
+        const snapshot = driver.set(started, firstWeight, original);
 
-        const home = driver.back(now, broken);
+        const rolledBack = driver.back(snapshot, corruptOriginal);
 
-        expect(driver.share(home, original)).toBe(0);
-        expect(() => router.plan(driver.read(now), target, toWeightOnlyTraffic(second), guard, broken)).not.toThrow();
-        expectNeverEmpty(driver.restore(home, broken));
+        expect(driver.share(rolledBack, original)).toBe(0);
+        expect(() =>
+          router.plan(driver.read(snapshot), target, toWeightOnlyTraffic(secondWeight), guard, corruptOriginal),
+        ).not.toThrow();
+        expectNeverEmpty(driver.restore(rolledBack, corruptOriginal));
       });
 
-      test('any valid world, any weights, then restored: the spec that was found', () => {
+      test('restores the original spec of any valid route after any sequence of weights', () => {
         fc.assert(
           fc.property(
             fixture.worlds,
             fc.array(fc.constantFrom(0, ...weights), { minLength: 1, maxLength: 6 }),
             fc.boolean(),
-            (random, sequence, viaWayBack) => {
+            (random, sequence, shouldRollBack) => {
               const { world: started, original } = driver.start(random);
-              let now = started;
+              let snapshot = started;
               for (const weight of sequence) {
-                now = driver.set(now, weight, original);
-                expect(driver.share(now, original)).toBe(weight);
-                expectNeverEmpty(now);
-                expect(foreign(now)).toEqual(foreign(started));
+                snapshot = driver.set(snapshot, weight, original);
+                expect(driver.share(snapshot, original)).toBe(weight);
+                expectNeverEmpty(snapshot);
+                expect(getUserOwnedParts(snapshot)).toEqual(getUserOwnedParts(started));
               }
-              if (viaWayBack) now = driver.back(now, original);
-              const restored = driver.restore(now, original);
+              if (shouldRollBack) snapshot = driver.back(snapshot, original);
+              const restored = driver.restore(snapshot, original);
               if (fixture.restores) expect(specs(restored, written)).toEqual(specs(random, written));
-              expect(foreign(restored)).toEqual(foreign(started));
+              expect(getUserOwnedParts(restored)).toEqual(getUserOwnedParts(started));
             },
           ),
-          RUNS,
+          PROPERTY_TEST_OPTIONS,
         );
       });
     });
 
-    describe('verifying', () => {
-      const status = (now: World, weight: BasisPoints, original: Json) =>
-        router.verify(driver.read(now), target, toWeightOnlyTraffic(weight), original);
+    describe('verifying a weight', () => {
+      const verifyWeight = (snapshot: World, weight: BasisPoints, original: Json) =>
+        router.verify(driver.read(snapshot), target, toWeightOnlyTraffic(weight), original);
 
-      test('is pending until the weight is written', () => {
-        const { world: now, original } = driver.start(world);
+      test('reports `pending` until the weight is written', () => {
+        const { world: snapshot, original } = driver.start(world);
 
-        expect(status(now, first, original)).toMatchObject({ kind: 'pending' });
+        expect(verifyWeight(snapshot, firstWeight, original)).toMatchObject({ kind: 'pending' });
       });
 
-      test('is pending before the status of the controller has moved, and reaches the declared rung after', () => {
-        const { world: now, original } = driver.start(world);
-        const set = driver.set(now, first, original);
+      test("reports `pending` until the controller's status catches up, then its declared verification level", () => {
+        const { world: snapshot, original } = driver.start(world);
+        const weighted = driver.set(snapshot, firstWeight, original);
 
-        if (router.abilities.rung !== 'V0') expect(status(set, first, original).kind).toBe('pending');
-        expect(status(fixture.settle(set), first, original)).toEqual({ kind: 'reached', rung: router.abilities.rung });
+        if (router.abilities.rung !== 'V0') expect(verifyWeight(weighted, firstWeight, original).kind).toBe('pending');
+        expect(verifyWeight(fixture.settle(weighted), firstWeight, original)).toEqual({
+          kind: 'reached',
+          rung: router.abilities.rung,
+        });
       });
 
-      test('is reached for no traffic at all after the way back', () => {
-        const { world: now, original } = driver.start(world);
-        const home = fixture.settle(driver.back(driver.set(now, first, original), original));
+      test('confirms weight 0 after a rollback', () => {
+        const { world: snapshot, original } = driver.start(world);
+        const rolledBack = fixture.settle(driver.back(driver.set(snapshot, firstWeight, original), original));
 
-        expect(status(home, 0, original)).toEqual({ kind: 'reached', rung: router.abilities.rung });
+        expect(verifyWeight(rolledBack, 0, original)).toEqual({ kind: 'reached', rung: router.abilities.rung });
       });
 
       if (refuse !== null)
-        test('says when the controller refuses the route', () => {
-          const { world: now, original } = driver.start(world);
-          const refused = refuse.world(fixture.settle(driver.set(now, first, original)));
+        test('reports that the controller rejected the route', () => {
+          const { world: snapshot, original } = driver.start(world);
+          const refused = refuse.world(fixture.settle(driver.set(snapshot, firstWeight, original)));
 
-          expect(status(refused, first, original)).toMatchObject({ kind: 'refused', code: refuse.code });
+          expect(verifyWeight(refused, firstWeight, original)).toMatchObject({ kind: 'refused', code: refuse.code });
         });
     });
 
-    if (kept !== undefined) makingConformance(fixture, kept);
+    if (kept !== undefined) defineObjectCreationTests(fixture, kept);
     oneBackendConformance(fixture);
 
-    refusingConformance(fixture);
+    defineRouteRejectionTests(fixture);
   });
 };

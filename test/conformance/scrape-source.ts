@@ -3,7 +3,7 @@ import type { BoundQuery, Sample } from '../../src/model/sample.ts';
 import type { MetricsProvider } from '../../src/ports/metrics-provider.ts';
 import type { VersionRole } from '../../src/util/units.ts';
 
-/** Counters as a pod, or the router, shows them: of each arm by status code. */
+/** The request counters that a pod or the router exposes, by version and status code. */
 export type Shown = Readonly<Record<VersionRole, Readonly<Record<string, number>>>>;
 
 export interface ScrapeSubject {
@@ -11,33 +11,38 @@ export interface ScrapeSubject {
   readonly counted: (arm: VersionRole) => BoundQuery;
   readonly latency: (arm: VersionRole) => BoundQuery;
   readonly measured: BoundQuery;
-  /** A counted query of a metric that no pod has. */
+  /** A counter query for a metric that no pod exposes. */
   readonly unknown: BoundQuery;
-  /** What pods show from now on, in the text format with a histogram of one bound; null: they do not answer. */
+  /**
+   * Sets the counters that pods expose in the Prometheus text format, with a histogram of one bound. With null, the
+   * pods stop responding.
+   */
   show(shown: Shown | null): void;
-  /** What every pod answers from now on, as it is. */
+  /** Sets the raw response body of every pod's metrics endpoint. */
   answer(text: string): void;
-  /** Moves the clock on. */
+  /** Advances the clock. */
   pass(ms: number): void;
   now(): number;
 }
 
 const { signal } = new AbortController();
-const ARMS: readonly VersionRole[] = ['stable', 'canary'];
-const SOME: Shown = { stable: { 200: 90, 500: 10 }, canary: { 200: 5 } };
+const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
+const TYPICAL_COUNTS: Shown = { stable: { 200: 90, 500: 10 }, canary: { 200: 5 } };
 
-const last = (series: readonly { readonly points: readonly (readonly [number, number])[] }[]): number =>
+const sumLatestValues = (series: readonly { readonly points: readonly (readonly [number, number])[] }[]): number =>
   series.reduce((sum, { points }) => sum + (points.at(-1)?.[1] ?? 0), 0);
 
-/** What every source that reads pods must do, whosever pods they are. */
+/** Defines the tests for a metrics provider that scrapes pods, whether the application's or the router's. */
 export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject): void => {
-  const sampleBoth = (subject: ScrapeSubject, queries = ARMS.map(subject.counted)): Promise<readonly Sample[]> =>
-    subject.source.sample(queries, subject.now() - 5_000, subject.now(), signal);
+  const sampleBoth = (
+    subject: ScrapeSubject,
+    queries = VERSION_ROLES.map(subject.counted),
+  ): Promise<readonly Sample[]> => subject.source.sample(queries, subject.now() - 5_000, subject.now(), signal);
 
-  describe(`${name}: a sample`, () => {
-    test('has the raw counters of each arm, one point a series', async () => {
+  describe(`${name}: samples`, () => {
+    test("returns each version's raw counters, with one point per series", async () => {
       const subject = start();
-      subject.show(SOME);
+      subject.show(TYPICAL_COUNTS);
 
       const samples = await sampleBoth(subject);
 
@@ -45,42 +50,44 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
         ['stable', 'counters'],
         ['canary', 'counters'],
       ]);
-      const counts = samples.map((one) => (one.kind === 'counters' ? [last(one.requests), last(one.failures)] : null));
+      const counts = samples.map((sample) =>
+        sample.kind === 'counters' ? [sumLatestValues(sample.requests), sumLatestValues(sample.failures)] : null,
+      );
       expect(counts).toEqual([
         [100, 10],
         [5, 0],
       ]);
-      for (const one of samples) {
-        const points = one.kind === 'counters' ? one.requests.map((series) => series.points.length) : [];
+      for (const sample of samples) {
+        const points = sample.kind === 'counters' ? sample.requests.map((series) => series.points.length) : [];
         expect(new Set(points)).toEqual(new Set([1]));
       }
     });
 
-    test('has every bound of a histogram under one id, with the whole', async () => {
+    test('returns all bounds of a histogram, including +Inf, under one series id', async () => {
       const subject = start();
-      subject.show(SOME);
+      subject.show(TYPICAL_COUNTS);
 
       const [sample] = await sampleBoth(subject, [subject.latency('stable')]);
 
       const buckets = sample?.kind === 'buckets' ? sample.buckets : [];
       expect(new Set(buckets.map(({ bound }) => bound))).toEqual(new Set([0.5, Number.POSITIVE_INFINITY]));
-      expect(last(buckets.filter(({ bound }) => bound === Number.POSITIVE_INFINITY))).toBe(100);
+      expect(sumLatestValues(buckets.filter(({ bound }) => bound === Number.POSITIVE_INFINITY))).toBe(100);
       const ids = new Set(buckets.map(({ id }) => id));
       expect(buckets).toHaveLength(2 * ids.size);
     });
 
-    test('keeps the ids of series, and each point is later than the one before', async () => {
+    test('keeps series ids stable across polls, with increasing timestamps', async () => {
       const subject = start();
-      const seen: (readonly (readonly [string, number])[])[] = [];
+      const rounds: (readonly (readonly [string, number])[])[] = [];
       for (let round = 0; round < 3; round += 1) {
-        subject.show(SOME);
+        subject.show(TYPICAL_COUNTS);
         const [sample] = await sampleBoth(subject);
         const requests = sample?.kind === 'counters' ? sample.requests : [];
-        seen.push(requests.map(({ id, points }) => [id, points.at(-1)?.[0] ?? 0] as const));
+        rounds.push(requests.map(({ id, points }) => [id, points.at(-1)?.[0] ?? 0] as const));
         subject.pass(1_000);
       }
 
-      const [first = [], second = [], third = []] = seen;
+      const [first = [], second = [], third = []] = rounds;
       expect(first.length).toBeGreaterThan(0);
       expect(second.map(([id]) => id)).toEqual(first.map(([id]) => id));
       for (const [index, [, at]] of first.entries()) {
@@ -89,12 +96,12 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
       }
     });
 
-    test('has the first failures from zero on, where the pod was read before', async () => {
+    test('starts a new failure series at zero if the pod was scraped before', async () => {
       const subject = start();
-      subject.show({ ...SOME, canary: { 200: 5 } });
+      subject.show({ ...TYPICAL_COUNTS, canary: { 200: 5 } });
       await sampleBoth(subject);
       subject.pass(1_000);
-      subject.show({ ...SOME, canary: { 200: 5, 500: 4 } });
+      subject.show({ ...TYPICAL_COUNTS, canary: { 200: 5, 500: 4 } });
 
       const [, canary] = await sampleBoth(subject);
 
@@ -102,17 +109,17 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
       expect(failures.map(({ points }) => points.map(([, value]) => value))).toEqual([[0, 4]]);
     });
 
-    test('of pods that do not answer is an error, never zero, and of the next answer is data again', async () => {
+    test('returns an error, never zero, while pods do not respond, and data once they do', async () => {
       const subject = start();
-      subject.show(SOME);
+      subject.show(TYPICAL_COUNTS);
       await sampleBoth(subject);
       subject.show(null);
       subject.pass(1_000);
-      const silent = await sampleBoth(subject);
-      subject.show(SOME);
+      const samplesDuringOutage = await sampleBoth(subject);
+      subject.show(TYPICAL_COUNTS);
       subject.pass(1_000);
 
-      expect(silent).toMatchObject([
+      expect(samplesDuringOutage).toMatchObject([
         { kind: 'error', code: 'metrics-unreachable' },
         { kind: 'error', code: 'metrics-unreachable' },
       ]);
@@ -124,7 +131,7 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
       'http_requests_total{code="200"} one\n',
       'http_requests_total{code="200" 1\n',
       `${'x'.repeat(100_000)} 1\n`,
-    ])('of a text that is no exposition is an error without that text', async (text) => {
+    ])('returns a short error if the response is not in the Prometheus text format', async (text) => {
       const subject = start();
       subject.answer(text);
 
@@ -134,9 +141,9 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
       expect(JSON.stringify(sample).length).toBeLessThan(500);
     });
 
-    test('comes for each query in order, whatever becomes of the others', async () => {
+    test('returns one sample per query, in order, even if other queries fail', async () => {
       const subject = start();
-      subject.show(SOME);
+      subject.show(TYPICAL_COUNTS);
 
       const samples = await sampleBoth(subject, [subject.unknown, subject.measured, subject.counted('canary')]);
 
@@ -148,40 +155,40 @@ export const scrapeSourceConformance = (name: string, start: () => ScrapeSubject
     });
   });
 
-  describe(`${name}: a check`, () => {
-    test('of queries that have data finds nothing, and allows one a second', async () => {
+  describe(`${name}: pre-flight check`, () => {
+    test('reports no findings for queries with data, and allows one poll per second', async () => {
       const subject = start();
-      subject.show(SOME);
+      subject.show(TYPICAL_COUNTS);
 
       const check = await subject.source.check([subject.counted('stable'), subject.latency('stable')], signal);
 
       expect(check).toMatchObject({ findings: [], scrapeIntervalMs: 1_000, paceMs: 1_000 });
     });
 
-    test('of counters without failures finds nothing', async () => {
+    test('reports no findings if the failure counter has no series', async () => {
       const subject = start();
       subject.show({ stable: { 200: 1 }, canary: {} });
 
       expect((await subject.source.check([subject.counted('stable')], signal)).findings).toEqual([]);
     });
 
-    test('tells a metric that is not there, an expression, and pods that do not answer apart', async () => {
+    test('distinguishes a missing metric, a PromQL expression and unreachable pods', async () => {
       const subject = start();
-      subject.show(SOME);
+      subject.show(TYPICAL_COUNTS);
       const { findings } = await subject.source.check([subject.unknown, subject.measured], signal);
-      const silent = start();
-      silent.show(null);
+      const unreachable = start();
+      unreachable.show(null);
 
       expect(findings.map(({ code }) => code).sort()).toEqual(['metric-invalid', 'metric-not-found']);
-      expect((await silent.source.check([silent.counted('stable')], signal)).findings).toMatchObject([
+      expect((await unreachable.source.check([unreachable.counted('stable')], signal)).findings).toMatchObject([
         { severity: 'error', code: 'metrics-unreachable' },
       ]);
     });
   });
 
-  test(`${name}: has no history`, async () => {
+  test(`${name}: returns no data for history`, async () => {
     const subject = start();
-    subject.show(SOME);
+    subject.show(TYPICAL_COUNTS);
     const { counted, measured, now } = subject;
 
     expect(await subject.source.history([counted('stable'), measured], now() - 900_000, now(), signal)).toMatchObject([

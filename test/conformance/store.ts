@@ -9,51 +9,55 @@ import { createStateStore } from '../../src/rollout/state/state-store.ts';
 import { aPlan, aRollout } from '../fakes/rollout.ts';
 import type { Entrance, Rule } from './api-client.ts';
 
-interface Context {
+interface StateStoreTestContext {
   entrance: Entrance;
   admin: Cluster;
 }
 
 const HTTP_ROUTE = { apiVersion: 'gateway.networking.k8s.io/v1', kind: 'HTTPRoute', plural: 'httproutes' };
-const COMMAND = 'canary-rollout.github.io/command';
+const COMMAND_ANNOTATION = 'canary-rollout.github.io/command';
 const { signal } = new AbortController();
 
-const clock: Clock = {
+const realClock: Clock = {
   now: () => Date.now(),
-  sleepUntil: (at, over) =>
+  sleepUntil: (at, abortSignal) =>
     new Promise((resolve, reject) => {
-      const end = (): void => {
+      const onAbort = (): void => {
         clearTimeout(timer);
-        reject(over.reason);
+        reject(abortSignal.reason);
       };
       const timer = setTimeout(
         () => {
-          over.removeEventListener('abort', end);
+          abortSignal.removeEventListener('abort', onAbort);
           resolve();
         },
         Math.max(0, at - Date.now()),
       );
-      if (over.aborted) end();
-      else over.addEventListener('abort', end, { once: true });
+      if (abortSignal.aborted) onAbort();
+      else abortSignal.addEventListener('abort', onAbort, { once: true });
     }),
 };
 
-/** Finds a living holder at once, instead of after watching it. */
-const impatient: Clock = { now: clock.now, sleepUntil: () => Promise.reject(new Error('no time')) };
+/** A clock that refuses to sleep, so `acquire` reports a held lock at once instead of watching its holder. */
+const nonWaitingClock: Clock = { now: realClock.now, sleepUntil: () => Promise.reject(new Error('no time')) };
 
-const clusterFor = (entrance: Entrance, token: string, onRequest: () => void = () => undefined): Cluster => {
+const createClusterWithToken = (
+  connection: Entrance,
+  token: string,
+  onRequest: () => void = () => undefined,
+): Cluster => {
   const authority =
-    entrance.ca === undefined ? {} : { 'certificate-authority-data': Buffer.from(entrance.ca).toString('base64') };
+    connection.ca === undefined ? {} : { 'certificate-authority-data': Buffer.from(connection.ca).toString('base64') };
   const kubeconfig = JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',
     'current-context': 'main',
-    clusters: [{ name: 'c', cluster: { server: entrance.url, ...authority } }],
+    clusters: [{ name: 'c', cluster: { server: connection.url, ...authority } }],
     users: [{ name: 'u', user: { token } }],
-    contexts: [{ name: 'main', context: { cluster: 'c', user: 'u', namespace: entrance.namespace } }],
+    contexts: [{ name: 'main', context: { cluster: 'c', user: 'u', namespace: connection.namespace } }],
   });
   const environment = {};
-  const made = createClusterClient({
+  const result = createClusterClient({
     kubeconfig,
     context: null,
     environment,
@@ -61,32 +65,40 @@ const clusterFor = (entrance: Entrance, token: string, onRequest: () => void = (
     proxyFor: () => null,
     onRequest,
   });
-  if (!made.ok) throw new Error(made.problem.message);
-  return made.value;
+  if (!result.ok) throw new Error(result.problem.message);
+  return result.value;
 };
 
-const storeFor = (cluster: Cluster, namespace: string, deployment: string, ticking: Clock = clock): StateStore =>
+const createTestStateStore = (
+  cluster: Cluster,
+  namespace: string,
+  deployment: string,
+  clock: Clock = realClock,
+): StateStore =>
   createStateStore({
     cluster,
     namespace,
     deployment,
-    clock: ticking,
+    clock,
     randomToken: () => `t-${Math.random().toString(36).slice(2)}`,
     routeKinds: [HTTP_ROUTE],
   });
 
-const rolloutOf = (namespace: string, deployment: string) => {
+const buildRolloutForDeployment = (namespace: string, deployment: string) => {
   const plan = aPlan();
   return aRollout({ plan: { ...plan, target: { ...plan.target, namespace, deployment, routes: [] } } });
 };
 
-const holderIn = (lease: Awaited<ReturnType<Cluster['read']>>): unknown =>
+const getLeaseHolder = (lease: Awaited<ReturnType<Cluster['read']>>): unknown =>
   lease.kind === 'ok' ? Object(lease.value['spec'])['holderIdentity'] : lease.kind;
 
-const bearer = ({ headers }: Entrance): string => (headers['authorization'] ?? '').replace('Bearer ', '');
+const getBearerToken = ({ headers }: Entrance): string => (headers['authorization'] ?? '').replace('Bearer ', '');
 
-/** What a run needs on its own ConfigMap and Lease, by name where RBAC can: a create has no name to check. */
-const rightsOn = (name: string, withWatch: boolean): readonly Rule[] => [
+/**
+ * Builds the RBAC rules that a run needs on its ConfigMap and Lease. They are limited by name, except for `create`,
+ * which RBAC cannot limit by name.
+ */
+const buildStateStoreRbacRules = (name: string, withWatch: boolean): readonly Rule[] => [
   {
     apiGroups: [''],
     resources: ['configmaps'],
@@ -103,59 +115,63 @@ const rightsOn = (name: string, withWatch: boolean): readonly Rule[] => [
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['create'] },
 ];
 
-const commands = (context: Context): void => {
+const defineCommandTests = (context: StateStoreTestContext): void => {
   test.each([
     ['by a watch of its name', 'watched', true],
     ['by reading, without the right to watch', 'polled', false],
-  ])('a command is handed over, heard %s, and taken away', async (_how, deployment, withWatch) => {
+  ])('receives a submitted command %s, and acknowledges it', async (_how, deployment, withWatch) => {
     const { entrance, admin } = context;
     const { namespace } = entrance;
     let requests = 0;
-    const token = await entrance.grant(rightsOn(`canary-rollout-${deployment}`, withWatch));
-    const cluster = clusterFor(entrance, token, () => {
+    const token = await entrance.grant(buildStateStoreRbacRules(`canary-rollout-${deployment}`, withWatch));
+    const cluster = createClusterWithToken(entrance, token, () => {
       requests += 1;
     });
-    const store = storeFor(cluster, namespace, deployment);
+    const store = createTestStateStore(cluster, namespace, deployment);
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
-    await store.save(rolloutOf(namespace, deployment), signal);
-    const other = storeFor(admin, namespace, deployment);
-    const over = new AbortController();
+    await store.save(buildRolloutForDeployment(namespace, deployment), signal);
+    const adminStore = createTestStateStore(admin, namespace, deployment);
+    const listener = new AbortController();
     requests = 0;
 
-    const heard: unknown[] = [];
+    const received: unknown[] = [];
     const listening = (async () => {
-      for await (const command of store.commands(over.signal)) {
-        heard.push([command, withWatch ? requests : 'some']);
+      for await (const command of store.commands(listener.signal)) {
+        received.push([command, withWatch ? requests : 'some']);
         await store.acknowledge(command, signal);
-        over.abort();
+        listener.abort();
       }
     })();
     await new Promise((resolve) => setTimeout(resolve, 500));
-    const handed = await other.submitCommand({ name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' }, signal);
+    const submitted = await adminStore.submitCommand(
+      { name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' },
+      signal,
+    );
     await listening;
 
     const command = { name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' };
-    expect(handed).toMatchObject({ kind: 'ok', value: command });
-    // Written, and noted as heard.
-    expect(heard).toMatchObject([[command, withWatch ? 2 : 'some']]);
-    expect(await other.pending(signal)).toEqual({ kind: 'ok', value: null });
+    expect(submitted).toMatchObject({ kind: 'ok', value: command });
+    // With a watch, receiving a command takes two API requests: the watch, and the patch that marks the command as
+    // received.
+    expect(received).toMatchObject([[command, withWatch ? 2 : 'some']]);
+    expect(await adminStore.pending(signal)).toEqual({ kind: 'ok', value: null });
   });
 
-  test('the last of two commands counts, and an acknowledgement of the first leaves it', async () => {
+  test('keeps the later of two commands pending when the first is acknowledged', async () => {
     const { namespace } = context.entrance;
-    const store = storeFor(context.admin, namespace, 'words');
+    const store = createTestStateStore(context.admin, namespace, 'words');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
-    await store.save(rolloutOf(namespace, 'words'), signal);
+    await store.save(buildRolloutForDeployment(namespace, 'words'), signal);
     const first = await store.submitCommand({ name: 'pause', rolloutId: null, by: 'mona', id: '1' }, signal);
     await store.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
     if (first.kind === 'ok') await store.acknowledge(first.value, signal);
-    const left = await store.pending(signal);
+    const pending = await store.pending(signal);
 
-    expect(left).toMatchObject({ kind: 'ok', value: { name: 'abort', rolloutId: null, by: null } });
+    expect(pending).toMatchObject({ kind: 'ok', value: { name: 'abort', rolloutId: null, by: null } });
     expect(
       (
-        await storeFor(context.admin, namespace, 'nobody').submitCommand(
+        await createTestStateStore(context.admin, namespace, 'nobody').submitCommand(
           { name: 'abort', rolloutId: null, by: null, id: null },
           signal,
         )
@@ -163,121 +179,133 @@ const commands = (context: Context): void => {
     ).toBe('missing');
   });
 
-  test('a command that kubectl wrote is heard and taken away', async () => {
+  test('reads and acknowledges a command that was annotated with kubectl', async () => {
     const { namespace } = context.entrance;
-    const store = storeFor(context.admin, namespace, 'hand');
+    const store = createTestStateStore(context.admin, namespace, 'hand');
     const ref = createObjectRef(CONFIG_MAP, namespace, 'canary-rollout-hand');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
-    await store.save(rolloutOf(namespace, 'hand'), signal);
-    const body = { metadata: { annotations: { [COMMAND]: 'pause' } } };
+    await store.save(buildRolloutForDeployment(namespace, 'hand'), signal);
+    const body = { metadata: { annotations: { [COMMAND_ANNOTATION]: 'pause' } } };
     const contentType = 'application/merge-patch+json';
     await context.admin.send({ verb: 'patch', ref, contentType, body }, { dryRun: false, signal });
 
-    const found = await store.pending(signal);
-    if (found.kind === 'ok' && found.value !== null) await store.acknowledge(found.value, signal);
+    const pending = await store.pending(signal);
+    if (pending.kind === 'ok' && pending.value !== null) await store.acknowledge(pending.value, signal);
     const after = await context.admin.read(ref, signal);
 
-    expect(found).toMatchObject({ kind: 'ok', value: { name: 'pause', by: null } });
-    expect(Object.keys(after.kind === 'ok' ? (after.value.metadata.annotations ?? {}) : {})).not.toContain(COMMAND);
+    expect(pending).toMatchObject({ kind: 'ok', value: { name: 'pause', by: null } });
+    expect(Object.keys(after.kind === 'ok' ? (after.value.metadata.annotations ?? {}) : {})).not.toContain(
+      COMMAND_ANNOTATION,
+    );
   });
 };
 
-const lock = (context: Context): void => {
-  const storesOf = (deployment: string, count: number): readonly StateStore[] =>
-    Array.from({ length: count }, () => storeFor(context.admin, context.entrance.namespace, deployment, impatient));
-  const race = async (stores: readonly StateStore[]): Promise<readonly (readonly [string, StateStore])[]> =>
+const defineLockTests = (context: StateStoreTestContext): void => {
+  const createStores = (deployment: string, count: number): readonly StateStore[] =>
+    Array.from({ length: count }, () =>
+      createTestStateStore(context.admin, context.entrance.namespace, deployment, nonWaitingClock),
+    );
+  const raceForLock = async (stores: readonly StateStore[]): Promise<readonly (readonly [string, StateStore])[]> =>
     Promise.all(
       stores.map(async (store, index) => {
-        const taken = await store.acquire({ id: `run-${index}`, runUrl: null }, signal);
-        return [taken.kind, store] as const;
+        const result = await store.acquire({ id: `run-${index}`, runUrl: null }, signal);
+        return [result.kind, store] as const;
       }),
     );
 
-  test('of eight who want the lock at once one gets it, when there is no Lease and when there is a free one', async () => {
-    const stores = storesOf('race', 8);
+  test('grants the lock to exactly one of eight runs, both without a Lease and with a free one', async () => {
+    const stores = createStores('race', 8);
 
-    const first = await race(stores);
+    const first = await raceForLock(stores);
     await first.find(([kind]) => kind === 'acquired')?.[1].release(true, signal);
-    const second = await race(stores);
+    const second = await raceForLock(stores);
 
-    const once = ['acquired', 'held', 'held', 'held', 'held', 'held', 'held', 'held'];
-    expect(first.map(([kind]) => kind).toSorted()).toEqual(once);
-    expect(second.map(([kind]) => kind).toSorted()).toEqual(once);
+    const oneWinner = ['acquired', 'held', 'held', 'held', 'held', 'held', 'held', 'held'];
+    expect(first.map(([kind]) => kind).toSorted()).toEqual(oneWinner);
+    expect(second.map(([kind]) => kind).toSorted()).toEqual(oneWinner);
   });
 
-  test('a Lease that was deleted is made again, by one of two', async () => {
+  test('recreates a deleted Lease, and only one of two runs gets it', async () => {
     const { namespace } = context.entrance;
     const ref = createObjectRef(LEASE, namespace, 'canary-rollout-deleted');
-    const [ours, theirs] = storesOf('deleted', 2);
-    await ours?.acquire({ id: 'ours', runUrl: null }, signal);
-    await ours?.save(rolloutOf(namespace, 'deleted'), signal);
-    const remove = { verb: 'delete', ref, contentType: 'application/json', body: {} } as const;
-    await context.admin.send(remove, { dryRun: false, signal });
+    const [holderStore, rivalStore] = createStores('deleted', 2);
+    await holderStore?.acquire({ id: 'ours', runUrl: null }, signal);
+    await holderStore?.save(buildRolloutForDeployment(namespace, 'deleted'), signal);
+    const deleteRequest = { verb: 'delete', ref, contentType: 'application/json', body: {} } as const;
+    await context.admin.send(deleteRequest, { dryRun: false, signal });
 
-    const renewed = await ours?.renew(signal);
-    const refused = await theirs?.acquire({ id: 'theirs', runUrl: null }, signal);
+    const renewed = await holderStore?.renew(signal);
+    const refused = await rivalStore?.acquire({ id: 'theirs', runUrl: null }, signal);
     const between = await context.admin.read(ref, signal);
-    await context.admin.send(remove, { dryRun: false, signal });
-    const both = await Promise.all([ours?.renew(signal), theirs?.acquire({ id: 'theirs', runUrl: null }, signal)]);
+    await context.admin.send(deleteRequest, { dryRun: false, signal });
+    const both = await Promise.all([
+      holderStore?.renew(signal),
+      rivalStore?.acquire({ id: 'theirs', runUrl: null }, signal),
+    ]);
     const after = await context.admin.read(ref, signal);
 
-    expect([renewed?.kind, refused?.kind, holderIn(between)]).toEqual(['saved', 'held', 'ours']);
+    expect([renewed?.kind, refused?.kind, getLeaseHolder(between)]).toEqual(['saved', 'held', 'ours']);
     expect([
       ['saved', 'held', 'ours'],
       ['lost', 'acquired', 'theirs'],
-    ]).toContainEqual([both[0]?.kind, both[1]?.kind, holderIn(after)]);
+    ]).toContainEqual([both[0]?.kind, both[1]?.kind, getLeaseHolder(after)]);
   });
 
-  test('a run whose lock was taken can neither renew nor save nor remove', async () => {
+  test('a run that lost its lock cannot renew it, save state or release it', async () => {
     const { namespace } = context.entrance;
-    const [zombie, next] = storesOf('zombie', 2);
+    const [zombie, next] = createStores('zombie', 2);
     await zombie?.acquire({ id: 'same', runUrl: null }, signal);
-    await zombie?.save(rolloutOf(namespace, 'zombie'), signal);
+    await zombie?.save(buildRolloutForDeployment(namespace, 'zombie'), signal);
     await next?.acquire({ id: 'same', runUrl: null }, signal);
-    await next?.save({ ...rolloutOf(namespace, 'zombie'), step: 1 }, signal);
+    await next?.save({ ...buildRolloutForDeployment(namespace, 'zombie'), step: 1 }, signal);
 
     const kinds = [
       await zombie?.renew(signal),
-      await zombie?.save(rolloutOf(namespace, 'zombie'), signal),
+      await zombie?.save(buildRolloutForDeployment(namespace, 'zombie'), signal),
       await zombie?.release(false, signal),
     ].map((saved) => saved?.kind);
-    const left = await next?.load(signal);
+    const loaded = await next?.load(signal);
 
     expect(kinds).toEqual(['lost', 'lost', 'lost']);
     expect(zombie?.heldUntil()).toBeNull();
-    expect(left).toMatchObject({ kind: 'open', saved: { kind: 'rollout', rollout: { step: 1 } } });
+    expect(loaded).toMatchObject({ kind: 'open', saved: { kind: 'rollout', rollout: { step: 1 } } });
     expect(await next?.release(false, signal)).toEqual({ kind: 'saved' });
     expect(await next?.load(signal)).toEqual({ kind: 'none', lock: null });
   });
 };
 
-const lists = (context: Context): void => {
-  test('open rollouts are listed, in one namespace and in all', async () => {
-    const entrance = context.entrance;
-    const { namespace } = entrance;
-    const store = storeFor(context.admin, namespace, 'listed');
+const defineRolloutListingTests = (context: StateStoreTestContext): void => {
+  test('lists open rollouts in one namespace and in all namespaces', async () => {
+    const connection = context.entrance;
+    const { namespace } = connection;
+    const store = createTestStateStore(context.admin, namespace, 'listed');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
-    await store.save(rolloutOf(namespace, 'listed'), signal);
+    await store.save(buildRolloutForDeployment(namespace, 'listed'), signal);
 
     const here = await listOpenRollouts(context.admin, namespace, signal);
     const everywhere = await listOpenRollouts(context.admin, null, signal);
-    const limited = clusterFor(entrance, await entrance.grant(rightsOn('canary-rollout-listed', true)));
+    const limited = createClusterWithToken(
+      connection,
+      await connection.grant(buildStateStoreRbacRules('canary-rollout-listed', true)),
+    );
 
-    const wanted = { namespace, deployment: 'listed' };
-    expect(here.kind === 'ok' ? here.value : here).toContainEqual(wanted);
-    expect(everywhere.kind === 'ok' ? everywhere.value : everywhere).toContainEqual(wanted);
+    const expectedRollout = { namespace, deployment: 'listed' };
+    expect(here.kind === 'ok' ? here.value : here).toContainEqual(expectedRollout);
+    expect(everywhere.kind === 'ok' ? everywhere.value : everywhere).toContainEqual(expectedRollout);
     expect((await listOpenRollouts(limited, namespace, signal)).kind).toBe('forbidden');
   });
 };
 
-/** What a store relies on, with our own client: the sandbox and a real API server both do it. */
+/**
+ * Tests the state store through the project's own Kubernetes client. Both the sandbox and a real API server must pass.
+ */
 export const storeConformance = (connect: () => Promise<Entrance>): void => {
-  const context = {} as Context;
+  const context = {} as StateStoreTestContext;
   beforeAll(async () => {
     context.entrance = await connect();
-    context.admin = clusterFor(context.entrance, bearer(context.entrance));
+    context.admin = createClusterWithToken(context.entrance, getBearerToken(context.entrance));
   });
-  commands(context);
-  lock(context);
-  lists(context);
+  defineCommandTests(context);
+  defineLockTests(context);
+  defineRolloutListingTests(context);
 };

@@ -11,40 +11,44 @@ import { createObjectRef } from '../../src/kube/objects/objects.ts';
 import { checkedWrite } from './router-fixture.ts';
 import { sendAll, type World, worldOf } from './world.ts';
 
-const ref = createObjectRef({ apiVersion: 'example.com/v1', kind: 'Route', plural: 'routes' }, 'shop', 'checkout');
-const world: World = worldOf([
+const routeRef = createObjectRef({ apiVersion: 'example.com/v1', kind: 'Route', plural: 'routes' }, 'shop', 'checkout');
+const snapshot: World = worldOf([
   {
-    ref,
+    ref: routeRef,
     object: {
-      apiVersion: ref.apiVersion,
-      kind: ref.kind,
-      metadata: { name: ref.name, namespace: 'shop', annotations: { 'a/b': '1' } },
+      apiVersion: routeRef.apiVersion,
+      kind: routeRef.kind,
+      metadata: { name: routeRef.name, namespace: 'shop', annotations: { 'a/b': '1' } },
       spec: { backends: [{ name: 'search' }] },
     },
   },
 ]);
-const sent =
+const buildPatchAttempt =
   (...operations: readonly PatchOperation[]) =>
   () =>
-    sendAll(world, [buildJsonPatchRequest(ref, operations)]);
+    sendAll(snapshot, [buildJsonPatchRequest(routeRef, operations)]);
 
-test('a refused patch says which of its operations does not hold, and what is there', () => {
-  const found = buildTestOperation('/spec/backends/0/name', 'search');
+test('names the failing operation and the actual value when a JSON Patch is rejected', () => {
+  const passingTest = buildTestOperation('/spec/backends/0/name', 'search');
 
-  expect(sent(found, buildTestOperation('/spec/backends/0/name', 'checkout'))).toThrow(
+  expect(buildPatchAttempt(passingTest, buildTestOperation('/spec/backends/0/name', 'checkout'))).toThrow(
     'patch refused: the test of /spec/backends/0/name does not hold: there is "search", and not "checkout"',
   );
-  expect(sent(found, buildTestAbsentOperation('/metadata/annotations/a~1b'))).toThrow('there is "1", and not null');
-  expect(sent(found, buildRemoveOperation('/spec/weight'))).toThrow(
+  expect(buildPatchAttempt(passingTest, buildTestAbsentOperation('/metadata/annotations/a~1b'))).toThrow(
+    'there is "1", and not null',
+  );
+  expect(buildPatchAttempt(passingTest, buildRemoveOperation('/spec/weight'))).toThrow(
     'remove has no place at /spec/weight: there is nothing',
   );
-  expect(sent(found, buildAddOperation('/spec/rules/0/name', 'x'))).toThrow('add has no place at /spec/rules/0/name');
+  expect(buildPatchAttempt(passingTest, buildAddOperation('/spec/rules/0/name', 'x'))).toThrow(
+    'add has no place at /spec/rules/0/name',
+  );
 });
 
-test('what the controller would refuse fails the test, although the API server takes it', () => {
+test('throws if the API server accepts a write that the controller would reject', () => {
   const onWrite = checkedWrite({ faults: () => ['the sum is 99'] });
 
-  expect(() => sendAll(world, [buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', 99)])], onWrite)).toThrow(
-    'Route would be refused: the sum is 99',
-  );
+  expect(() =>
+    sendAll(snapshot, [buildJsonPatchRequest(routeRef, [buildAddOperation('/spec/weight', 99)])], onWrite),
+  ).toThrow('Route would be refused: the sum is 99');
 });

@@ -16,24 +16,24 @@ import { anInput, healthy } from '../preflight/input.ts';
 import { aPlan } from '../rollout/plan.ts';
 import { aRoute, aService, aStore } from '../rollout/reconciler/adapters.ts';
 
-/** Releases with a host that keeps everything in memory, as a command line could. */
-const run = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt: RunAttempt = {}) => {
+/** Runs a release on a host that keeps everything in memory and does not use GitHub. */
+const runReleaseInMemory = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt: RunAttempt = {}) => {
   const [saved, phases, lines]: [SavedRun[], string[], string[]] = [[], [], []];
   const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...objects] });
-  let resolved = 0;
+  let resolveCalls = 0;
   const { stable } = anObservation();
   const workload: Workload = {
     ...healthy,
-    resolve: (...given) => {
-      resolved += 1;
-      return healthy.resolve(...given);
+    resolve: (...args) => {
+      resolveCalls += 1;
+      return healthy.resolve(...args);
     },
     observe: () => ({ stable, canary: stable && { ...stable, template: 'template-2' } }),
   };
   const host: Host = {
     log: { entry: ({ text }) => lines.push(text), warning: (text) => lines.push(text) },
     cancelled: new AbortController().signal,
-    files: { readForController: () => spec, saveRun: (one) => saved.push(one) },
+    files: { readForController: () => spec, saveRun: (savedRun) => saved.push(savedRun) },
     identity: {
       run: { ...aPlan().run, ...attempt, url: null, repository: null, pullRequest: null },
       holder: { id: 'laptop', runUrl: null },
@@ -52,17 +52,17 @@ const run = async (objects: readonly KubeObject[], spec: Spec = aSpec(), attempt
     listOpen: async () => ({ kind: 'ok', value: [] }),
   };
   const { outcome } = await runReleaseCommand(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });
-  return { outcome, saved, phases, lines, resolved };
+  return { outcome, saved, phases, lines, resolved: resolveCalls };
 };
 
-const deployment = (name: string, replicas: number): KubeObject => ({
+const buildDeployment = (name: string, replicas: number): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { namespace: 'shop', name },
   spec: { replicas, selector: { matchLabels: { app: name } } },
 });
 
-const canary = (phase: string): KubeObject => ({
+const buildFlaggerCanary = (phase: string): KubeObject => ({
   apiVersion: 'flagger.app/v1beta1',
   kind: 'Canary',
   metadata: { namespace: 'shop', name: 'checkout' },
@@ -71,7 +71,7 @@ const canary = (phase: string): KubeObject => ({
 });
 
 test('a release runs on a host without GitHub', async () => {
-  const { outcome, saved, phases, lines } = await run([]);
+  const { outcome, saved, phases, lines } = await runReleaseInMemory([]);
 
   expect(outcome.kind).toBe('finished');
   expect(saved).toEqual([
@@ -81,31 +81,49 @@ test('a release runs on a host without GitHub', async () => {
   expect(lines).not.toEqual([]);
 });
 
-test('an older run that is re-run saves its warning by rule id, unless that is allowed', async () => {
+test('saves the `run-order` warning when an older run is re-run, unless `allow` lists it', async () => {
   const order = { workflow: 'release.yml', number: 42, trigger: 'push main' };
-  const last = JSON.stringify({ order: { ...order, number: 43 }, attempt: 1, step: '' });
-  const stable = deployment('checkout', 2);
-  const objects = [{ ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE_ANNOTATION]: last } } }];
-  const rulesWith = async (allow: readonly string[]) => {
+  const lastRelease = JSON.stringify({ order: { ...order, number: 43 }, attempt: 1, step: '' });
+  const stable = buildDeployment('checkout', 2);
+  const objects = [
+    { ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE_ANNOTATION]: lastRelease } } },
+  ];
+  const listSavedRules = async (allow: readonly string[]) => {
     const spec = aSpec({ surroundings: { ...aSpec().surroundings, allow } });
-    const { outcome } = await run(objects, spec, { order, attempt: 2 });
+    const { outcome } = await runReleaseInMemory(objects, spec, { order, attempt: 2 });
     return outcome.kind === 'finished' ? outcome.rollout.findings?.map(({ rule }) => rule) : null;
   };
 
-  expect(await rulesWith([])).toContain('run-order');
-  expect(await rulesWith(['run-order'])).toEqual(expect.not.arrayContaining(['run-order']));
+  expect(await listSavedRules([])).toContain('run-order');
+  expect(await listSavedRules(['run-order'])).toEqual(expect.not.arrayContaining(['run-order']));
 });
 
-describe('the native pre-flight, where a Canary refers to the Deployment', () => {
-  const primary = deployment('checkout-primary', 2);
+describe('native pre-flight checks for a Deployment that a Flagger Canary targets', () => {
+  const primary = buildDeployment('checkout-primary', 2);
 
   test.each([
-    ['is skipped when Flagger keeps it at zero', [canary('Succeeded'), deployment('checkout', 0), primary], false],
-    ['is skipped while Flagger runs a canary', [canary('Progressing'), deployment('checkout', 2), primary], false],
-    ['runs before Flagger has taken over', [canary('Initializing'), deployment('checkout', 2), primary], true],
-    ['runs when the Canary is a leftover without a primary', [canary('Succeeded'), deployment('checkout', 2)], true],
-  ])('%s', async (_, objects, isNative) => {
-    const { resolved } = await run(objects, aSpec({ command: 'plan' }));
+    [
+      'is skipped when Flagger keeps it at zero',
+      [buildFlaggerCanary('Succeeded'), buildDeployment('checkout', 0), primary],
+      false,
+    ],
+    [
+      'is skipped while Flagger runs a canary',
+      [buildFlaggerCanary('Progressing'), buildDeployment('checkout', 2), primary],
+      false,
+    ],
+    [
+      'runs before Flagger has taken over',
+      [buildFlaggerCanary('Initializing'), buildDeployment('checkout', 2), primary],
+      true,
+    ],
+    [
+      'runs when the Canary is a leftover without a primary',
+      [buildFlaggerCanary('Succeeded'), buildDeployment('checkout', 2)],
+      true,
+    ],
+  ])('the native pre-flight check %s', async (_, objects, isNative) => {
+    const { resolved } = await runReleaseInMemory(objects, aSpec({ command: 'plan' }));
 
     expect(resolved > 0).toBe(isNative);
   });

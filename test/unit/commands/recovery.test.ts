@@ -6,56 +6,59 @@ import { aSpec } from '../../fakes/spec.ts';
 import { aPlan as corePlan } from '../rollout/plan.ts';
 
 const { manifest: _manifest, ...target } = corePlan().target;
-const IMAGES = { plan: { ...corePlan(), target } };
-const WHOLE = { plan: { ...corePlan(), target: { ...target, template: POD_TEMPLATE } } };
-const WRITTEN = {
-  plan: { ...WHOLE.plan, target: { ...WHOLE.plan.target, manifest: hashManifestTemplate(aManifest()) } },
+const IMAGE_ROLLOUT = { plan: { ...corePlan(), target } };
+const TEMPLATE_ROLLOUT = { plan: { ...corePlan(), target: { ...target, template: POD_TEMPLATE } } };
+const MANIFEST_ROLLOUT = {
+  plan: {
+    ...TEMPLATE_ROLLOUT.plan,
+    target: { ...TEMPLATE_ROLLOUT.plan.target, manifest: hashManifestTemplate(aManifest()) },
+  },
 };
 
-describe('a run that finds an open rollout', () => {
-  test('by the same manifest goes on with it, whatever else is in the file', () => {
-    const again = aSpec({ images: [], manifest: aManifest({ replicas: 9 }) });
-    const other = aManifest({ template: { ...POD_TEMPLATE, metadata: { labels: { app: 'checkout', v: '3' } } } });
+describe('isRolloutOfSameRelease', () => {
+  test("matches an open rollout by the manifest's pod template, and ignores the rest of the file", () => {
+    const sameTemplateSpec = aSpec({ images: [], manifest: aManifest({ replicas: 9 }) });
+    const otherManifest = aManifest({
+      template: { ...POD_TEMPLATE, metadata: { labels: { app: 'checkout', v: '3' } } },
+    });
 
-    expect(isRolloutOfSameRelease(again, WRITTEN)).toBe(true);
-    expect(isRolloutOfSameRelease(aSpec({ images: [], manifest: other }), WRITTEN)).toBe(false);
+    expect(isRolloutOfSameRelease(sameTemplateSpec, MANIFEST_ROLLOUT)).toBe(true);
+    expect(isRolloutOfSameRelease(aSpec({ images: [], manifest: otherManifest }), MANIFEST_ROLLOUT)).toBe(false);
   });
 
-  test('by the same images goes on with it, however they are spelt', () => {
+  test('matches an open rollout of the same image, with or without `docker.io/`', () => {
     const images = [{ container: null, image: 'docker.io/acme/checkout:2' }];
-    const open = (image: string) => ({
-      plan: { ...IMAGES.plan, target: { ...IMAGES.plan.target, images: [{ container: 'app', image }] } },
+    const buildOpenRollout = (image: string) => ({
+      plan: { ...IMAGE_ROLLOUT.plan, target: { ...IMAGE_ROLLOUT.plan.target, images: [{ container: 'app', image }] } },
     });
 
-    expect(isRolloutOfSameRelease(aSpec({ images }), open('acme/checkout:2'))).toBe(true);
-    expect(isRolloutOfSameRelease(aSpec({ images }), open('acme/checkout:1'))).toBe(false);
+    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:2'))).toBe(true);
+    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
   });
 
-  test('by the same image in several registries goes on with the one that was released', () => {
+  test('matches an open rollout of one of several registry copies of the image', () => {
     const images = ['ghcr.io/acme/checkout:2', 'acme/checkout:2'].map((image) => ({ container: null, image }));
-    const open = (image: string) => ({
-      plan: { ...IMAGES.plan, target: { ...IMAGES.plan.target, images: [{ container: 'app', image }] } },
+    const buildOpenRollout = (image: string) => ({
+      plan: { ...IMAGE_ROLLOUT.plan, target: { ...IMAGE_ROLLOUT.plan.target, images: [{ container: 'app', image }] } },
     });
 
-    expect(isRolloutOfSameRelease(aSpec({ images }), open('acme/checkout:2'))).toBe(true);
-    expect(isRolloutOfSameRelease(aSpec({ images }), open('acme/checkout:1'))).toBe(false);
+    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:2'))).toBe(true);
+    expect(isRolloutOfSameRelease(aSpec({ images }), buildOpenRollout('acme/checkout:1'))).toBe(false);
   });
 
-  test('takes no other kind of release for its own', () => {
+  test('does not match an open rollout of another kind of release (image, manifest or rollback)', () => {
     const images = aSpec({ images: target.images });
     const manifest = aSpec({ images: [], manifest: aManifest() });
     const rollback = aSpec({ command: 'rollback', images: [] });
 
-    expect([IMAGES, WHOLE, WRITTEN].map((open) => isRolloutOfSameRelease(images, open))).toEqual([true, false, false]);
-    expect([IMAGES, WHOLE, WRITTEN].map((open) => isRolloutOfSameRelease(manifest, open))).toEqual([
-      false,
-      false,
-      true,
-    ]);
-    expect([IMAGES, WHOLE, WRITTEN].map((open) => isRolloutOfSameRelease(rollback, open))).toEqual([
-      false,
-      true,
-      false,
-    ]);
+    expect(
+      [IMAGE_ROLLOUT, TEMPLATE_ROLLOUT, MANIFEST_ROLLOUT].map((rollout) => isRolloutOfSameRelease(images, rollout)),
+    ).toEqual([true, false, false]);
+    expect(
+      [IMAGE_ROLLOUT, TEMPLATE_ROLLOUT, MANIFEST_ROLLOUT].map((rollout) => isRolloutOfSameRelease(manifest, rollout)),
+    ).toEqual([false, false, true]);
+    expect(
+      [IMAGE_ROLLOUT, TEMPLATE_ROLLOUT, MANIFEST_ROLLOUT].map((rollout) => isRolloutOfSameRelease(rollback, rollout)),
+    ).toEqual([false, true, false]);
   });
 });

@@ -14,7 +14,7 @@ import { anInput, healthy } from '../preflight/input.ts';
 import { LATENCY } from '../rollout/plan.ts';
 import { aContext, aPlan, aRoute, aService, aStore, workload } from '../rollout/reconciler/adapters.ts';
 
-const sampling: Workload = {
+const workloadWithSamplePod: Workload = {
   ...healthy,
   samplePod: () => ({
     verb: 'create',
@@ -24,10 +24,12 @@ const sampling: Workload = {
   }),
 };
 
-const aRelease = (store: Partial<StateStore>): ReleaseInput => ({
-  ...anInput(fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] }), { workload: sampling }),
+const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
+  ...anInput(fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] }), {
+    workload: workloadWithSamplePod,
+  }),
   holder: { id: 'me', runUrl: null },
-  workloads: [sampling],
+  workloads: [workloadWithSamplePod],
   store: aStore(store),
   storeOf: () => aStore({}),
   clock: fakeClock(),
@@ -38,22 +40,22 @@ const aRelease = (store: Partial<StateStore>): ReleaseInput => ({
   progress: () => undefined,
 });
 
-const halted: SavedRollout = {
+const haltedRollout: SavedRollout = {
   kind: 'rollout',
   rollout: { ...createInitialRollout(aPlan(), 0), phase: 'halted', reopensAs: 'rolling-back' },
 };
 
-describe('a release', () => {
-  test('leaves a rollout alone that another run began and left while this one was checking', async () => {
-    const done: string[] = [];
-    const input = aRelease({
-      acquire: async () => ({ kind: 'acquired', token: 't', rollout: halted }),
+describe('runCanaryRelease', () => {
+  test('rejects with `lock-held` if another run left a rollout during the pre-flight checks', async () => {
+    const storeCalls: string[] = [];
+    const input = buildReleaseInput({
+      acquire: async () => ({ kind: 'acquired', token: 't', rollout: haltedRollout }),
       save: async () => {
-        done.push('save');
+        storeCalls.push('save');
         return { kind: 'saved' };
       },
       release: async (keepState) => {
-        done.push(`release ${keepState}`);
+        storeCalls.push(`release ${keepState}`);
         return { kind: 'saved' };
       },
     });
@@ -61,66 +63,71 @@ describe('a release', () => {
     const { outcome } = await runCanaryRelease(input);
 
     expect(outcome).toMatchObject({ kind: 'rejected', reason: { code: 'lock-held' } });
-    expect(done).toEqual(['release true']);
+    expect(storeCalls).toEqual(['release true']);
   });
 });
 
-describe('the post step', () => {
-  const failing = (times: number): (() => Promise<AcquireLockResult>) => {
-    let asked = 0;
+describe('finishRolloutInPostStep', () => {
+  const createFlakyAcquire = (times: number): (() => Promise<AcquireLockResult>) => {
+    let attempts = 0;
     return async () => {
-      asked += 1;
-      return asked <= times
+      attempts += 1;
+      return attempts <= times
         ? { kind: 'failed', problem: { kind: 'unreachable', message: 'connection refused' } }
         : { kind: 'acquired', token: 't', rollout: null };
     };
   };
 
-  test('tries again while the API server is away', async () => {
-    const input = aRelease({ acquire: failing(10) });
+  test('retries the lock in the post step while the API server is unreachable', async () => {
+    const input = buildReleaseInput({ acquire: createFlakyAcquire(10) });
     expect(await finishRolloutInPostStep(input, input.clock.now() + 240_000)).toEqual({ kind: 'nothing' });
   });
 
-  test('says why it gives up when its time is over', async () => {
-    const input = aRelease({ acquire: failing(1_000) });
+  test('returns the last error if the post step runs out of time', async () => {
+    const input = buildReleaseInput({ acquire: createFlakyAcquire(1_000) });
     expect(await finishRolloutInPostStep(input, input.clock.now() + 240_000)).toEqual({
       kind: 'failed',
       why: 'connection refused',
     });
   });
 
-  test('does not wait for a rollout that halted to become another', async () => {
-    const input = aRelease({ acquire: async () => ({ kind: 'acquired', token: 't', rollout: halted }) });
+  test('returns from the post step at once if the rollout is halted', async () => {
+    const input = buildReleaseInput({
+      acquire: async () => ({ kind: 'acquired', token: 't', rollout: haltedRollout }),
+    });
     expect(await finishRolloutInPostStep(input, input.clock.now())).toEqual({ kind: 'nothing' });
   });
 });
 
-describe('reports', () => {
-  test('are not written each time that data comes and goes', async () => {
+describe('progress reports', () => {
+  test('does not report progress each time that metrics data appears or disappears', async () => {
     const clock = fakeClock();
-    let told = 0;
+    let reportCount = 0;
     const progress = (): void => {
-      told += 1;
+      reportCount += 1;
     };
-    let waits = 0;
+    let sampleCount = 0;
     const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
-    const flapping: MetricsProvider = {
+    const flappingProvider: MetricsProvider = {
       check: async () => ({ findings: [], scrapeIntervalMs: 1_000, paceMs: 5_000 }),
       history: async () => [],
       sample: async (queries) =>
-        queries.map(({ metric, arm: of }) => {
-          waits += 1;
-          return waits % 4 < 2
-            ? { metric, arm: of, kind: 'no-data', why: 'empty' }
-            : { metric, arm: of, kind: 'value', value: 0.1, at: clock.now() };
+        queries.map(({ metric, arm: version }) => {
+          sampleCount += 1;
+          return sampleCount % 4 < 2
+            ? { metric, arm: version, kind: 'no-data', why: 'empty' }
+            : { metric, arm: version, kind: 'value', value: 0.1, at: clock.now() };
         }),
     };
     const plan = aPlan({ metrics: [{ ...LATENCY, everyMs: 5_000 }] });
     const steps = plan.steps.slice(0, 1).map((step) => ({ ...step, intervalMs: 600_000 }));
     const { stable } = anObservation();
-    const arm = (template: string) => (stable === null ? null : { ...stable, template });
-    const both: Workload = { ...workload, observe: () => ({ stable: arm('template-1'), canary: arm('template-2') }) };
-    const context = aContext(cluster, { clock, source: flapping, workload: both });
+    const buildVersionState = (template: string) => (stable === null ? null : { ...stable, template });
+    const workloadWithCanary: Workload = {
+      ...workload,
+      observe: () => ({ stable: buildVersionState('template-1'), canary: buildVersionState('template-2') }),
+    };
+    const context = aContext(cluster, { clock, source: flappingProvider, workload: workloadWithCanary });
 
     const { outcome } = await runRolloutToEnd(
       { progress, store: aStore() },
@@ -129,19 +136,19 @@ describe('reports', () => {
     );
 
     expect(outcome).toMatchObject({ kind: 'finished' });
-    expect(waits).toBeGreaterThan(200);
-    expect(told).toBeLessThan(40);
+    expect(sampleCount).toBeGreaterThan(200);
+    expect(reportCount).toBeLessThan(40);
   });
 });
 
-describe('the lock at the end', () => {
+describe('releasing the lock after a rollout', () => {
   const ended = { ...createInitialRollout(aPlan(), 0), phase: 'promoted' } as const;
-  const end = async (failures: number) => {
-    let asked = 0;
+  const finishAndGetWarnings = async (failures: number) => {
+    let attempts = 0;
     const store = aStore({
       release: async () => {
-        asked += 1;
-        return asked > failures
+        attempts += 1;
+        return attempts > failures
           ? { kind: 'saved' }
           : { kind: 'failed', problem: { kind: 'unreachable', message: 'connection refused' } };
       },
@@ -150,11 +157,11 @@ describe('the lock at the end', () => {
     return outcome.kind === 'finished' ? outcome.rollout.warnings : null;
   };
 
-  test('is given back at a later try', async () => {
-    expect(await end(2)).toEqual([]);
+  test('retries a failed release of the lock, without a warning', async () => {
+    expect(await finishAndGetWarnings(2)).toEqual([]);
   });
 
-  test('that stays behind is told', async () => {
-    expect(await end(99)).toEqual([expect.stringMatching(/Lease.*connection refused/)]);
+  test('warns if the Lease cannot be released', async () => {
+    expect(await finishAndGetWarnings(99)).toEqual([expect.stringMatching(/Lease.*connection refused/)]);
   });
 });

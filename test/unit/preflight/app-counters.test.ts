@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { discoverAppCounters } from '../../../src/preflight/presets.ts';
 
-const found = (...all: readonly (readonly [name: string, labels: Record<string, string>])[]) =>
+const discoverFromSeries = (...series: readonly (readonly [name: string, labels: Record<string, string>])[]) =>
   discoverAppCounters(
     async () =>
-      all.map(([name, labels]) => ({
+      series.map(([name, labels]) => ({
         id: JSON.stringify([['__name__', name], ...Object.entries(labels)]),
         pod: null,
         points: [],
@@ -12,9 +12,9 @@ const found = (...all: readonly (readonly [name: string, labels: Record<string, 
     'client-api',
   );
 
-describe("a counter of an app's own", () => {
-  test('is found with its label for the status, and with the histogram that begins like it', async () => {
-    const [first] = await found(
+describe('discoverAppCounters', () => {
+  test("finds the app's request counter, its status label and the histogram with the same prefix", async () => {
+    const [first] = await discoverFromSeries(
       ['client_api_http_requests_total', { status: 'ok', http_code: '200' }],
       ['db_request_duration_seconds_count', {}],
       ['client_api_http_request_duration_ms_count', {}],
@@ -28,8 +28,8 @@ describe("a counter of an app's own", () => {
     });
   });
 
-  test('is not taken for what the app answers where it has the name of somebody else', async () => {
-    expect(await found(['payments_requests_total', { code: '200' }])).toMatchObject([{ isServed: false }]);
+  test("does not treat a counter named after another service as the app's served requests", async () => {
+    expect(await discoverFromSeries(['payments_requests_total', { code: '200' }])).toMatchObject([{ isServed: false }]);
   });
 
   test.each([
@@ -39,7 +39,7 @@ describe("a counter of an app's own", () => {
     ['no status', 'http_requests_total', { shard: '200' }],
     ['under a name that would change a query', 'requests_total"} or x{a="_total', { code: '200' }],
     ['under such a label', 'requests_total', { 'code"}': '200' }],
-  ])('is none where it counts %s', async (_, name, labels) => {
-    expect(await found([name, labels])).toEqual([]);
+  ])('ignores an unsuitable counter: %s', async (_, name, labels) => {
+    expect(await discoverFromSeries([name, labels])).toEqual([]);
   });
 });

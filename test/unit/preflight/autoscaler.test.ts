@@ -23,22 +23,22 @@ const HPA = object(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
     maxReplicas: 10,
   },
 });
-const KEDA = object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } });
+const KEDA_SCALED_OBJECT = object(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } });
 
-describe('the rights for an autoscaler', () => {
-  const findings = (others: readonly KubeObject[], allowed: (question: AccessReviewRequest) => boolean) =>
+describe('checkAutoscalerRbac', () => {
+  const runRbacCheck = (others: readonly KubeObject[], allowed: (review: AccessReviewRequest) => boolean) =>
     checkAutoscalerRbac(fakeCluster({ objects: [], allowed }), targetIn([...OBJECTS, ...others]), signal());
 
-  test('are not asked for where nothing scales stable', async () => {
-    expect(await findings([], () => false)).toEqual([]);
+  test('needs no autoscaler permissions if nothing scales stable', async () => {
+    expect(await runRbacCheck([], () => false)).toEqual([]);
   });
 
-  test('are all there', async () => {
-    expect(await findings([HPA], () => true)).toEqual([]);
+  test('reports nothing if all HPA permissions are granted', async () => {
+    expect(await runRbacCheck([HPA], () => true)).toEqual([]);
   });
 
-  test('are told when some are missing, with a Role that has these alone', async () => {
-    const [finding, ...others] = await findings([HPA], ({ verb }) => verb !== 'patch' && verb !== 'delete');
+  test('reports missing HPA permissions, and suggests a Role with only those verbs', async () => {
+    const [finding, ...others] = await runRbacCheck([HPA], ({ verb }) => verb !== 'patch' && verb !== 'delete');
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({
@@ -51,23 +51,23 @@ describe('the rights for an autoscaler', () => {
     expect(finding?.advice).toContain('kind: RoleBinding');
   });
 
-  test('for a ScaledObject are to read and to patch it, and no more', async () => {
-    const asked: AccessReviewRequest[] = [];
+  test('needs only get and patch on a KEDA ScaledObject', async () => {
+    const reviews: AccessReviewRequest[] = [];
 
-    await findings([KEDA], (question) => {
-      asked.push(question);
+    await runRbacCheck([KEDA_SCALED_OBJECT], (review) => {
+      reviews.push(review);
       return true;
     });
 
-    expect(asked.map(({ verb, group, resource }) => `${verb} ${resource}.${group}`)).toEqual([
+    expect(reviews.map(({ verb, group, resource }) => `${verb} ${resource}.${group}`)).toEqual([
       'get scaledobjects.keda.sh',
       'patch scaledobjects.keda.sh',
     ]);
   });
 });
 
-describe('the dry run beside an autoscaler', () => {
-  const planned = async (scaler: KubeObject) => {
+describe('dry run with an autoscaler', () => {
+  const planWrites = async (scaler: KubeObject) => {
     const objects = [...OBJECTS, scaler];
     const target = { ...targetIn(objects), routes: [ROUTE] };
     const cluster = fakeCluster({ objects: [...objects, aRoute(0, {})] });
@@ -87,12 +87,15 @@ describe('the dry run beside an autoscaler', () => {
       HPA,
       ['patch HorizontalPodAutoscaler shop/scaler', 'create HorizontalPodAutoscaler shop/checkout-canary'],
     ],
-    ['a ScaledObject', KEDA, ['patch ScaledObject shop/k']],
-  ])('has the marks and the hold of %s, and its copy, and passes', async (_, scaler, expected) => {
-    const { input, writes } = await planned(scaler);
+    ['a ScaledObject', KEDA_SCALED_OBJECT, ['patch ScaledObject shop/k']],
+  ])(
+    'dry-runs the fencing tokens, the hold and any canary copy of %s without findings',
+    async (_, scaler, expected) => {
+      const { input, writes } = await planWrites(scaler);
 
-    expect(writes).toEqual(expect.arrayContaining(expected));
-    expect(writes.filter((write) => write === expected[0])).toHaveLength(2);
-    expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
-  });
+      expect(writes).toEqual(expect.arrayContaining(expected));
+      expect(writes.filter((write) => write === expected[0])).toHaveLength(2);
+      expect(await dryRunPlannedWrites(input, signal())).toEqual([]);
+    },
+  );
 });

@@ -2,18 +2,21 @@ import { expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/findings/finding.ts';
 import { retryUntilScraped } from '../../../src/preflight/validate-metrics.ts';
 
-const missing = (passes?: 'soon' | 'perhaps'): Finding => ({
+const buildNoDataFinding = (passes?: 'soon' | 'perhaps'): Finding => ({
   ...createFinding('query-no-data', 'metric "x"', 'no data'),
   ...(passes === undefined ? {} : { passes }),
 });
 
-/** What is answered at each time, with pods that are so old at the start. */
-const waiting = async (answer: (at: number) => readonly Finding[], age: number | null) => {
+/**
+ * Runs the retry loop on a fake clock. `getFindingsAt` gets the elapsed time, and `podAgeMs` is the age of stable's
+ * pods at the start.
+ */
+const runRetryUntilScraped = async (getFindingsAt: (at: number) => readonly Finding[], podAgeMs: number | null) => {
   const start = 1_000_000;
   let now = start;
-  const said: string[] = [];
+  const logLines: string[] = [];
   const { findings } = await retryUntilScraped(
-    async (at) => ({ findings: answer(at - start) }),
+    async (at) => ({ findings: getFindingsAt(at - start) }),
     {
       clock: {
         now: () => now,
@@ -21,31 +24,40 @@ const waiting = async (answer: (at: number) => readonly Finding[], age: number |
           now = at;
         },
       },
-      log: ({ text }) => said.push(text),
+      log: ({ text }) => logLines.push(text),
       signal: new AbortController().signal,
     },
-    age === null ? null : start - age,
+    podAgeMs === null ? null : start - podAgeMs,
   );
-  return { waited: now - start, found: findings.length, said };
+  return { waited: now - start, found: findings.length, said: logLines };
 };
 
-test('a store that read stable once is asked until it read it again', async () => {
-  const found = await waiting((at) => (at < 28_000 ? [missing('soon')] : []), 600_000);
+test('retries until the metrics provider has scraped stable a second time', async () => {
+  const result = await runRetryUntilScraped((at) => (at < 28_000 ? [buildNoDataFinding('soon')] : []), 600_000);
 
-  expect(found).toMatchObject({ waited: 30_000, found: 0, said: [expect.stringContaining('up to 150s')] });
+  expect(result).toMatchObject({ waited: 30_000, found: 0, said: [expect.stringContaining('up to 150s')] });
 });
 
-test('a store that has nothing of new pods is asked until it must have', async () => {
-  expect(await waiting((at) => (at < 28_000 ? [missing('perhaps')] : []), 10_000)).toMatchObject({ found: 0 });
-  expect(await waiting(() => [missing('perhaps')], 10_000)).toMatchObject({ found: 1, waited: 80_000 });
+test('retries for new pods without metrics until they must have been scraped', async () => {
+  expect(
+    await runRetryUntilScraped((at) => (at < 28_000 ? [buildNoDataFinding('perhaps')] : []), 10_000),
+  ).toMatchObject({ found: 0 });
+  expect(await runRetryUntilScraped(() => [buildNoDataFinding('perhaps')], 10_000)).toMatchObject({
+    found: 1,
+    waited: 80_000,
+  });
 });
 
 test.each([
-  ['the pods are old', [missing('perhaps')], 600_000],
-  ['their age is not known', [missing('perhaps')], null],
-  ['time does not mend it', [missing()], 10_000],
-  ['something else is wrong too', [missing('soon'), missing()], 10_000],
+  ['the pods are old', [buildNoDataFinding('perhaps')], 600_000],
+  ['their age is not known', [buildNoDataFinding('perhaps')], null],
+  ['time does not mend it', [buildNoDataFinding()], 10_000],
+  ['something else is wrong too', [buildNoDataFinding('soon'), buildNoDataFinding()], 10_000],
   ['nothing is wrong', [], 10_000],
-])('nothing is waited for where %s', async (_, findings, age) => {
-  expect(await waiting(() => findings, age)).toMatchObject({ waited: 0, said: [], found: findings.length });
+])('does not wait for a scrape if %s', async (_, findings, podAgeMs) => {
+  expect(await runRetryUntilScraped(() => findings, podAgeMs)).toMatchObject({
+    waited: 0,
+    said: [],
+    found: findings.length,
+  });
 });

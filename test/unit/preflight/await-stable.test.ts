@@ -6,22 +6,22 @@ import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
 import { deployment, request, service } from '../workloads/deployment/world.ts';
 
-const HTTP = service('checkout', { app: 'checkout' });
-const leaving = (object: KubeObject): KubeObject => ({
+const STABLE_SERVICE = service('checkout', { app: 'checkout' });
+const withDeletionTimestamp = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
 });
 
-/** How long a namespace is waited for that becomes `then` after 12 s. */
-const waited = async (objects: readonly KubeObject[], then: readonly KubeObject[]) => {
+/** Measures how long the pre-flight check waits for a namespace whose objects change to `laterObjects` after 12 s. */
+const measureWait = async (objects: readonly KubeObject[], laterObjects: readonly KubeObject[]) => {
   let now = 0;
-  const said: string[] = [];
-  const [before, after] = [objects, then].map((all) => fakeCluster({ objects: all }));
-  const answering = () => (now < 12_000 ? before : after) as FakeCluster;
+  const logLines: string[] = [];
+  const [before, after] = [objects, laterObjects].map((clusterObjects) => fakeCluster({ objects: clusterObjects }));
+  const getCurrentCluster = () => (now < 12_000 ? before : after) as FakeCluster;
   const cluster: FakeCluster = {
-    ...answering(),
-    read: (ref, until) => answering().read(ref, until),
-    list: (ref, until) => answering().list(ref, until),
+    ...getCurrentCluster(),
+    read: (ref, until) => getCurrentCluster().read(ref, until),
+    list: (ref, until) => getCurrentCluster().list(ref, until),
   };
   const clock = {
     now: () => now,
@@ -29,30 +29,37 @@ const waited = async (objects: readonly KubeObject[], then: readonly KubeObject[
       now = at;
     },
   };
-  const log = ({ text }: { readonly text: string }) => said.push(text);
+  const log = ({ text }: { readonly text: string }) => logLines.push(text);
   const discovered = await readNamespaceWhenSettled(
     { cluster, workload: deploymentWorkload, signal: signal(), clock, log },
     request(),
   );
   expect(discovered.kind).toBe('read');
-  return { ms: now, said };
+  return { ms: now, said: logLines };
 };
 
-const starting = deployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
-const ready = [deployment(), HTTP];
+const startingDeployment = deployment({ status: { readyReplicas: 2, availableReplicas: 2 } });
+const readyObjects = [deployment(), STABLE_SERVICE];
 
 test.each<[string, readonly KubeObject[]]>([
-  ['pods of stable that are starting', [starting, HTTP]],
-  ['a canary Service that is being deleted', [...ready, leaving(service('checkout-canary', { app: 'x' }))]],
-])('%s: waited for, and said once', async (_, objects) => {
-  expect(await waited(objects, ready)).toEqual({ ms: 15_000, said: [expect.stringContaining('120s')] });
+  ['pods of stable that are starting', [startingDeployment, STABLE_SERVICE]],
+  [
+    'a canary Service that is being deleted',
+    [...readyObjects, withDeletionTimestamp(service('checkout-canary', { app: 'x' }))],
+  ],
+])('waits for %s, and logs that once', async (_, objects) => {
+  expect(await measureWait(objects, readyObjects)).toEqual({ ms: 15_000, said: [expect.stringContaining('120s')] });
 });
 
-test('nothing is waited for where all is well, or where time does not mend it', async () => {
-  expect(await waited(ready, ready)).toEqual({ ms: 0, said: [] });
-  expect(await waited([starting, HTTP, service('checkout-canary', { app: 'x' })], ready)).toEqual({ ms: 0, said: [] });
+test('does not wait if stable is ready, or if there is a problem that waiting cannot fix', async () => {
+  expect(await measureWait(readyObjects, readyObjects)).toEqual({ ms: 0, said: [] });
+  expect(
+    await measureWait([startingDeployment, STABLE_SERVICE, service('checkout-canary', { app: 'x' })], readyObjects),
+  ).toEqual({ ms: 0, said: [] });
 });
 
-test('what does not pass is waited for two minutes', async () => {
-  expect(await waited([starting, HTTP], [starting, HTTP])).toMatchObject({ ms: 120_000 });
+test("stops waiting for stable's pods after two minutes", async () => {
+  expect(await measureWait([startingDeployment, STABLE_SERVICE], [startingDeployment, STABLE_SERVICE])).toMatchObject({
+    ms: 120_000,
+  });
 });

@@ -14,17 +14,17 @@ import { aManifest, POD_TEMPLATE } from '../../fakes/manifest.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
 import { deployment, request } from '../workloads/deployment/world.ts';
 
-const REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
+const STABLE_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const MANIFEST = aManifest();
-const ASKED = request({ version: { kind: 'manifest', manifest: MANIFEST, template: null } });
+const MANIFEST_REQUEST = request({ version: { kind: 'manifest', manifest: MANIFEST, template: null } });
 
-const seenWith = (stable: KubeObject | null): ObjectCache => ({
-  objects: new Map([[toCacheKey(REF), stable]]),
+const buildCacheWithStable = (stable: KubeObject | null): ObjectCache => ({
+  objects: new Map([[toCacheKey(STABLE_REF), stable]]),
   lists: new Map(),
 });
 
-/** An API server that fills in what the template leaves out. */
-const defaulting = (stable: KubeObject | null) => {
+/** Creates a fake API server that fills in a default that the pod template omits. */
+const createDefaultingCluster = (stable: KubeObject | null) => {
   const cluster = fakeCluster(stable === null ? {} : { objects: [stable] });
   const filled = { ...POD_TEMPLATE, spec: { ...(POD_TEMPLATE['spec'] as object), restartPolicy: 'Always' } };
   return {
@@ -44,27 +44,27 @@ const defaulting = (stable: KubeObject | null) => {
   };
 };
 
-describe('the template of a manifest', () => {
-  test('is asked of the API server, dry, and is what it answers', async () => {
+describe('completeManifestByDryRun', () => {
+  test("takes the manifest's pod template, with its defaults, from a dry-run patch", async () => {
     const stable = deployment();
-    const { cluster, filled, writes } = defaulting(stable);
+    const { cluster, filled, writes } = createDefaultingCluster(stable);
     const input = { cluster, workload: deploymentWorkload, signal: signal() };
 
-    const completed = await completeManifestByDryRun(input, ASKED, seenWith(stable));
+    const completed = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
     expect(completed.request.version).toMatchObject({ kind: 'manifest', template: filled });
     expect([completed.creation, completed.findings]).toEqual([null, []]);
     expect(writes.map(({ request: { verb }, dryRun }) => `${verb} ${dryRun}`)).toEqual(['patch true']);
   });
 
-  test('that the API server refuses is told with the line of the file and the causes', async () => {
+  test('reports a rejected manifest with its file, line and causes', async () => {
     const stable = deployment();
     const cluster = fakeCluster({ objects: [stable] });
     const causes = [{ field: 'spec.template.spec.containers[0].ports[0].containerPort', message: 'Required value' }];
     cluster.interfere((verb) => (verb === 'patch' ? { kind: 'invalid', message: 'it is invalid', causes } : undefined));
     const input = { cluster, workload: deploymentWorkload, signal: signal() };
 
-    const { findings } = await completeManifestByDryRun(input, ASKED, seenWith(stable));
+    const { findings } = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
     expect(findings).toEqual([
       {
@@ -79,10 +79,10 @@ describe('the template of a manifest', () => {
     ]);
   });
 
-  test('leaves a version of another kind as it is', async () => {
+  test('sends no dry run for a release without a manifest', async () => {
     const input = { cluster: fakeCluster(), workload: deploymentWorkload, signal: signal() };
 
-    expect(await completeManifestByDryRun(input, request(), seenWith(deployment()))).toEqual({
+    expect(await completeManifestByDryRun(input, request(), buildCacheWithStable(deployment()))).toEqual({
       request: request(),
       creation: null,
       findings: [],
@@ -91,30 +91,30 @@ describe('the template of a manifest', () => {
   });
 });
 
-describe('a Deployment that does not exist', () => {
-  const check = async (refusePods: boolean) => {
+describe('first release of a Deployment that does not exist', () => {
+  const runFirstReleaseCheck = async (refusePods: boolean) => {
     const fake = fakeCluster();
     fake.interfere((verb, { kind }) =>
       refusePods && verb === 'create' && kind === 'Pod' ? { kind: 'forbidden', message: 'exceeded quota' } : undefined,
     );
     const input = { cluster: fake, workload: deploymentWorkload, signal: signal() };
-    const completed = await completeManifestByDryRun(input, ASKED, seenWith(null));
+    const completed = await completeManifestByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(null));
     const { creation } = completed;
     if (creation === null) throw new Error('expected a creation');
-    const where = { cluster: fake, spec: { manifest: MANIFEST }, namespace: 'shop', signal: signal() };
-    return { found: await checkFirstRelease(where, { ...completed, creation, permissions: [] }), fake };
+    const checkInput = { cluster: fake, spec: { manifest: MANIFEST }, namespace: 'shop', signal: signal() };
+    return { found: await checkFirstRelease(checkInput, { ...completed, creation, permissions: [] }), fake };
   };
 
-  test('is ready to be created when the API server would take it and its pods', async () => {
-    const { found, fake } = await check(false);
+  test('accepts a first release if dry runs of the Deployment and its pod succeed', async () => {
+    const { found: result, fake } = await runFirstReleaseCheck(false);
 
-    expect(found).toMatchObject({ kind: 'first', findings: [] });
+    expect(result).toMatchObject({ kind: 'first', findings: [] });
     expect(fake.writes.every(({ dryRun }) => dryRun)).toBe(true);
   });
 
-  test('is refused when admission would take none of its pods', async () => {
-    const { found } = await check(true);
+  test('rejects a first release if admission denies its pods', async () => {
+    const { found: result } = await runFirstReleaseCheck(true);
 
-    expect(found).toMatchObject({ kind: 'rejected', findings: [{ code: 'forbidden', message: 'exceeded quota' }] });
+    expect(result).toMatchObject({ kind: 'rejected', findings: [{ code: 'forbidden', message: 'exceeded quota' }] });
   });
 });

@@ -18,19 +18,19 @@ import { aSpec } from '../../fakes/spec.ts';
 import { aContext, aPlan, aRoute, guard, ROUTE, router, signal, workload } from '../rollout/reconciler/adapters.ts';
 import { anInput } from './input.ts';
 
-const COPY = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');
-const LATER = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
+const COPY_REF = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');
+const TAKEOVER_GUARD = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
-const planned = (plural = COPY.plural): Plan => {
+const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
   const plan = aPlan();
-  const companions = [{ ref: { ...COPY, plural }, body: { spec: {} } }];
+  const companions = [{ ref: { ...COPY_REF, plural }, body: { spec: {} } }];
   return { ...plan, target: { ...plan.target, companions } };
 };
 
-/** Creates what its target names, as it is. */
-const copying: Workload = {
+/** A workload that creates the target's copied resources unchanged. */
+const copyingWorkload: Workload = {
   ...workload,
-  plan: (_seen, { companions }, { kind }) =>
+  plan: (_cache, { companions }, { kind }) =>
     ok(
       kind === 'companions'
         ? companions.map(
@@ -40,16 +40,16 @@ const copying: Workload = {
     ),
 };
 
-describe('copies for the canary', () => {
-  test('are sent dry with everything else', () => {
+describe('resources copied for the canary', () => {
+  test('includes copied resources in the planned dry-run writes', () => {
     const { requests } = buildPlannedWrites({
       cluster: fakeCluster(),
       router,
-      workload: copying,
+      workload: copyingWorkload,
       watchdog: null,
       guard,
       seen: EMPTY_CACHE,
-      plan: planned(),
+      plan: buildPlanWithCopy(),
     });
 
     expect(requests.map(({ verb, ref }) => `${verb} ${ref.kind}/${ref.name}`)).toContain(
@@ -57,51 +57,56 @@ describe('copies for the canary', () => {
     );
   });
 
-  test('go with the rollout to the run that takes it over, so that it may remove them', async () => {
-    const marks = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
-    const made: KubeObject = { ...COPY, metadata: { name: COPY.name, namespace: 'shop', annotations: marks } };
-    const cluster = fakeCluster({ objects: [made, aRoute(0)] });
+  test("updates a copied resource's fencing tokens when another run takes over", async () => {
+    const fencingTokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+    const existingCopy: KubeObject = {
+      ...COPY_REF,
+      metadata: { name: COPY_REF.name, namespace: 'shop', annotations: fencingTokens },
+    };
+    const cluster = fakeCluster({ objects: [existingCopy, aRoute(0)] });
 
     await executeWriteIntent(
-      aContext(cluster, { workload: copying, guard: LATER }),
-      createInitialRollout(planned(), 0),
+      aContext(cluster, { workload: copyingWorkload, guard: TAKEOVER_GUARD }),
+      createInitialRollout(buildPlanWithCopy(), 0),
       { kind: 'hold' },
       EMPTY_CACHE,
       { signal: signal(), remember: () => undefined },
     );
 
-    const after = cluster.get(COPY);
+    const after = cluster.get(COPY_REF);
     expect(
-      after === null ? null : [readFencingToken(after, LATER.holder), readFencingToken(after, LATER.wayBack)],
+      after === null
+        ? null
+        : [readFencingToken(after, TAKEOVER_GUARD.holder), readFencingToken(after, TAKEOVER_GUARD.wayBack)],
     ).toEqual(['token-2', 'r1']);
   });
 
-  test('hold no traffic up where they cannot be read', async () => {
+  test('still shifts and rolls back traffic if a copied resource cannot be read', async () => {
     const cluster = fakeCluster({ objects: [aRoute(500)] });
-    cluster.interfere((_verb, ref) => (ref.kind === COPY.kind ? { kind: 'forbidden', message: 'no' } : undefined));
-    const context = aContext(cluster, { workload: copying });
+    cluster.interfere((_verb, ref) => (ref.kind === COPY_REF.kind ? { kind: 'forbidden', message: 'no' } : undefined));
+    const context = aContext(cluster, { workload: copyingWorkload });
     const options = { signal: signal(), remember: () => undefined };
-    const carryOut = (intent: WriteIntent) =>
-      executeWriteIntent(context, createInitialRollout(planned(), 0), intent, EMPTY_CACHE, options);
+    const runIntent = (intent: WriteIntent) =>
+      executeWriteIntent(context, createInitialRollout(buildPlanWithCopy(), 0), intent, EMPTY_CACHE, options);
 
-    expect(await carryOut({ kind: 'traffic', want: toWeightOnlyTraffic(700) })).toMatchObject({ kind: 'done' });
-    expect(await carryOut({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
+    expect(await runIntent({ kind: 'traffic', want: toWeightOnlyTraffic(700) })).toMatchObject({ kind: 'done' });
+    expect(await runIntent({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
     expect(cluster.get(ROUTE)?.['spec']).toEqual({ weight: 0 });
-    expect(await carryOut({ kind: 'workload', stage: { kind: 'remove-companions' } })).toMatchObject({
+    expect(await runIntent({ kind: 'workload', stage: { kind: 'remove-companions' } })).toMatchObject({
       kind: 'refused',
     });
   });
 
-  test('are of the resources that can be copied, whatever the saved state says', () => {
-    expect(planSchema.safeParse(planned()).error).toBeUndefined();
-    expect(planSchema.safeParse(planned('secrets')).success).toBe(false);
+  test('rejects a saved plan that lists a Secret as a copied resource', () => {
+    expect(planSchema.safeParse(buildPlanWithCopy()).error).toBeUndefined();
+    expect(planSchema.safeParse(buildPlanWithCopy('secrets')).success).toBe(false);
   });
 
-  test('need the rights to make and remove them, and only of the kinds asked for', async () => {
-    const asked: string[] = [];
+  test('requires RBAC permissions to create and delete only the kinds listed in `copy`', async () => {
+    const reviewedPermissions: string[] = [];
     const cluster = fakeCluster({
       allowed: ({ resource, verb }) => {
-        asked.push(`${verb} ${resource}`);
+        reviewedPermissions.push(`${verb} ${resource}`);
         return resource !== 'networkpolicies' || verb !== 'create';
       },
     });
@@ -109,8 +114,8 @@ describe('copies for the canary', () => {
     const result = await runPreflight(
       anInput(cluster, {
         spec: { ...spec, surroundings: { ...spec.surroundings, copy: ['NetworkPolicy'] } },
-        run: planned().run,
-        workload: copying,
+        run: buildPlanWithCopy().run,
+        workload: copyingWorkload,
       }),
     );
 
@@ -118,9 +123,9 @@ describe('copies for the canary', () => {
       kind: 'rejected',
       findings: [{ code: 'forbidden', message: expect.stringContaining('networkpolicies') }],
     });
-    expect(asked).toEqual(
+    expect(reviewedPermissions).toEqual(
       expect.arrayContaining(['list networkpolicies', 'patch networkpolicies', 'delete networkpolicies']),
     );
-    expect(asked.join()).not.toContain('poddisruptionbudgets');
+    expect(reviewedPermissions.join()).not.toContain('poddisruptionbudgets');
   });
 });

@@ -8,15 +8,15 @@ import { request as aRequest } from '../workloads/deployment/world.ts';
 
 const REQUEST = aRequest();
 
-const anObject = (kind: keyof typeof COPIED_RESOURCE_KINDS) => ({
+const buildPolicyObject = (kind: keyof typeof COPIED_RESOURCE_KINDS) => ({
   apiVersion: COPIED_RESOURCE_KINDS[kind].apiVersion,
   kind,
   metadata: { name: 'checkout', namespace: REQUEST.namespace },
 });
 
-const OBJECTS = [anObject('NetworkPolicy'), anObject('PodDisruptionBudget')];
+const OBJECTS = [buildPolicyObject('NetworkPolicy'), buildPolicyObject('PodDisruptionBudget')];
 
-const asked = async (
+const resolveDefaultCopies = async (
   options: FakeClusterOptions,
   { copy = REQUEST.copy, allow = [] as readonly string[] } = {},
 ): Promise<object> => {
@@ -24,29 +24,37 @@ const asked = async (
   return { copy: request.copy, left: request.left };
 };
 
-describe('copies that nobody asked for', () => {
-  test('are made of kinds of which the namespace has objects', async () => {
-    expect(await asked({ objects: OBJECTS })).toEqual({ copy: ['NetworkPolicy', 'PodDisruptionBudget'], left: [] });
-    expect(await asked({})).toEqual({ copy: [], left: [] });
+describe('policies that are copied by default', () => {
+  test('copies NetworkPolicies and PodDisruptionBudgets by default if the namespace has any', async () => {
+    expect(await resolveDefaultCopies({ objects: OBJECTS })).toEqual({
+      copy: ['NetworkPolicy', 'PodDisruptionBudget'],
+      left: [],
+    });
+    expect(await resolveDefaultCopies({})).toEqual({ copy: [], left: [] });
   });
 
-  test('are not made where a right to make or to remove them is missing', async () => {
+  test('does not copy a kind by default if an RBAC permission for it is missing', async () => {
     const allowed: FakeClusterOptions['allowed'] = ({ resource, verb }) =>
       resource !== 'networkpolicies' || verb !== 'delete';
 
-    expect(await asked({ objects: OBJECTS, allowed })).toEqual({ copy: ['PodDisruptionBudget'], left: [] });
+    expect(await resolveDefaultCopies({ objects: OBJECTS, allowed })).toEqual({
+      copy: ['PodDisruptionBudget'],
+      left: [],
+    });
   });
 
-  test('are not made of what is allowed to be for stable alone', async () => {
+  test('does not copy by default a policy that `allow` names', async () => {
     const allow = ['NetworkPolicy/checkout', 'drift', 'ServiceMonitor/checkout'];
 
-    expect(await asked({ objects: OBJECTS }, { allow })).toMatchObject({ left: ['NetworkPolicy/checkout'] });
+    expect(await resolveDefaultCopies({ objects: OBJECTS }, { allow })).toMatchObject({
+      left: ['NetworkPolicy/checkout'],
+    });
   });
 
-  test('take nothing from the kinds that somebody asked for', async () => {
+  test('ignores an `allow` entry for a policy whose kind is listed in `copy`', async () => {
     const allow = ['NetworkPolicy/checkout'];
 
-    expect(await asked({ objects: OBJECTS }, { copy: ['NetworkPolicy'], allow })).toEqual({
+    expect(await resolveDefaultCopies({ objects: OBJECTS }, { copy: ['NetworkPolicy'], allow })).toEqual({
       copy: ['NetworkPolicy', 'PodDisruptionBudget'],
       left: [],
     });

@@ -23,19 +23,19 @@ const withImage = (object: KubeObject, image: string, template: Record<string, u
   } as KubeObject;
 };
 
-/** A cluster whose webhook changes what is written to the Deployment. */
-const rewriting = (by: (object: KubeObject) => KubeObject): Cluster => {
+/** Creates a cluster whose admission webhook mutates every patched Deployment. */
+const createMutatingCluster = (mutate: (object: KubeObject) => KubeObject): Cluster => {
   const cluster = fakeCluster({ objects: [...OBJECTS, aRoute(0, {})] });
-  const send: Cluster['send'] = async (one, options) => {
-    const answer = await cluster.send(one, options);
-    return answer.kind === 'ok' && one.ref.kind === 'Deployment' && one.verb === 'patch'
-      ? { kind: 'ok', value: by(answer.value) }
+  const send: Cluster['send'] = async (write, options) => {
+    const answer = await cluster.send(write, options);
+    return answer.kind === 'ok' && write.ref.kind === 'Deployment' && write.verb === 'patch'
+      ? { kind: 'ok', value: mutate(answer.value) }
       : answer;
   };
   return { ...cluster, send };
 };
 
-const findings = async (cluster: Cluster, template: KubeObject | null = null) => {
+const runDryRun = async (cluster: Cluster, template: KubeObject | null = null) => {
   const target = { ...targetIn(OBJECTS), routes: [ROUTE] };
   const spec = template === null ? null : (template['spec'] as { template: never }).template;
   const plan = aPlan({ target: { ...target, template: spec } });
@@ -45,11 +45,11 @@ const findings = async (cluster: Cluster, template: KubeObject | null = null) =>
   return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan }, signal());
 };
 
-describe('an API server that changes what it is told', () => {
-  const mirrored = (object: KubeObject) => withImage(object, 'mirror.example/app:2');
+describe('dry run with a mutating admission webhook', () => {
+  const rewriteToMirror = (object: KubeObject) => withImage(object, 'mirror.example/app:2');
 
-  test('is found out before the start when it rewrites the image that promotion writes', async () => {
-    const [finding, ...others] = await findings(rewriting(mirrored));
+  test('rejects a release if admission rewrites the image that promotion would write', async () => {
+    const [finding, ...others] = await runDryRun(createMutatingCluster(rewriteToMirror));
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({
@@ -60,23 +60,23 @@ describe('an API server that changes what it is told', () => {
     });
   });
 
-  test('is found out when it adds to the pod template that is released', async () => {
-    const added = (object: KubeObject) =>
+  test('reports admission that adds to the released pod template', async () => {
+    const injectAnnotation = (object: KubeObject) =>
       withImage(object, 'app:0', { metadata: { labels: LABELS, annotations: { injected: 'yes' } } });
 
-    expect(await findings(rewriting(added), withImage(STABLE, 'app:0'))).toHaveLength(1);
+    expect(await runDryRun(createMutatingCluster(injectAnnotation), withImage(STABLE, 'app:0'))).toHaveLength(1);
   });
 
-  test('is left alone in what it does elsewhere', async () => {
-    const labelled = (object: KubeObject) => ({ ...object, metadata: { ...object.metadata, labels: { team: 'a' } } });
+  test('ignores admission changes outside the pod template', async () => {
+    const addLabel = (object: KubeObject) => ({ ...object, metadata: { ...object.metadata, labels: { team: 'a' } } });
 
-    expect(await findings(rewriting(labelled))).toEqual([]);
-    expect(await findings(rewriting(labelled), withImage(STABLE, 'app:0'))).toEqual([]);
+    expect(await runDryRun(createMutatingCluster(addLabel))).toEqual([]);
+    expect(await runDryRun(createMutatingCluster(addLabel), withImage(STABLE, 'app:0'))).toEqual([]);
   });
 });
 
 describe('a route that keeps its weights in an annotation', () => {
-  test('may have no annotation yet: that of the marks will be there first', async () => {
+  test('passes the dry run on an Ingress without annotations, because the fencing tokens are added first', async () => {
     const ingress: KubeObject = {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'Ingress',
@@ -105,20 +105,20 @@ describe('a route that keeps its weights in an annotation', () => {
   });
 });
 
-describe('the fields of a request', () => {
-  const patch = (...body: readonly object[]): WriteRequest => ({
+describe('listWrittenFields', () => {
+  const buildPatch = (...body: readonly object[]): WriteRequest => ({
     verb: 'patch',
     ref: ROUTE,
     contentType: 'application/json-patch+json',
     body: body as never,
   });
 
-  test('of a part that is replaced whole are the places that change', () => {
+  test('lists only the changed fields of a pod template that is replaced whole', () => {
     const value = { spec: { containers: [{ name: 'app', image: 'app:1', env: [{ name: 'A', value: 'secret' }] }] } };
     const next = { spec: { containers: [{ name: 'app', image: 'app:2', env: [{ name: 'A', value: 'other' }] }] } };
 
     const fields = listWrittenFields(
-      patch({ op: 'test', path: '/spec/template', value }, { op: 'add', path: '/spec/template', value: next }),
+      buildPatch({ op: 'test', path: '/spec/template', value }, { op: 'add', path: '/spec/template', value: next }),
     );
 
     expect(fields).toEqual([
@@ -127,18 +127,18 @@ describe('the fields of a request', () => {
     ]);
   });
 
-  test('are counted where they are many', () => {
+  test('lists 20 changed fields, and counts the rest', () => {
     const value = Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`a${index + 10}`, index]));
 
     const fields = listWrittenFields(
-      patch({ op: 'test', path: '/spec/template', value }, { op: 'add', path: '/spec/template', value: {} }),
+      buildPatch({ op: 'test', path: '/spec/template', value }, { op: 'add', path: '/spec/template', value: {} }),
     );
 
     expect(fields).toHaveLength(21);
     expect(fields.at(-1)).toBe('spec.template (10 more fields)');
   });
 
-  test('of a plan hold stable’s update beside the canary', async () => {
+  test("includes stable's image update in the planned writes", async () => {
     const cluster = fakeCluster({ objects: [...OBJECTS, aRoute(0, {})] });
     const target = { ...targetIn(OBJECTS), routes: [ROUTE] };
     const read = await readObjectsIntoCache(cluster, [...deploymentWorkload.reads(target, true), ROUTE], signal());

@@ -11,7 +11,7 @@ import { type FakeCluster, type FakeClusterOptions, fakeCluster } from '../../fa
 import { router, signal } from '../rollout/reconciler/adapters.ts';
 import { naming } from './input.ts';
 
-const kind = (apiVersion: string, name: string, aliases: readonly string[]): SupportedRouteKind => ({
+const buildRouteKind = (apiVersion: string, name: string, aliases: readonly string[]): SupportedRouteKind => ({
   apiVersion,
   kind: name,
   plural: name === 'Ingress' ? 'ingresses' : `${name.toLowerCase()}s`,
@@ -19,38 +19,50 @@ const kind = (apiVersion: string, name: string, aliases: readonly string[]): Sup
   versions: [apiVersion.split('/')[1] ?? ''],
 });
 
-const rightsOn = (of: SupportedRouteKind): readonly Permission[] => [
-  { group: getApiGroup(of), resource: of.plural, verbs: ['get', 'patch'], why: 'split' },
-  { group: getApiGroup(of), resource: of.plural, verbs: ['list'], why: 'find' },
+const buildRoutePermissions = (routeKind: SupportedRouteKind): readonly Permission[] => [
+  { group: getApiGroup(routeKind), resource: routeKind.plural, verbs: ['get', 'patch'], why: 'split' },
+  { group: getApiGroup(routeKind), resource: routeKind.plural, verbs: ['list'], why: 'find' },
 ];
 
-/** Takes what names the Service in its spec, and has its class where it cares for one. */
-const routerOf = (name: string, kinds: readonly SupportedRouteKind[], takes?: string): TrafficRouter => ({
+/**
+ * Creates a router that accepts objects whose spec names the Service, and that have the required annotation if one is
+ * given.
+ */
+const createFakeRouter = (
+  name: string,
+  kinds: readonly SupportedRouteKind[],
+  requiredAnnotation?: string,
+): TrafficRouter => ({
   ...router,
   name,
   kinds,
-  permissions: kinds.flatMap(rightsOn),
+  permissions: kinds.flatMap(buildRoutePermissions),
   candidates: (objects, service) =>
     objects
       .filter((object) => asRecord(object['spec'])['service'] === service.name)
-      .filter((object) => takes === undefined || object.metadata.annotations?.[takes] !== undefined)
+      .filter(
+        (object) => requiredAnnotation === undefined || object.metadata.annotations?.[requiredAnnotation] !== undefined,
+      )
       .map((object) => {
-        const type = kinds.find((one) => one.kind === object.kind) ?? kinds[0] ?? kind('v1', object.kind, []);
+        const type =
+          kinds.find((routeKind) => routeKind.kind === object.kind) ??
+          kinds[0] ??
+          buildRouteKind('v1', object.kind, []);
         return createObjectRef(type, object.metadata.namespace ?? '', object.metadata.name);
       }),
 });
 
-const HTTP = kind('gw.example/v1', 'HTTPRoute', ['httproute', 'httproutes']);
-const GRPC = kind('gw.example/v1', 'GRPCRoute', ['grpcroute', 'grpcroutes']);
-const gateway = routerOf('gateway', [HTTP, GRPC]);
-const alb = routerOf('alb', [kind('networking.k8s.io/v1', 'Ingress', ['alb'])], 'alb');
-const nginx = routerOf('nginx', [kind('networking.k8s.io/v1', 'Ingress', ['nginx'])], 'nginx');
-const LATER: SupportedRouteKind = { ...kind('late.example/v1', 'Later', ['later']), yields: true };
-const late = routerOf('late', [LATER]);
-const smi = routerOf('smi', [kind('split.example/v1', 'TrafficSplit', ['trafficsplit'])]);
+const HTTP_ROUTE_KIND = buildRouteKind('gw.example/v1', 'HTTPRoute', ['httproute', 'httproutes']);
+const GRPC_ROUTE_KIND = buildRouteKind('gw.example/v1', 'GRPCRoute', ['grpcroute', 'grpcroutes']);
+const gateway = createFakeRouter('gateway', [HTTP_ROUTE_KIND, GRPC_ROUTE_KIND]);
+const alb = createFakeRouter('alb', [buildRouteKind('networking.k8s.io/v1', 'Ingress', ['alb'])], 'alb');
+const nginx = createFakeRouter('nginx', [buildRouteKind('networking.k8s.io/v1', 'Ingress', ['nginx'])], 'nginx');
+const YIELDING_KIND: SupportedRouteKind = { ...buildRouteKind('late.example/v1', 'Later', ['later']), yields: true };
+const yieldingRouter = createFakeRouter('late', [YIELDING_KIND]);
+const smi = createFakeRouter('smi', [buildRouteKind('split.example/v1', 'TrafficSplit', ['trafficsplit'])]);
 const ROUTERS = [gateway, alb, nginx, smi];
 
-const OLD: UnsupportedRouter = {
+const UNSUPPORTED_ROUTER: UnsupportedRouter = {
   name: 'the old splitter',
   words: ['old'],
   kinds: [{ apiVersion: 'old.example/v1', kind: 'Split', plural: 'oldsplits', isNamespaced: true }],
@@ -59,26 +71,37 @@ const OLD: UnsupportedRouter = {
   wayOut: 'write an HTTPRoute',
 };
 
-const object = (of: string, apiVersion: string, name: string, annotations = {}, service = 'checkout'): KubeObject => ({
+const buildRouteObject = (
+  kindName: string,
+  apiVersion: string,
+  name: string,
+  annotations = {},
+  service = 'checkout',
+): KubeObject => ({
   apiVersion,
-  kind: of,
+  kind: kindName,
   metadata: { name, namespace: 'shop', annotations },
   spec: { service },
 });
-const http = (name: string): KubeObject => object('HTTPRoute', 'gw.example/v1', name);
-const ingress = (name: string, ...of: readonly string[]): KubeObject =>
-  object('Ingress', 'networking.k8s.io/v1', name, Object.fromEntries(of.map((one) => [one, 'yes'])));
+const buildHttpRoute = (name: string): KubeObject => buildRouteObject('HTTPRoute', 'gw.example/v1', name);
+const buildIngress = (name: string, ...classes: readonly string[]): KubeObject =>
+  buildRouteObject(
+    'Ingress',
+    'networking.k8s.io/v1',
+    name,
+    Object.fromEntries(classes.map((className) => [className, 'yes'])),
+  );
 
-const NOT_OLD = [{ apiVersion: 'old.example/v1', plural: 'oldsplits' }];
+const UNSUPPORTED_KINDS = [{ apiVersion: 'old.example/v1', plural: 'oldsplits' }];
 
-interface World extends FakeClusterOptions {
+interface ClusterSetup extends FakeClusterOptions {
   readonly unlisted?: readonly string[];
-  /** Kinds that the API server cannot answer for: the converter of its definition is gone. */
+  /** Kinds whose list requests fail, as they do if the CRD's conversion webhook is down. */
   readonly broken?: readonly string[];
 }
 
-const worldOf = ({ unlisted = [], broken = [], ...options }: World) => {
-  const cluster = fakeCluster({ absent: NOT_OLD, ...options });
+const createRecordingCluster = ({ unlisted = [], broken = [], ...options }: ClusterSetup) => {
+  const cluster = fakeCluster({ absent: UNSUPPORTED_KINDS, ...options });
   const calls: string[] = [];
   cluster.interfere((verb, ref) => {
     calls.push(`${verb} ${ref.plural}`);
@@ -92,28 +115,28 @@ const worldOf = ({ unlisted = [], broken = [], ...options }: World) => {
   return { cluster: { ...cluster, discover }, calls };
 };
 
-const find = async (
-  world: World,
+const runChooseRoute = async (
+  setup: ClusterSetup,
   choice: Parameters<typeof chooseRoute>[2] = null,
-  refused: UnsupportedRouter = OLD,
+  refused: UnsupportedRouter = UNSUPPORTED_ROUTER,
   routers: readonly TrafficRouter[] = ROUTERS,
 ) => {
-  const { cluster, calls } = worldOf(world);
+  const { cluster, calls } = createRecordingCluster(setup);
   const routing = { routers, refused: [refused] };
   const chosen = await chooseRoute(cluster, routing, choice, { namespace: 'shop', name: 'checkout' }, signal());
   return { chosen, calls, problem: chosen.ok ? null : chosen.problem };
 };
 
-const chooseIn = (cluster: FakeCluster) =>
+const chooseRouteInCluster = (cluster: FakeCluster) =>
   chooseRoute(cluster, { routers: ROUTERS, refused: [] }, null, { namespace: 'shop', name: 'checkout' }, signal());
 
-const toPaste = (found: Finding | null): string => splitAdvice(found?.advice ?? '').toPaste;
+const getAdviceSnippet = (finding: Finding | null): string => splitAdvice(finding?.advice ?? '').toPaste;
 
-describe('a route that is not named', () => {
-  test('is the only one of all kinds, found with one question and one list for each kind that is served', async () => {
-    const absent = [...NOT_OLD, { apiVersion: 'gw.example/v1', plural: 'grpcroutes' }];
+describe('route auto-detection', () => {
+  test('finds the only route with one discovery call, and one list call per served kind', async () => {
+    const absent = [...UNSUPPORTED_KINDS, { apiVersion: 'gw.example/v1', plural: 'grpcroutes' }];
 
-    const { chosen, calls } = await find({ objects: [ingress('checkout', 'nginx')], absent });
+    const { chosen, calls } = await runChooseRoute({ objects: [buildIngress('checkout', 'nginx')], absent });
 
     expect(chosen).toMatchObject({
       ok: true,
@@ -127,8 +150,8 @@ describe('a route that is not named', () => {
     expect(calls).toEqual(['discover 5', 'list httproutes', 'list ingresses', 'list trafficsplits']);
   });
 
-  test('is found beside kinds that may not be listed, with a warning', async () => {
-    const { chosen } = await find({ objects: [http('checkout')], unlisted: ['ingresses'] });
+  test('finds the route and warns if another kind may not be listed', async () => {
+    const { chosen } = await runChooseRoute({ objects: [buildHttpRoute('checkout')], unlisted: ['ingresses'] });
 
     expect(chosen).toMatchObject({ ok: true, value: { routes: [{ name: 'checkout' }] } });
     expect(chosen.ok ? chosen.value.findings : []).toMatchObject([
@@ -136,16 +159,16 @@ describe('a route that is not named', () => {
     ]);
   });
 
-  test('is not looked for any more where one kind cannot be asked for, and can be named then', async () => {
-    const { problem } = await find({ objects: [http('checkout')], broken: ['trafficsplits'] });
+  test('fails and suggests `route: KIND/NAME` if listing one kind fails', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildHttpRoute('checkout')], broken: ['trafficsplits'] });
 
     expect(problem).toMatchObject({ code: 'cluster-unreachable', where: 'trafficsplits in shop' });
     expect(problem?.advice).toContain('`route: KIND/NAME`');
   });
 
-  test('that is nowhere is refused with the kinds that are served in versions nobody here knows', async () => {
-    const { cluster } = worldOf({});
-    const old: FakeCluster['discover'] = async (types, until) => {
+  test('names kinds served only in unsupported API versions if no route is found', async () => {
+    const { cluster } = createRecordingCluster({});
+    const discoverOldVersion: FakeCluster['discover'] = async (types, until) => {
       const answer = await cluster.discover(types, until);
       if (answer.kind !== 'ok') return answer;
       const value = answer.value.map((versions, index) =>
@@ -154,7 +177,7 @@ describe('a route that is not named', () => {
       return { kind: 'ok', value };
     };
 
-    const chosen = await chooseIn({ ...cluster, discover: old });
+    const chosen = await chooseRouteInCluster({ ...cluster, discover: discoverOldVersion });
 
     expect(chosen).toMatchObject({
       ok: false,
@@ -165,53 +188,56 @@ describe('a route that is not named', () => {
     });
   });
 
-  test('that is nowhere is refused with the kinds that may not be listed, and replicas are only suggested', async () => {
-    const { problem } = await find({ unlisted: ['ingresses', 'httproutes'] });
+  test('names the kinds that RBAC forbids listing if no route is found, and suggests `route: replicas`', async () => {
+    const { problem } = await runChooseRoute({ unlisted: ['ingresses', 'httproutes'] });
 
     expect(problem).toMatchObject({ code: 'forbidden' });
     expect(problem?.message).toContain('httproutes.gw.example, ingresses.networking.k8s.io');
     expect(problem?.advice).toContain('`route: replicas`');
   });
 
-  test('that is nowhere may be an object that no router takes for its own: it is told with the words', async () => {
-    const { problem } = await find({ objects: [ingress('public'), ingress('admin')] });
+  test('suggests `route` values for Ingresses that no router recognises as its own', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildIngress('public'), buildIngress('admin')] });
 
     expect(problem?.message).toEqual(
       naming('Ingress public', '`alb/public`', '`nginx/public`', 'Ingress admin', '`alb/admin`', '`nginx/admin`'),
     );
   });
 
-  test('is an error where a list fails otherwise', async () => {
-    const { cluster } = worldOf({ objects: [http('checkout')] });
+  test('fails with `cluster-unreachable` if a list request times out', async () => {
+    const { cluster } = createRecordingCluster({ objects: [buildHttpRoute('checkout')] });
     cluster.interfere((verb, ref) =>
       verb === 'list' && ref.plural === 'trafficsplits' ? { kind: 'unreachable', message: 'timed out' } : undefined,
     );
 
-    const chosen = await chooseIn(cluster);
+    const chosen = await chooseRouteInCluster(cluster);
 
     expect(chosen).toMatchObject({ ok: false, problem: { code: 'cluster-unreachable' } });
   });
 
-  test('is not guessed among several: they are listed by the words to write', async () => {
-    const { problem } = await find({ objects: [http('checkout'), http('internal')] });
+  test('rejects several matching routes as ambiguous, and lists them as a `route` value', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildHttpRoute('checkout'), buildHttpRoute('internal')] });
 
     expect(problem).toMatchObject({ rule: 'route-ambiguous', code: 'ambiguous-route' });
     expect(problem?.message).toEqual(naming('httproute/checkout, httproute/internal'));
-    expect(toPaste(problem)).toBe('route: |\n  httproute/checkout\n  httproute/internal');
+    expect(getAdviceSnippet(problem)).toBe('route: |\n  httproute/checkout\n  httproute/internal');
   });
 
-  describe('of a kind that yields', () => {
-    const later = (name: string): KubeObject => object('Later', 'late.example/v1', name);
-    const findAll = (world: World) => find(world, null, OLD, [late, ...ROUTERS]);
+  describe('a route kind with `yields`', () => {
+    const buildYieldingRoute = (name: string): KubeObject => buildRouteObject('Later', 'late.example/v1', name);
+    const chooseWithYieldingRouter = (setup: ClusterSetup) =>
+      runChooseRoute(setup, null, UNSUPPORTED_ROUTER, [yieldingRouter, ...ROUTERS]);
 
-    test('is used where no other leads to the Service', async () => {
-      const { chosen } = await findAll({ objects: [later('checkout')] });
+    test('uses a route of a yielding kind if no other route targets the Service', async () => {
+      const { chosen } = await chooseWithYieldingRouter({ objects: [buildYieldingRoute('checkout')] });
 
       expect(chosen).toMatchObject({ ok: true, value: { router: { name: 'late' }, routes: [{ name: 'checkout' }] } });
     });
 
-    test('is passed over beside another, which was the only one before: nothing becomes ambiguous', async () => {
-      const { chosen } = await findAll({ objects: [later('checkout'), later('admin'), http('checkout')] });
+    test("prefers another kind's route over routes of a yielding kind, without ambiguity", async () => {
+      const { chosen } = await chooseWithYieldingRouter({
+        objects: [buildYieldingRoute('checkout'), buildYieldingRoute('admin'), buildHttpRoute('checkout')],
+      });
 
       expect(chosen).toMatchObject({
         ok: true,
@@ -219,29 +245,34 @@ describe('a route that is not named', () => {
       });
     });
 
-    test('needs no right to list it where another is found', async () => {
-      const { chosen } = await findAll({ objects: [http('checkout')], unlisted: ['laters'] });
-      const { problem } = await findAll({ unlisted: ['laters'] });
+    test('needs no permission to list a yielding kind if another route is found', async () => {
+      const { chosen } = await chooseWithYieldingRouter({
+        objects: [buildHttpRoute('checkout')],
+        unlisted: ['laters'],
+      });
+      const { problem } = await chooseWithYieldingRouter({ unlisted: ['laters'] });
 
       expect(chosen.ok ? chosen.value.findings : null).toEqual([]);
       expect(problem).toMatchObject({ code: 'forbidden' });
     });
 
-    test('is not guessed among several of them', async () => {
-      const { problem } = await findAll({ objects: [later('checkout'), later('admin')] });
+    test('rejects several routes of a yielding kind as ambiguous', async () => {
+      const { problem } = await chooseWithYieldingRouter({
+        objects: [buildYieldingRoute('checkout'), buildYieldingRoute('admin')],
+      });
 
       expect(problem).toMatchObject({ rule: 'route-ambiguous', message: naming('later/checkout, later/admin') });
     });
   });
 
-  test('of several routers is told in one block for each, because a rollout goes through one', async () => {
-    const { problem } = await find({ objects: [http('checkout'), ingress('public', 'alb')] });
+  test('suggests a separate `route` block for each router, because a rollout uses only one', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildHttpRoute('checkout'), buildIngress('public', 'alb')] });
 
-    expect(toPaste(problem)).toBe('route: |\n  httproute/checkout\n# or\nroute: |\n  alb/public');
+    expect(getAdviceSnippet(problem)).toBe('route: |\n  httproute/checkout\n# or\nroute: |\n  alb/public');
   });
 
-  test('that two routers take for theirs is told as one object with two words', async () => {
-    const { problem } = await find({ objects: [ingress('checkout', 'alb', 'nginx')] });
+  test('explains that two `route` values name the same Ingress if two routers accept it', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildIngress('checkout', 'alb', 'nginx')] });
 
     expect(problem?.message).toEqual(
       naming('alb/checkout, nginx/checkout', 'alb/checkout', 'nginx/checkout', 'Ingress'),
@@ -249,80 +280,93 @@ describe('a route that is not named', () => {
   });
 });
 
-describe('what no router works with', () => {
-  const old = (service: string): KubeObject => ({
-    ...object('Split', 'old.example/v1', 'ours', {}, service),
+describe('unsupported routers', () => {
+  const buildUnsupportedRoute = (service: string): KubeObject => ({
+    ...buildRouteObject('Split', 'old.example/v1', 'ours', {}, service),
   });
 
-  test('is told with its way out where it leads to the Service', async () => {
-    const { problem } = await find({ objects: [old('checkout.shop.svc')], absent: [] });
+  test('reports an unsupported route that targets the Service, and suggests an alternative', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildUnsupportedRoute('checkout.shop.svc')], absent: [] });
 
-    expect(problem?.message).toEqual(naming('Split ours (old.example)', OLD.why));
+    expect(problem?.message).toEqual(naming('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
     expect(problem?.advice).toContain('The old splitter: write an HTTPRoute');
   });
 
-  test('is told as served where nothing of it names the Service', async () => {
-    const { problem } = await find({ objects: [old('basket')], absent: [] });
+  test('mentions an installed unsupported router even if none of its routes targets the Service', async () => {
+    const { problem } = await runChooseRoute({ objects: [buildUnsupportedRoute('basket')], absent: [] });
 
-    expect(problem?.message).toEqual(naming('oldsplits.old.example', OLD.why));
+    expect(problem?.message).toEqual(naming('oldsplits.old.example', UNSUPPORTED_ROUTER.why));
   });
 
-  test('is not told where it is usual in a cluster, and does not name the Service', async () => {
-    const usual: UnsupportedRouter = { ...OLD, isUsual: true };
-    const other = await find({ objects: [old('basket')], absent: [] }, null, usual);
-    const named = await find({ objects: [old('checkout')], absent: [] }, null, usual);
+  test('mentions a commonly installed unsupported router only if its route targets the Service', async () => {
+    const usual: UnsupportedRouter = { ...UNSUPPORTED_ROUTER, isUsual: true };
+    const other = await runChooseRoute({ objects: [buildUnsupportedRoute('basket')], absent: [] }, null, usual);
+    const named = await runChooseRoute({ objects: [buildUnsupportedRoute('checkout')], absent: [] }, null, usual);
 
-    expect(other.problem).toMatchObject({ rule: 'route-none-found', message: expect.not.stringContaining(OLD.why) });
-    expect(named.problem?.message).toEqual(naming('Split ours (old.example)', OLD.why));
+    expect(other.problem).toMatchObject({
+      rule: 'route-none-found',
+      message: expect.not.stringContaining(UNSUPPORTED_ROUTER.why),
+    });
+    expect(named.problem?.message).toEqual(naming('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
   });
 
-  test('does not keep another route from being used', async () => {
-    const { chosen } = await find({ objects: [old('checkout'), http('checkout')], absent: [] });
+  test('uses a supported route even if an unsupported one also targets the Service', async () => {
+    const { chosen } = await runChooseRoute({
+      objects: [buildUnsupportedRoute('checkout'), buildHttpRoute('checkout')],
+      absent: [],
+    });
 
     expect(chosen).toMatchObject({ ok: true, value: { router: { name: 'gateway' } } });
   });
 
-  test('refuses a kind that it works by, where the cluster serves it', async () => {
-    const split = { objects: [object('TrafficSplit', 'split.example/v1', 'checkout')] };
+  test('rejects a TrafficSplit if the cluster has an unsupported router that implements that kind', async () => {
+    const split = { objects: [buildRouteObject('TrafficSplit', 'split.example/v1', 'checkout')] };
     const named = { kind: 'objects' as const, routes: [{ kind: 'trafficsplit', name: 'checkout' }] };
 
-    expect((await find(split, named)).chosen).toMatchObject({ ok: true, value: { router: { name: 'smi' } } });
-    expect((await find({ ...split, absent: [] }, named)).problem).toMatchObject({
+    expect((await runChooseRoute(split, named)).chosen).toMatchObject({ ok: true, value: { router: { name: 'smi' } } });
+    expect((await runChooseRoute({ ...split, absent: [] }, named)).problem).toMatchObject({
       code: 'route-unsupported',
       where: 'TrafficSplit shop/checkout',
-      message: naming('oldsplits.old.example', OLD.why),
+      message: naming('oldsplits.old.example', UNSUPPORTED_ROUTER.why),
       advice: naming('Write an HTTPRoute', 'kubectl get crd'),
     });
-    expect((await find({ ...split, absent: [] })).problem).toMatchObject({ code: 'route-unsupported' });
+    expect((await runChooseRoute({ ...split, absent: [] })).problem).toMatchObject({ code: 'route-unsupported' });
   });
 });
 
-describe('the rights of a router', () => {
-  const verbs = (words: readonly string[], found: boolean) =>
-    listRoutePermissions(gateway, words, found).map(({ resource, verbs: asked }) => `${resource}: ${asked.join(' ')}`);
+describe('listRoutePermissions', () => {
+  const formatPermissions = (words: readonly string[], isAutoDetected: boolean) =>
+    listRoutePermissions(gateway, words, isAutoDetected).map(
+      ({ resource, verbs: requiredVerbs }) => `${resource}: ${requiredVerbs.join(' ')}`,
+    );
 
-  test('are those on the kind that was named, which nobody has to list', () => {
-    expect(verbs(['grpcroutes'], false)).toEqual(['grpcroutes: get patch']);
+  test('needs only get and patch on the kind of a named route', () => {
+    expect(formatPermissions(['grpcroutes'], false)).toEqual(['grpcroutes: get patch']);
   });
 
-  test('are those on the kind that was found, and to find it again', () => {
-    expect(verbs(['httproute'], true)).toEqual(['httproutes: get patch', 'httproutes: list']);
+  test('also needs list on the kind of an auto-detected route', () => {
+    expect(formatPermissions(['httproute'], true)).toEqual(['httproutes: get patch', 'httproutes: list']);
   });
 
-  test('on other kinds are needed whatever was named', () => {
+  test("keeps a router's permissions on other resources, whichever route is named", () => {
     const extra: Permission = { group: 'gw.example', resource: 'gateways', verbs: ['list'], why: 'look' };
 
-    const asked = listRoutePermissions(
+    const permissions = listRoutePermissions(
       { ...gateway, permissions: [...gateway.permissions, extra] },
       ['httproute'],
       false,
     );
 
-    expect(asked.map(({ resource }) => resource)).toEqual(['httproutes', 'gateways']);
+    expect(permissions.map(({ resource }) => resource)).toEqual(['httproutes', 'gateways']);
   });
 
-  test('to list its kind for more than finding the route are needed for a named one too', () => {
-    const siblings: Permission = { group: 'gw.example', resource: HTTP.plural, verbs: ['list', 'create'], why: 'copy' };
+  test('keeps a list permission for a named route if it serves more than auto-detection', () => {
+    const siblings: Permission = {
+      group: 'gw.example',
+      resource: HTTP_ROUTE_KIND.plural,
+      verbs: ['list', 'create'],
+      why: 'copy',
+    };
     const copying = { ...gateway, permissions: [...gateway.permissions, siblings] };
 
     expect(listRoutePermissions(copying, ['httproute'], false)).toContainEqual(siblings);

@@ -12,22 +12,22 @@ import { ingress, ingressOf, ingressWorld, path, rule } from '../routers/nginx-i
 import { targetOf } from '../routers/routes.ts';
 import { naming } from './input.ts';
 
-const ALLOW = 'canary-weight-total';
+const ALLOW_VALUE = 'canary-weight-total';
 const target = targetOf([ingress()], { router: 'nginx' });
-const seen = seenOf(
+const cache = seenOf(
   ingressWorld(ingressOf(ingress(), [rule('shop.example', path('checkout'))])),
   nginxRouter.reads(target),
 );
-const ingressClass = (version: string): KubeObject => ({
+const buildIngressClass = (version: string): KubeObject => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'IngressClass',
   metadata: { name: 'nginx', labels: { 'app.kubernetes.io/version': version } },
   spec: { controller: 'k8s.io/ingress-nginx' },
 });
-const step = (weight: number): StepSpec => ({ weight, intervalMs: 1_000, approval: false });
+const buildStep = (weight: number): StepSpec => ({ weight, intervalMs: 1_000, approval: false });
 
-/** What is planned and told, and which objects were asked for. */
-const finest = async (
+/** Returns the weight granularity for an NGINX Ingress, with the findings and the resources that were requested. */
+const resolveNginxGranularity = async (
   weights: readonly number[],
   {
     allow = [],
@@ -36,24 +36,24 @@ const finest = async (
   }: FakeClusterOptions & { allow?: readonly string[]; forbidden?: boolean } = {},
 ) => {
   const cluster = fakeCluster(options);
-  const asked: string[] = [];
+  const requestedResources: string[] = [];
   cluster.interfere((_verb, ref) => {
-    asked.push(ref.plural);
+    requestedResources.push(ref.plural);
     return forbidden ? { kind: 'forbidden', message: 'no' } : undefined;
   });
-  const spec = aSpec({ steps: weights.map(step), surroundings: { allow, copy: [], promoteAt: 'all-traffic' } });
+  const spec = aSpec({ steps: weights.map(buildStep), surroundings: { allow, copy: [], promoteAt: 'all-traffic' } });
   const { abilities, findings } = await resolveWeightGranularity(
     { cluster, spec, signal: signal() },
     nginxRouter,
     target,
-    seen,
+    cache,
   );
-  return { granularity: abilities.granularity, findings, asked };
+  return { granularity: abilities.granularity, findings, asked: requestedResources };
 };
 
-describe('weights in tenths for an Ingress', () => {
-  test('stay where the IngressClass has a version that reads them', async () => {
-    expect(await finest([50, 500], { objects: [ingressClass('1.15.1')] })).toEqual({
+describe('weights in tenths of a percent on an NGINX Ingress', () => {
+  test('keeps 0.1% granularity if the IngressClass shows a controller version that supports it', async () => {
+    expect(await resolveNginxGranularity([50, 500], { objects: [buildIngressClass('1.15.1')] })).toEqual({
       granularity: 10,
       findings: [],
       asked: ['ingressclasses'],
@@ -61,38 +61,38 @@ describe('weights in tenths for an Ingress', () => {
   });
 
   test.each([
-    ['the version is older', { objects: [ingressClass('1.6.4')] }, /1\.6\.4/],
+    ['the version is older', { objects: [buildIngressClass('1.6.4')] }, /1\.6\.4/],
     ['the IngressClass may not be read', { forbidden: true }, /Ingress shop\/checkout/],
     ['there is none', {}, /Ingress shop\/checkout/],
-  ])('become whole percents, with a warning, where %s', async (_name, options, reason) => {
-    const { granularity, findings } = await finest([50, 500, 1250], options);
+  ])('rounds weights to whole percents, with a warning, if %s', async (_name, options, reason) => {
+    const { granularity, findings } = await resolveNginxGranularity([50, 500, 1250], options);
 
     expect(granularity).toBe(100);
     expect(findings).toMatchObject([
-      { rule: 'weight-granularity', severity: 'warning', where: 'weights', allow: ALLOW },
+      { rule: 'weight-granularity', severity: 'warning', where: 'weights', allow: ALLOW_VALUE },
     ]);
     expect(findings[0]?.message).toEqual(naming('0.5%', '1%', '12.5%', '13%', '1.7.0'));
     expect(findings[0]?.message).toMatch(reason);
-    expect(findings[0]?.advice).toContain(`\`allow: ${ALLOW}\``);
+    expect(findings[0]?.advice).toContain(`\`allow: ${ALLOW_VALUE}\``);
   });
 
-  test('stay where the user allows them, who is told what an old controller would do', async () => {
-    const { granularity, findings } = await finest([50], { allow: ['Canary-Weight-Total'] });
+  test('keeps 0.1% granularity with `allow`, and returns the finding that `allow` downgrades', async () => {
+    const { granularity, findings } = await resolveNginxGranularity([50], { allow: ['Canary-Weight-Total'] });
 
     expect(granularity).toBe(10);
-    expect(findings).toMatchObject([{ severity: 'error', allow: ALLOW, message: naming('0.5%') }]);
+    expect(findings).toMatchObject([{ severity: 'error', allow: ALLOW_VALUE, message: naming('0.5%') }]);
   });
 });
 
-test('whole percents need nothing to be read, and nothing is told', async () => {
-  expect(await finest([100, 500])).toEqual({ granularity: 100, findings: [], asked: [] });
+test('reads no IngressClass and reports nothing for whole-percent weights', async () => {
+  expect(await resolveNginxGranularity([100, 500])).toEqual({ granularity: 100, findings: [], asked: [] });
 });
 
-test('a router whose controllers all read the same is as it says', async () => {
-  const spec = aSpec({ steps: [step(50)] });
+test('keeps the declared granularity of a router without a controller-specific limit', async () => {
+  const spec = aSpec({ steps: [buildStep(50)] });
 
   expect(
-    await resolveWeightGranularity({ cluster: fakeCluster(), spec, signal: signal() }, openshiftRouter, target, seen),
+    await resolveWeightGranularity({ cluster: fakeCluster(), spec, signal: signal() }, openshiftRouter, target, cache),
   ).toEqual({
     abilities: openshiftRouter.abilities,
     findings: [],

@@ -8,14 +8,14 @@ import { aSpec } from '../../fakes/spec.ts';
 import { aPlan } from '../rollout/plan.ts';
 import { router, signal, workload } from '../rollout/reconciler/adapters.ts';
 
-/** Finds the Deployment, with all its pods ready. */
+/** A workload that finds the Deployment, with all its pods ready. */
 export const healthy: Workload = {
   ...workload,
   resolve: () => ({ target: aPlan().target, findings: [] }),
   observe: () => ({ stable: anObservation().stable, canary: null }),
 };
 
-/** What the checks before the first write are given: nothing is in the way but for what the changes bring. */
+/** Builds an input that passes the pre-flight checks, unless `changes` introduces a problem. */
 export const anInput = (cluster: Cluster, changes: Partial<PreflightInput> = {}): PreflightInput => ({
   spec: aSpec(),
   namespace: 'shop',
@@ -37,6 +37,6 @@ export const anInput = (cluster: Cluster, changes: Partial<PreflightInput> = {})
   ...changes,
 });
 
-/** Matches a text that has these names and numbers, in this order, whatever the words between them. */
-export const naming = (...data: readonly string[]): unknown =>
-  expect.stringMatching(new RegExp(data.map((one) => one.replace(/\W/g, '\\$&')).join('.*'), 's'));
+/** Matches a string that contains these fragments in this order, with any text between them. */
+export const naming = (...fragments: readonly string[]): unknown =>
+  expect.stringMatching(new RegExp(fragments.map((fragment) => fragment.replace(/\W/g, '\\$&')).join('.*'), 's'));

@@ -9,52 +9,65 @@ import {
 import { type FakeCluster, fakeCluster } from '../../fakes/cluster.ts';
 import { ROUTE, router, signal } from '../rollout/reconciler/adapters.ts';
 
-const OLD = { apiVersion: 'example.com/v1', kind: 'Plain', plural: 'plains', versions: ['v2', 'v1'] };
-const both: TrafficRouter = { ...router, unsplit: [OLD] };
+const UNSPLITTABLE_KIND = { apiVersion: 'example.com/v1', kind: 'Plain', plural: 'plains', versions: ['v2', 'v1'] };
+const routerWithUnsplittableKind: TrafficRouter = { ...router, unsplit: [UNSPLITTABLE_KIND] };
 
-/** Serves these versions, by plural, and counts what it is asked. */
-const serving = (versions: Readonly<Record<string, readonly string[]>>) => {
-  const asked: string[][] = [];
+/** Creates a cluster that serves these API versions, keyed by plural, and records its discovery calls. */
+const createDiscoveryCluster = (versions: Readonly<Record<string, readonly string[]>>) => {
+  const discoveryCalls: string[][] = [];
   const discover: FakeCluster['discover'] = async (types) => {
-    asked.push(types.map(({ plural }) => plural));
+    discoveryCalls.push(types.map(({ plural }) => plural));
     return { kind: 'ok', value: types.map(({ plural }) => versions[plural] ?? []) };
   };
-  return { cluster: { ...fakeCluster(), discover }, asked };
+  return { cluster: { ...fakeCluster(), discover }, asked: discoveryCalls };
 };
 
-const kindsIn = async (versions: Readonly<Record<string, readonly string[]>>): Promise<readonly string[]> => {
-  const paths = await discoverPathKinds(serving(versions).cluster, [both], signal());
+const listDiscoveredKinds = async (
+  versions: Readonly<Record<string, readonly string[]>>,
+): Promise<readonly string[]> => {
+  const paths = await discoverPathKinds(
+    createDiscoveryCluster(versions).cluster,
+    [routerWithUnsplittableKind],
+    signal(),
+  );
   return paths.map(({ type, word }) => `${type.apiVersion} ${type.kind} ${word}`);
 };
 
-describe('kinds of routes', () => {
-  test('are those that the cluster serves, also what a router never splits', async () => {
-    expect(await kindsIn({ splits: ['example.com/v1'], plains: ['example.com/v1', 'example.com/v2'] })).toEqual([
-      'example.com/v1 Split split',
-      'example.com/v2 Plain null',
-    ]);
-    expect(await kindsIn({ plains: ['example.com/v1'] })).toEqual(['example.com/v1 Plain null']);
-    expect(await kindsIn({})).toEqual([]);
+describe('discoverPathKinds', () => {
+  test('returns the route kinds that the cluster serves, including unsplittable ones', async () => {
+    expect(
+      await listDiscoveredKinds({ splits: ['example.com/v1'], plains: ['example.com/v1', 'example.com/v2'] }),
+    ).toEqual(['example.com/v1 Split split', 'example.com/v2 Plain null']);
+    expect(await listDiscoveredKinds({ plains: ['example.com/v1'] })).toEqual(['example.com/v1 Plain null']);
+    expect(await listDiscoveredKinds({})).toEqual([]);
   });
 
-  test('are read in a version that no router knows, where there is no other', async () => {
-    expect(await kindsIn({ splits: ['example.com/v9'] })).toEqual(['example.com/v9 Split split']);
+  test('falls back to an unknown API version if the cluster serves no supported one', async () => {
+    expect(await listDiscoveredKinds({ splits: ['example.com/v9'] })).toEqual(['example.com/v9 Split split']);
   });
 
-  test('are all of them where nobody says what is served: their lists will tell', async () => {
+  test('returns all route kinds if discovery is forbidden', async () => {
     const forbidden: CallResult<never> = { kind: 'forbidden', message: 'no' };
-    const paths = await discoverPathKinds({ ...fakeCluster(), discover: async () => forbidden }, [both], signal());
+    const paths = await discoverPathKinds(
+      { ...fakeCluster(), discover: async () => forbidden },
+      [routerWithUnsplittableKind],
+      signal(),
+    );
 
     expect(paths.map(({ type }) => type.kind)).toEqual(['Split', 'Plain']);
   });
 
-  test('ask their router', async () => {
-    const asking: TrafficRouter = {
-      ...both,
+  test("delegates `routesToService` and `splits` to the kind's router", async () => {
+    const customRouter: TrafficRouter = {
+      ...routerWithUnsplittableKind,
       routesToService: (_object, { name }) => name === 'checkout',
       candidates: () => [],
     };
-    const [path] = await discoverPathKinds(serving({ splits: ['example.com/v1'] }).cluster, [asking], signal());
+    const [path] = await discoverPathKinds(
+      createDiscoveryCluster({ splits: ['example.com/v1'] }).cluster,
+      [customRouter],
+      signal(),
+    );
     const object = { ...ROUTE, metadata: { name: 'admin' } };
 
     expect(path?.routesToService(object, { namespace: 'shop', name: 'checkout' })).toBe(true);
@@ -62,8 +75,12 @@ describe('kinds of routes', () => {
     expect(path?.splits(object, { namespace: 'shop', name: 'checkout' })).toBe(false);
   });
 
-  test('are optional in the Role, each served one', async () => {
-    const paths = await discoverPathKinds(serving({ plains: ['example.com/v1'] }).cluster, [both], signal());
+  test('adds an optional list permission for each served route kind', async () => {
+    const paths = await discoverPathKinds(
+      createDiscoveryCluster({ plains: ['example.com/v1'] }).cluster,
+      [routerWithUnsplittableKind],
+      signal(),
+    );
 
     expect(listBypassCheckPermissions(paths)).toMatchObject([
       { group: 'example.com', resource: 'plains', verbs: [], optional: ['list'] },
@@ -71,30 +88,30 @@ describe('kinds of routes', () => {
   });
 });
 
-describe('what a cluster serves', () => {
-  test('is asked once a kind', async () => {
-    const { cluster, asked } = serving({ splits: ['example.com/v1'] });
-    const once = withDiscoveryCache(cluster);
+describe('withDiscoveryCache', () => {
+  test('runs discovery only once for each kind', async () => {
+    const { cluster, asked } = createDiscoveryCluster({ splits: ['example.com/v1'] });
+    const cached = withDiscoveryCache(cluster);
 
-    const first = await once.discover([ROUTE], signal());
-    const second = await once.discover([OLD, ROUTE], signal());
+    const first = await cached.discover([ROUTE], signal());
+    const second = await cached.discover([UNSPLITTABLE_KIND, ROUTE], signal());
 
     expect(first).toEqual({ kind: 'ok', value: [['example.com/v1']] });
     expect(second).toEqual({ kind: 'ok', value: [[], ['example.com/v1']] });
     expect(asked).toEqual([['splits'], ['plains']]);
   });
 
-  test('is asked again after a refusal', async () => {
-    const { cluster } = serving({ splits: ['example.com/v1'] });
+  test('does not cache a forbidden discovery response', async () => {
+    const { cluster } = createDiscoveryCluster({ splits: ['example.com/v1'] });
     let isRefused = true;
-    const once = withDiscoveryCache({
+    const cached = withDiscoveryCache({
       ...cluster,
       discover: async (types, until) =>
         isRefused ? { kind: 'forbidden', message: 'no' } : cluster.discover(types, until),
     });
 
-    expect(await once.discover([ROUTE], signal())).toMatchObject({ kind: 'forbidden' });
+    expect(await cached.discover([ROUTE], signal())).toMatchObject({ kind: 'forbidden' });
     isRefused = false;
-    expect(await once.discover([ROUTE], signal())).toMatchObject({ kind: 'ok' });
+    expect(await cached.discover([ROUTE], signal())).toMatchObject({ kind: 'ok' });
   });
 });

@@ -12,23 +12,25 @@ import { aPast, countersOf } from '../rollout/stable-past.ts';
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 const HOUR = 3_600_000;
 
-type Asked = readonly [queries: readonly BoundQuery[], from: number, to: number];
+type HistoryCall = readonly [queries: readonly BoundQuery[], from: number, to: number];
 
-/** It remembers no further back than the first piece it is asked for. */
-const remembering = (samples: readonly Sample[]): { readonly asked: Asked[]; readonly source: MetricsProvider } => {
-  const asked: Asked[] = [];
+/** Creates a metrics provider that returns the samples for the first history chunk, and nothing for older chunks. */
+const createOneChunkProvider = (
+  samples: readonly Sample[],
+): { readonly asked: HistoryCall[]; readonly source: MetricsProvider } => {
+  const historyCalls: HistoryCall[] = [];
   const source: MetricsProvider = {
     check: () => Promise.reject(new Error('not asked')),
     sample: () => Promise.reject(new Error('not asked')),
     history: async (queries, from, to) => {
-      asked.push([queries, from, to]);
-      return asked.length === 1 ? samples : [];
+      historyCalls.push([queries, from, to]);
+      return historyCalls.length === 1 ? samples : [];
     },
   };
-  return { asked, source };
+  return { asked: historyCalls, source };
 };
 
-const parts = (changes: Partial<PlanDetailsInput> = {}): PlanDetailsInput => ({
+const buildPlanDetailsInput = (changes: Partial<PlanDetailsInput> = {}): PlanDetailsInput => ({
   cluster: fakeCluster(),
   workload,
   watchdog: null,
@@ -38,7 +40,9 @@ const parts = (changes: Partial<PlanDetailsInput> = {}): PlanDetailsInput => ({
   ...changes,
 });
 
-const ready = (metrics: readonly MetricSpec[] = [ERRORS, LATENCY]): Extract<PreflightResult, { kind: 'ready' }> => ({
+const buildReadyResult = (
+  metrics: readonly MetricSpec[] = [ERRORS, LATENCY],
+): Extract<PreflightResult, { kind: 'ready' }> => ({
   kind: 'ready',
   plan: aPlan({ metrics }),
   findings: [],
@@ -47,11 +51,11 @@ const ready = (metrics: readonly MetricSpec[] = [ERRORS, LATENCY]): Extract<Pref
   permissions: [],
 });
 
-describe('the details of a plan', () => {
-  test('reads the last 3 hours of stable, of what is judged on evidence', async () => {
-    const past = aPast({ pods: 3, requestsPerSecond: 50, failureRatio: 0.01, seconds: 1_200, seed: 4 });
-    const { asked, source } = remembering([countersOf(past)]);
-    const { foresight } = await buildPlanDetails(ready(), parts({ source }));
+describe('buildPlanDetails', () => {
+  test("builds the forecast and backtest from up to 3 hours of stable's counter history", async () => {
+    const history = aPast({ pods: 3, requestsPerSecond: 50, failureRatio: 0.01, seconds: 1_200, seed: 4 });
+    const { asked, source } = createOneChunkProvider([countersOf(history)]);
+    const { foresight } = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput({ source }));
 
     expect(foresight).toMatchObject({ askedMs: 3 * HOUR, metrics: [{ name: 'errors', kind: 'known' }] });
     expect(foresight?.placebo).toMatchObject({ kind: 'replayed', pods: 3 });
@@ -62,15 +66,21 @@ describe('the details of a plan', () => {
     expect(asked[0]?.[0]).toMatchObject([{ metric: 'errors', arm: 'stable', kind: 'counted' }]);
   });
 
-  test('without a source, or where it keeps no past, says so instead of failing', async () => {
-    const none = await buildPlanDetails(ready(), parts());
-    const empty = await buildPlanDetails(ready(), parts({ source: remembering([]).source }));
+  test('marks the forecast as unknown without a metrics provider or without history', async () => {
+    const withoutProvider = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput());
+    const withoutHistory = await buildPlanDetails(
+      buildReadyResult(),
+      buildPlanDetailsInput({ source: createOneChunkProvider([]).source }),
+    );
 
-    expect(none.foresight).toMatchObject({ metrics: [{ kind: 'unknown', why: { kind: 'empty' } }], placebo: null });
-    expect(empty.foresight?.metrics).toMatchObject([{ kind: 'unknown' }]);
+    expect(withoutProvider.foresight).toMatchObject({
+      metrics: [{ kind: 'unknown', why: { kind: 'empty' } }],
+      placebo: null,
+    });
+    expect(withoutHistory.foresight?.metrics).toMatchObject([{ kind: 'unknown' }]);
   });
 
-  test('has no foresight where only thresholds judge', async () => {
-    expect((await buildPlanDetails(ready([LATENCY]), parts())).foresight).toBeNull();
+  test('has no forecast if all metrics are threshold queries', async () => {
+    expect((await buildPlanDetails(buildReadyResult([LATENCY]), buildPlanDetailsInput())).foresight).toBeNull();
   });
 });

@@ -16,85 +16,117 @@ import { aRoute, aService } from '../rollout/reconciler/adapters.ts';
 import { anInput, healthy } from './input.ts';
 
 const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet', plural: 'statefulsets' };
-const NODES = createListRef({ apiVersion: 'v1', kind: 'Node', plural: 'nodes' }, '');
-const SAMPLE = createObjectRef(POD, 'shop', 'checkout-canary-sample');
-const BODY = { apiVersion: 'v1', kind: 'Pod', metadata: { name: SAMPLE.name, namespace: 'shop' }, spec: {} };
+const NODE_LIST_REF = createListRef({ apiVersion: 'v1', kind: 'Node', plural: 'nodes' }, '');
+const SAMPLE_POD_REF = createObjectRef(POD, 'shop', 'checkout-canary-sample');
+const SAMPLE_POD_BODY = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: SAMPLE_POD_REF.name, namespace: 'shop' },
+  spec: {},
+};
 
-const told = (message: string, severity: Finding['severity'] = 'warning'): Finding =>
+const buildFinding = (message: string, severity: Finding['severity'] = 'warning'): Finding =>
   createFinding('stable-deleted', 'here', message, null, { severity });
 
-const checked = (cluster: FakeCluster, change: Partial<Workload>, checks: readonly ClusterCheck[] = []) =>
+const runPreflightWithChecks = (
+  cluster: FakeCluster,
+  change: Partial<Workload>,
+  checks: readonly ClusterCheck[] = [],
+) =>
   runPreflight(
     anInput(cluster, {
       workload: {
         ...healthy,
-        samplePod: () => ({ verb: 'create', ref: SAMPLE, contentType: 'application/json', body: BODY }),
+        samplePod: () => ({
+          verb: 'create',
+          ref: SAMPLE_POD_REF,
+          contentType: 'application/json',
+          body: SAMPLE_POD_BODY,
+        }),
         ...change,
       },
       checks,
     }),
   );
 
-const messages = (result: Awaited<ReturnType<typeof runPreflight>>): readonly string[] =>
+const listFindingMessages = (result: Awaited<ReturnType<typeof runPreflight>>): readonly string[] =>
   'findings' in result ? result.findings.map(({ message }) => message) : [];
 
-const shop = (objects: readonly KubeObject[] = [], interference: Interference | null = null): FakeCluster => {
+const createShopCluster = (
+  objects: readonly KubeObject[] = [],
+  interference: Interference | null = null,
+): FakeCluster => {
   const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...objects] });
   cluster.interfere(interference);
   return cluster;
 };
 
 describe('a Deployment that does not exist', () => {
-  const other = createObjectRef(STATEFUL_SET, 'shop', 'checkout');
-  const missing: Partial<Workload> = {
-    sameNameWorkloads: () => [other],
-    resolve: (seen) => ({
+  const statefulSetRef = createObjectRef(STATEFUL_SET, 'shop', 'checkout');
+  const missingDeployment: Partial<Workload> = {
+    sameNameWorkloads: () => [statefulSetRef],
+    resolve: (cache) => ({
       target: null,
-      findings: [told(getCachedObject(seen, other) === null ? 'nothing of the name' : 'a StatefulSet', 'error')],
+      findings: [
+        buildFinding(
+          getCachedObject(cache, statefulSetRef) === null ? 'nothing of the name' : 'a StatefulSet',
+          'error',
+        ),
+      ],
     }),
   };
   const stateful: KubeObject = { ...STATEFUL_SET, metadata: { name: 'checkout', namespace: 'shop', uid: 'u' } };
 
-  test('may be something else of the name', async () => {
-    expect(messages(await checked(shop([stateful]), missing))).toContain('a StatefulSet');
-    expect(messages(await checked(shop(), missing))).toContain('nothing of the name');
+  test('reads workloads of other kinds with the same name as the missing Deployment', async () => {
+    expect(
+      listFindingMessages(await runPreflightWithChecks(createShopCluster([stateful]), missingDeployment)),
+    ).toContain('a StatefulSet');
+    expect(listFindingMessages(await runPreflightWithChecks(createShopCluster(), missingDeployment))).toContain(
+      'nothing of the name',
+    );
   });
 
-  test('is told as missing where other kinds may not be read', async () => {
+  test('reports the Deployment as missing if reading other kinds is forbidden', async () => {
     const forbidden: Interference = (verb, ref) =>
       verb === 'read' && ref.kind === 'StatefulSet' ? { kind: 'forbidden', message: 'no' } : undefined;
 
-    expect(messages(await checked(shop([stateful], forbidden), missing))).toContain('nothing of the name');
+    expect(
+      listFindingMessages(await runPreflightWithChecks(createShopCluster([stateful], forbidden), missingDeployment)),
+    ).toContain('nothing of the name');
   });
 });
 
-describe('checks', () => {
-  const looking: ClusterCheck = {
+describe('the cache that cluster checks receive', () => {
+  const cacheProbe: ClusterCheck = {
     name: 'looking',
     reads: () => [],
-    optional: () => [NODES],
+    optional: () => [NODE_LIST_REF],
     permissions: [],
-    find: (_situation, seen) => [
-      told(getCachedObject(seen, SAMPLE) === null ? 'no pod' : 'a pod as it was admitted'),
-      told(seen.lists.has(toCacheKey(NODES)) ? 'nodes' : 'no nodes'),
+    find: (_context, cache) => [
+      buildFinding(getCachedObject(cache, SAMPLE_POD_REF) === null ? 'no pod' : 'a pod as it was admitted'),
+      buildFinding(cache.lists.has(toCacheKey(NODE_LIST_REF)) ? 'nodes' : 'no nodes'),
     ],
   };
 
-  test('see the pod that the API server would create', async () => {
+  test('gives cluster checks the pod that a dry run admitted', async () => {
     const refusing: Interference = (verb, ref) =>
       verb === 'create' && ref.kind === 'Pod' ? { kind: 'forbidden', message: 'no' } : undefined;
 
-    expect(messages(await checked(shop(), {}, [looking]))).toContain('a pod as it was admitted');
-    expect(messages(await checked(shop([], refusing), {}, [looking]))).toContain('no pod');
+    expect(listFindingMessages(await runPreflightWithChecks(createShopCluster(), {}, [cacheProbe]))).toContain(
+      'a pod as it was admitted',
+    );
+    expect(
+      listFindingMessages(await runPreflightWithChecks(createShopCluster([], refusing), {}, [cacheProbe])),
+    ).toContain('no pod');
   });
 
-  test('tell themselves what they miss of the lists that few may read', async () => {
+  test('omits a forbidden optional list from the cache, and reports no `rbac-unreadable`', async () => {
     const forbidden: Interference = (verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined);
-    const without = await checked(shop([], forbidden), {}, [looking]);
+    const withoutListPermission = await runPreflightWithChecks(createShopCluster([], forbidden), {}, [cacheProbe]);
 
-    expect(messages(await checked(shop(), {}, [looking]))).toContain('nodes');
-    expect(messages(without)).toContain('no nodes');
-    expect(without).not.toHaveProperty(
+    expect(listFindingMessages(await runPreflightWithChecks(createShopCluster(), {}, [cacheProbe]))).toContain('nodes');
+    expect(listFindingMessages(withoutListPermission)).toContain('no nodes');
+    expect(withoutListPermission).not.toHaveProperty(
       'findings',
       expect.arrayContaining([expect.objectContaining({ rule: 'rbac-unreadable' })]),
     );
