@@ -1,4 +1,5 @@
-// The shop as a whole application: config, a worker and a migration, released by `apply`, `helm` or `followers`.
+// Installs the shop as a whole application, with config, a worker and a migration. It is released with `apply`, `helm`
+// or `followers`.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +15,7 @@ export type Via = 'apply' | 'helm' | 'followers';
 
 /** The start of the Secret's value. No log, report or saved state may contain it. */
 export const MAIL_KEY = 'mail-key-7f3a9c01d2';
-/** Annotations that outlive a whole release on purpose. */
+/** The annotations that deliberately remain after a whole-application release. */
 export const KEPT_ANNOTATIONS = [
   'application',
   'previous',
@@ -38,12 +39,12 @@ export const NEW_DATA = [
 export interface WholeApp {
   /** The inputs that release this image. `config` defaults to its tag. */
   inputs(image: string, config?: string): Readonly<Record<string, string>>;
-  /** Options of a run: the files, and the mock Helm on its PATH. */
+  /** The options for a run: the workspace with the manifests, and a PATH that has the mock Helm. */
   readonly run: { readonly workspace: string; readonly env: Readonly<Record<string, string>> };
   readonly helm: MockHelm | null;
   /** The image of each migration that has run, in order. */
   readonly migrations: readonly string[];
-  /** Changes the objects of later releases. */
+  /** A test can replace this hook to change the objects of later releases. */
   edit: (objects: readonly KubeObject[]) => readonly KubeObject[];
   close(): void;
 }
@@ -51,10 +52,10 @@ export interface WholeApp {
 const MIGRATION_MS = 1_500;
 const envFrom = [{ configMapRef: { name: 'settings' } }, { secretRef: { name: 'mail' } }];
 
-const imageOf = (workload: KubeObject): string =>
+const getFirstContainerImage = (workload: KubeObject): string =>
   viewSpec<WorkloadSpec>(workload).template.spec.containers[0]?.image ?? '';
 
-const migration = (image: string, via: Via): KubeObject => ({
+const buildMigrationJob = (image: string, via: Via): KubeObject => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: {
@@ -65,9 +66,13 @@ const migration = (image: string, via: Via): KubeObject => ({
   spec: { template: { spec: { restartPolicy: 'Never', containers: [{ name: 'migrate', image }] } } },
 });
 
-const objectsOf = ([web, ...others]: readonly KubeObject[], image: string, config: string): readonly KubeObject[] => {
+const buildApplicationObjects = (
+  [web, ...others]: readonly KubeObject[],
+  image: string,
+  config: string,
+): readonly KubeObject[] => {
   const { selector, template } = viewSpec<WorkloadSpec>(web as KubeObject);
-  const containers = template.spec.containers.map((one) => ({ ...one, image, envFrom }));
+  const containers = template.spec.containers.map((container) => ({ ...container, image, envFrom }));
   const [namespace, labels] = ['shop', { app: 'worker' }];
   const worker = { metadata: { labels }, spec: { containers: [{ name: 'worker', image, envFrom }] } };
   return [
@@ -89,18 +94,18 @@ const objectsOf = ([web, ...others]: readonly KubeObject[], image: string, confi
   ] as unknown as readonly KubeObject[];
 };
 
-/** A Job ends a moment after it is created, and fails if its tag says `broken-migration`. */
+/** Ends each Job shortly after it is created. A Job fails if its image contains `broken-migration`. */
 export const runJobs = (cluster: Cluster, migrations: string[]): void => {
   const { context } = cluster;
-  const seen = new Set<string | undefined>();
+  const startedJobUids = new Set<string | undefined>();
   context.store.listeners.add(({ object: job }) => {
-    if (job.kind !== 'Job' || seen.has(job.metadata.uid)) return;
-    seen.add(job.metadata.uid);
-    migrations.push(imageOf(job));
+    if (job.kind !== 'Job' || startedJobUids.has(job.metadata.uid)) return;
+    startedJobUids.add(job.metadata.uid);
+    migrations.push(getFirstContainerImage(job));
     later(context, MIGRATION_MS, () => {
-      const live = cluster.get(job.apiVersion, job.kind, 'shop', job.metadata.name);
-      if (live !== null && live.metadata.uid === job.metadata.uid)
-        endJob(context, live, imageOf(job).includes('broken-migration') ? 1 : 0);
+      const liveJob = cluster.get(job.apiVersion, job.kind, 'shop', job.metadata.name);
+      if (liveJob !== null && liveJob.metadata.uid === job.metadata.uid)
+        endJob(context, liveJob, getFirstContainerImage(job).includes('broken-migration') ? 1 : 0);
     });
   });
 };
@@ -109,13 +114,13 @@ export const runJobs = (cluster: Cluster, migrations: string[]): void => {
 export const installApplication = (cluster: Cluster, via: Via, base: readonly object[]): WholeApp => {
   const workspace = mkdtempSync(join(tmpdir(), 'canary-rollout-app-'));
   mkdirSync(join(workspace, 'chart'));
-  const own = base as readonly KubeObject[];
-  const stable = imageOf(own[0] as KubeObject);
+  const baseObjects = base as readonly KubeObject[];
+  const stableImage = getFirstContainerImage(baseObjects[0] as KubeObject);
   const hooks: Pick<WholeApp, 'edit'> = { edit: (objects) => objects };
   const render = (image: string, config: string): readonly KubeObject[] =>
-    hooks.edit([...objectsOf(own, image, config), migration(image, via)]);
-  const installed = objectsOf(own, stable, tagOf(stable)).map((object) => {
-    const applied =
+    hooks.edit([...buildApplicationObjects(baseObjects, image, config), buildMigrationJob(image, via)]);
+  const installedObjects = buildApplicationObjects(baseObjects, stableImage, tagOf(stableImage)).map((object) => {
+    const lastAppliedAnnotation =
       via === 'apply' ? { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(object) } : {};
     const spec =
       object.metadata.name === 'checkout' && object.kind === 'Deployment'
@@ -124,33 +129,39 @@ export const installApplication = (cluster: Cluster, via: Via, base: readonly ob
     return {
       ...object,
       ...spec,
-      metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...applied } },
+      metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...lastAppliedAnnotation } },
     };
   });
-  cluster.apply(installed);
+  cluster.apply(installedObjects);
   const helm =
     via === 'helm'
       ? mockHelm(cluster, ({ image = '', config = '' }) => render(image, config), {
-          image: stable,
-          config: tagOf(stable),
+          image: stableImage,
+          config: tagOf(stableImage),
         })
       : null;
-  const remove = helm === null ? null : provideProgram(workspace, 'helm', helm.program);
+  const removeHelmProgram = helm === null ? null : provideProgram(workspace, 'helm', helm.program);
   const migrations: string[] = [];
   runJobs(cluster, migrations);
-  const inputs: WholeApp['inputs'] = (image, config = tagOf(image)) => {
+  const buildInputs: WholeApp['inputs'] = (image, config = tagOf(image)) => {
     if (via === 'helm')
       return { image: '', helm: `upgrade shop ./chart --atomic --set image=${image} --set config=${config}` };
     const file = `${tagOf(image)}-${config}.json`;
-    const items = via === 'apply' ? render(image, config) : [migration(stable, via)];
+    const items = via === 'apply' ? render(image, config) : [buildMigrationJob(stableImage, via)];
     writeFileSync(join(workspace, file), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     return via === 'apply'
       ? { image: '', apply: file, migrations: 'job/migrate' }
       : { image, followers: 'deployment/worker', migrations: file };
   };
   const close = (): void => {
-    remove?.();
+    removeHelmProgram?.();
     rmSync(workspace, { recursive: true, force: true });
   };
-  return Object.assign(hooks, { inputs, run: { workspace, env: { PATH: workspace } }, helm, migrations, close });
+  return Object.assign(hooks, {
+    inputs: buildInputs,
+    run: { workspace, env: { PATH: workspace } },
+    helm,
+    migrations,
+    close,
+  });
 };

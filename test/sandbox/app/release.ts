@@ -1,4 +1,4 @@
-// The realistic application on the sandbox's cluster, released with the quick start's inputs and RBAC permissions.
+// Releases the realistic application on the sandbox's cluster, with the quick start's inputs and RBAC permissions.
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
@@ -16,10 +16,10 @@ const ROOT = join(import.meta.dirname, '../../..');
 const NEW_IMAGE = 'registry.example/checkout:1.4.2';
 /** Stable has served for longer than the history that the action reads. */
 const HISTORY_MS = 16 * 60_000;
-/** The app stores its own scrapes. */
+/** A scrape interval that disables the sandbox's own scraping, because the app stores its own scrapes. */
 const NEVER_MS = 2_000_000_000;
 
-const RBAC: readonly Rule[] = parseAllDocuments(readFileSync(join(ROOT, 'docs/account.yaml'), 'utf8'))
+const QUICK_START_RBAC_RULES: readonly Rule[] = parseAllDocuments(readFileSync(join(ROOT, 'docs/account.yaml'), 'utf8'))
   .map((document) => document.toJS())
   .filter(({ kind }) => kind === 'Role')
   .flatMap(({ rules, metadata }) => rules.map((rule: Rule) => ({ ...rule, namespaces: [metadata.namespace] })));
@@ -27,7 +27,10 @@ const RBAC: readonly Rule[] = parseAllDocuments(readFileSync(join(ROOT, 'docs/ac
 export interface Played {
   readonly run: RunResult;
   readonly seconds: number;
-  /** User requests during the run: those that the new version got, and those that the release harmed. */
+  /**
+   * The number of user requests during the run that reached the new version. `harmed` counts those that the release
+   * made worse.
+   */
   readonly onNew: number;
   readonly harmed: number;
 }
@@ -42,7 +45,11 @@ export const scrapeMsOf = (seed: number): number => (seed % 2 === 1 ? 15_000 : 3
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-const objectsOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: Scenario): readonly object[] => {
+const buildShopWithProbes = ({
+  replicas = 3,
+  probePath = '/healthz',
+  probeSeconds = 10,
+}: Scenario): readonly object[] => {
   const objects = shopObjects({ replicas }) as KubeObject[];
   const probe = { httpGet: { path: probePath, port: 'http' }, periodSeconds: probeSeconds };
   for (const deployment of objects.filter(({ kind }) => kind === 'Deployment'))
@@ -51,27 +58,27 @@ const objectsOf = ({ replicas = 3, probePath = '/healthz', probeSeconds = 10 }: 
   return objects;
 };
 
-/** What runs in the cluster, and how users reach it. */
+/** The objects that run in the cluster, and the route through which users reach them. */
 export interface Deployed {
   readonly objects: readonly object[];
   readonly newImage: string;
-  /** The route's key in the data plane, such as `httproute/shop/checkout`; null: users call the Service. */
+  /** The route's key in the data plane, such as `httproute/shop/checkout`. Null if users call the Service directly. */
   readonly route: string | null;
   /** Further Deployments with their own route and users. All their versions are healthy. */
   readonly others?: readonly { readonly name: string; readonly route: string }[];
 }
 
-const WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
+const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1 }];
 
-const platformOf = (
+const createPlatform = (
   sandbox: Sandbox,
   { newImage, route }: Deployed,
   scrapeMs: number,
-  isOwn: (pod: string) => boolean,
+  isAppPod: (pod: string) => boolean,
 ): Platform => {
   const { cluster } = sandbox;
   const cache = { revision: -1, pods: new Map<string, PodStatus>() };
-  const pods = (): ReadonlyMap<string, PodStatus> => {
+  const getPodsByUid = (): ReadonlyMap<string, PodStatus> => {
     const { revision } = cluster.context.store.counter;
     if (revision === cache.revision) return cache.pods;
     const statuses = cluster.list('v1', 'Pod', 'shop').map((pod): [string, PodStatus] => {
@@ -81,13 +88,13 @@ const platformOf = (
     return Object.assign(cache, { revision, pods: new Map(statuses) }).pods;
   };
   return {
-    pods: () => [...pods().values()].filter(({ name }) => isOwn(name)),
+    pods: () => [...getPodsByUid().values()].filter(({ name }) => isAppPod(name)),
     backends: () =>
-      (route === null ? WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
+      (route === null ? BACKENDS_WITHOUT_ROUTE : (cluster.dataPlane.rules.get(route)?.[0]?.backends ?? [])).map(
         ({ service, weight }) => ({
           service: service.replace('shop/', ''),
           weight,
-          pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => pods().get(uid)?.name ?? []),
+          pods: (cluster.dataPlane.endpoints.get(service) ?? []).flatMap((uid) => getPodsByUid().get(uid)?.name ?? []),
         }),
       ),
     restart: (pod) => sandbox.restart('shop', pod),
@@ -96,7 +103,11 @@ const platformOf = (
   };
 };
 
-const release = async (sandbox: Sandbox, app: App, inputs: Readonly<Record<string, string>>): Promise<Played> => {
+const runQuickStartRelease = async (
+  sandbox: Sandbox,
+  app: App,
+  inputs: Readonly<Record<string, string>>,
+): Promise<Played> => {
   const [before, startedAt] = [app.totals(), Date.now()];
   const run = await sandbox.run({
     bundle: join(ROOT, 'dist/index.js'),
@@ -107,7 +118,7 @@ const release = async (sandbox: Sandbox, app: App, inputs: Readonly<Record<strin
       ...{ deployment: 'checkout', namespace: 'shop', route: 'httproute/checkout' },
       ...{ weights: '5, 10, 20, 50, 80', interval: '60s', comment: 'false', 'commit-status': 'false' },
       ...{ prometheus: 'service://monitoring/prometheus:9090', metrics: '- preset: auto' },
-      kubeconfig: sandbox.cluster.kubeconfig(sandbox.cluster.token('canary-rollout', RBAC)),
+      kubeconfig: sandbox.cluster.kubeconfig(sandbox.cluster.token('canary-rollout', QUICK_START_RBAC_RULES)),
       ...inputs,
     },
   });
@@ -117,7 +128,7 @@ const release = async (sandbox: Sandbox, app: App, inputs: Readonly<Record<strin
   return { run, seconds, onNew: onNew - before.onNew, harmed: harmed - before.harmed };
 };
 
-/** Runs `body` while the scenario's users call what is deployed. Needs virtual time. */
+/** Runs `body` while the scenario's users send requests to the deployed application. Needs virtual time. */
 export const withUsers = async <Value>(
   scenario: Scenario,
   deployed: Deployed,
@@ -130,17 +141,21 @@ export const withUsers = async <Value>(
   sandbox.cluster.apply(deployed.objects);
   await sleep(HISTORY_MS + pace.startDelayMs + 5_000);
   const { others = [] } = deployed;
-  const ownerOf = (pod: string): string | undefined => others.find(({ name }) => pod.startsWith(`${name}-`))?.name;
-  const platform = (route: string | null, owner?: string): Platform =>
-    platformOf(sandbox, { ...deployed, route }, scrapeMsOf(seed), (pod) => ownerOf(pod) === owner);
-  const app = createApp(scenario, platform(deployed.route), seed);
+  const findOwnerDeployment = (pod: string): string | undefined =>
+    others.find(({ name }) => pod.startsWith(`${name}-`))?.name;
+  const createPlatformForRoute = (route: string | null, owner?: string): Platform =>
+    createPlatform(sandbox, { ...deployed, route }, scrapeMsOf(seed), (pod) => findOwnerDeployment(pod) === owner);
+  const app = createApp(scenario, createPlatformForRoute(deployed.route), seed);
   const healthy: Scenario = { name: 'healthy', expect: 'promoted', rps: 10 };
-  const apps = [app, ...others.map(({ name, route }) => createApp(healthy, platform(route, name), seed + 1))];
-  const tick = (at: number): void => {
-    for (const one of apps) one.tick(at);
+  const apps = [
+    app,
+    ...others.map(({ name, route }) => createApp(healthy, createPlatformForRoute(route, name), seed + 1)),
+  ];
+  const tickAllApps = (at: number): void => {
+    for (const runningApp of apps) runningApp.tick(at);
   };
-  for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tick(at);
-  const timer = setInterval(() => tick(Date.now()), TICK_MS);
+  for (let at = Date.now() - HISTORY_MS; at <= Date.now(); at += TICK_MS) tickAllApps(at);
+  const timer = setInterval(() => tickAllApps(Date.now()), TICK_MS);
   try {
     await sleep(Math.floor(randomStream(seed)() * 30_000));
     return await body(sandbox, app);
@@ -156,13 +171,16 @@ export const withApp = <Value>(
   seed: number,
   body: (app: AppSandbox) => Promise<Value>,
 ): Promise<Value> => {
-  const deployed = { objects: objectsOf(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
+  const deployed = { objects: buildShopWithProbes(scenario), newImage: NEW_IMAGE, route: 'httproute/shop/checkout' };
   const image = scenario.logsErrors ? `${NEW_IMAGE}-noisy` : NEW_IMAGE;
   return withUsers(scenario, deployed, { seed }, (sandbox, app) =>
-    body({ sandbox, release: (inputs) => release(sandbox, app, { image, ...scenario.inputs, ...inputs }) }),
+    body({
+      sandbox,
+      release: (inputs) => runQuickStartRelease(sandbox, app, { image, ...scenario.inputs, ...inputs }),
+    }),
   );
 };
 
-/** One whole release of the scenario. */
+/** Runs one whole release of the scenario. */
 export const play = (scenario: Scenario, seed: number): Promise<Played> =>
   withApp(scenario, seed, (app) => app.release());

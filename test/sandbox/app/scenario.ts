@@ -2,9 +2,9 @@ import type { Sessions } from './sessions.ts';
 
 export interface Route {
   readonly name: string;
-  /** Of all user requests. */
+  /** The route's share of all user requests. */
   readonly share: number;
-  /** Median latency. */
+  /** The route's median latency. */
   readonly ms: number;
   /** A status that a healthy version returns for a share of this route's requests. */
   readonly clientError?: readonly [code: number, share: number];
@@ -17,94 +17,100 @@ export const ROUTES: readonly Route[] = [
   { name: '/checkout', share: 0.02, ms: 150 },
 ];
 
-/** The pod never answers, and counts nothing. The client gives up after 30 s. */
+/**
+ * A pseudo-status for a request to which the pod never responds. The pod does not count it, and the client gives up
+ * after 30 s.
+ */
 export const HANGS = 0;
-/** The pod drops the connection, and counts nothing. */
+/** A pseudo-status for a request whose connection the pod drops. The pod does not count it. */
 export const DROPS = -1;
 
 export interface Response {
   readonly route: string;
-  /** An HTTP status, HANGS or DROPS. */
+  /** An HTTP status, `STATUS_HANGS` or `STATUS_DROPS`. */
   readonly code: number;
   readonly ms: number;
   /** The release made this response worse than stable's would have been. */
   readonly harmed?: boolean;
 }
 
-/** What a scenario knows about one user request. */
+/** The facts about one user request that a scenario can base its response on. */
 export interface Request {
   readonly isNew: boolean;
   readonly random: () => number;
-  /** User requests that this pod has served before, and seconds since the first one. */
+  /** The number of user requests that this pod has served so far. `busySeconds` is the time since the first one. */
   readonly served: number;
   readonly busySeconds: number;
-  /** 0 for the first pod of the new version; -1 for pods of the old one. */
+  /** The pod's position among the new version's pods, from 0. It is -1 for pods of the old version. */
   readonly nth: number;
   /** The pod's position among all pods. */
   readonly pod: number;
   /** The new version's current share of the traffic. */
   readonly newShare: number;
-  /** Seconds since the new version's first request; -1 before it. */
+  /** Seconds since the new version's first request, or -1 before that request. */
   readonly seconds: number;
-  /** Seconds since the app started. A release begins after 900 to 1,000. */
+  /** Seconds since the app started. A release begins after 900 to 1,000 seconds. */
   readonly age: number;
 }
 
-/** One more client beside the users. It starts `from` seconds after the new version's first request. */
+/**
+ * A client, such as a bot, in addition to the users. It starts `from` seconds after the new version's first request.
+ */
 export interface Client extends Response {
   readonly rps: number;
   readonly from: number;
   readonly seconds: number;
-  /** It keeps its connection to the canary's first pod. */
+  /** True if the client keeps its connection to the canary's first pod. */
   readonly sticks: boolean;
 }
 
 /**
- * Who counts the requests. `pods`: the app, with a `handler` label, probes and scrapes included. `express`: the app without a
- * path label, probes included (express-prom-bundle 8.0.0 with its defaults).
+ * The component that counts the requests. With `pods`, the app counts them with a `handler` label, including probes and
+ * scrapes. With `express`, the app counts them without a path label, including probes (express-prom-bundle 8.0.0 with
+ * its defaults).
  */
 export type Exporter = 'pods' | 'express' | 'traefik' | 'istio' | 'nginx';
 
-/** An application, its users, and what a release changes. */
+/** Describes an application, its users, and the way its new version behaves. */
 export interface Scenario {
   readonly name: string;
-  /** The right outcome. `limit`: request counts cannot decide it (docs/concepts/analysis-limits.md). */
+  /** The correct outcome. `limit` means that request counts cannot decide it (docs/concepts/analysis-limits.md). */
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
-  /** Default 50. */
+  /** User requests per second. Defaults to 50. */
   readonly rps?: number;
-  /** Default 3. */
+  /** The number of stable pods. Defaults to 3. */
   readonly replicas?: number;
-  /** Share of requests that both versions answer with 500; default 0.5%. */
+  /** The share of requests that fail with 500 on both versions. Defaults to 0.5%. */
   readonly errorRate?: number;
   readonly routes?: readonly Route[];
-  /** Standard deviation of the logarithm of latency; default 0.5. */
+  /** The standard deviation of the logarithm of latency. Defaults to 0.5. */
   readonly spread?: number;
   readonly exporter?: Exporter;
-  /** Whether the app counts its readiness and liveness probes and its scrapes; default true. */
+  /** Whether the app counts readiness probes, liveness probes and scrapes as requests. Defaults to true. */
   readonly countsProbes?: boolean;
   readonly probePath?: string;
-  /** Default 10. */
+  /** The period of the readiness and liveness probes. Defaults to 10. */
   readonly probeSeconds?: number;
-  /** All pods are scraped at the same moment. Prometheus gives each target an offset of its own. */
+  /** True if all pods are scraped at the same moment. Otherwise each pod has its own offset, as in Prometheus. */
   readonly scrapedTogether?: boolean;
-  /** Until a new pod is ready; default 10. */
+  /** Seconds until a new pod is ready. Defaults to 10. */
   readonly startSeconds?: number;
-  /** A new pod listens after 5 s, and answers its readiness probe with 503 until it is ready. */
+  /** True if a new pod listens after 5 s, and fails its readiness probe with 503 until it is ready. */
   readonly listensEarly?: boolean;
-  /** Share of the users that reach stable's Service without the route. */
+  /** The share of users that bypass the route and call stable's Service directly. */
   readonly bypass?: number;
-  /** What differs from the healthy response; null: nothing. */
+  /** Returns the fields that differ from the healthy response, or null to leave it unchanged. */
   readonly change?: (response: Response, request: Request) => Partial<Response> | null;
   readonly client?: Client;
-  /** Users have sessions, and stay on one version. Absent: every request is another user's. */
+  /** Gives users sessions, which keep them on one version. If unset, every request comes from a different user. */
   readonly sessions?: Sessions;
   /** The new version's histogram bounds, in seconds. */
   readonly newBuckets?: readonly number[];
-  /** The new version exports OpenTelemetry's metric names. */
+  /** True if the new version exports OpenTelemetry's metric names. */
   readonly newNames?: boolean;
-  /** Pods of the new version are OOM-killed after so many seconds. */
+  /** Pods of the new version are OOM-killed after this many seconds. */
   readonly oomSeconds?: number;
-  /** The new version logs errors. */
+  /** True if the new version logs errors. */
   readonly logsErrors?: boolean;
   readonly inputs?: Readonly<Record<string, string>>;
 }

@@ -1,9 +1,9 @@
-// Users as clients with sessions, whom a cookie keeps on the version that served them first.
+// Simulates users with sessions. A cookie keeps each user on the version that served their first request.
 
 export interface Sessions {
   /** A client's mean time between two requests. Some are much busier than others. */
   readonly gapSeconds: number;
-  /** Mean length of a session. */
+  /** The mean length of a session. */
   readonly seconds: number;
   /** Share of the clients for whom half of all requests fail, on either version. */
   readonly failing?: number;
@@ -16,34 +16,39 @@ export interface Visitor {
   readonly endsAt: number;
   readonly isFailing: boolean;
   readonly slowness: number;
-  /** The Service in its cookie. */
+  /** The Service that the visitor's sticky cookie names. Null until the cookie is set. */
   pinned: string | null;
 }
 
-const normal = (random: () => number): number =>
+const drawStandardNormal = (random: () => number): number =>
   Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
 
-/** Returns what picks the client of the next request. A client whose session has ended is replaced by a new one. */
+/**
+ * Returns a function that picks the client of the next request. A client whose session has ended is replaced by a new
+ * one.
+ */
 export const visitorsOf = (sessions: Sessions, rps: number, random: () => number): ((now: number) => Visitor) => {
   const { gapSeconds, seconds, failing = 0, spread = 0 } = sessions;
-  const arrive = (now: number, activity: number): Visitor => ({
+  const createVisitor = (now: number, activity: number): Visitor => ({
     activity,
     endsAt: now - 1000 * seconds * Math.log(1 - random()),
     isFailing: random() < failing,
-    slowness: Math.exp(spread * normal(random)),
+    slowness: Math.exp(spread * drawStandardNormal(random)),
     pinned: null,
   });
-  const visitors = Array.from({ length: Math.ceil(rps * gapSeconds) }, () => arrive(0, Math.exp(normal(random))));
+  const visitors = Array.from({ length: Math.ceil(rps * gapSeconds) }, () =>
+    createVisitor(0, Math.exp(drawStandardNormal(random))),
+  );
   const total = visitors.reduce((sum, { activity }) => sum + activity, 0);
   return (now) => {
-    let left = random() * total;
+    let remainingActivity = random() * total;
     const index = visitors.findIndex(({ activity }) => {
-      left -= activity;
-      return left < 0;
+      remainingActivity -= activity;
+      return remainingActivity < 0;
     });
-    const known = visitors[index];
-    if (known !== undefined && known.endsAt > now) return known;
-    const visitor = arrive(now, known?.activity ?? 1);
+    const previousVisitor = visitors[index];
+    if (previousVisitor !== undefined && previousVisitor.endsAt > now) return previousVisitor;
+    const visitor = createVisitor(now, previousVisitor?.activity ?? 1);
     visitors[index] = visitor;
     return visitor;
   };

@@ -1,4 +1,7 @@
-/** A rule as a Role states it. `*` matches all; no `resourceNames` means every name, no `namespaces` every namespace. */
+/**
+ * An RBAC rule of a Role. `*` matches everything. If `resourceNames` or `namespaces` is unset, the rule applies to all
+ * of them.
+ */
 export interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -18,22 +21,23 @@ export interface AccessRequest {
   /** `deployments` or `deployments/scale`. */
   readonly resource: string;
   readonly name: string;
-  /** `''`: the whole cluster. */
+  /** The request's namespace, or empty for a cluster-wide request. */
   readonly namespace: string;
 }
 
 export const EVERYTHING: readonly Rule[] = [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
 export const ANONYMOUS: Identity = { user: 'system:anonymous', rules: [] };
 
-const includes = (list: readonly string[], wanted: string): boolean => list.includes('*') || list.includes(wanted);
+const includesOrWildcard = (list: readonly string[], value: string): boolean =>
+  list.includes('*') || list.includes(value);
 
-/** The decision of RBAC, also for the answers to a SelfSubjectAccessReview. */
+/** Makes the RBAC decision for a request or a SelfSubjectAccessReview. */
 export const isAllowed = ({ rules }: Identity, request: AccessRequest): boolean =>
   rules.some(
     (rule) =>
-      includes(rule.apiGroups, request.group) &&
-      includes(rule.resources, request.resource) &&
-      includes(rule.verbs, request.verb) &&
+      includesOrWildcard(rule.apiGroups, request.group) &&
+      includesOrWildcard(rule.resources, request.resource) &&
+      includesOrWildcard(rule.verbs, request.verb) &&
       (rule.resourceNames === undefined || rule.resourceNames.includes(request.name)) &&
       (rule.namespaces === undefined || rule.namespaces.includes(request.namespace)),
   );

@@ -4,38 +4,47 @@ import type { KubeObject } from './objects.ts';
 import { isObject } from './objects.ts';
 import { find, list, update } from './store.ts';
 
-/** On an autoscaler: how many pods its metrics ask for. Without it they say nothing, as where no metrics are served. */
-const DESIRED = 'sandbox/desired';
+/**
+ * This annotation on an HPA sets the replica count that its metrics call for. Without it, the HPA acts as if it had no
+ * metrics.
+ */
+const DESIRED_REPLICAS_ANNOTATION = 'sandbox/desired';
 
-const count = (value: unknown): number | null => (typeof value === 'number' ? value : null);
+const asNumberOrNull = (value: unknown): number | null => (typeof value === 'number' ? value : null);
 
-const specOf = ({ spec }: KubeObject): Readonly<Record<string, unknown>> => (isObject(spec) ? spec : {});
+const getSpec = ({ spec }: KubeObject): Readonly<Record<string, unknown>> => (isObject(spec) ? spec : {});
 
-/** Within the bounds always; what metrics ask for, or what there is, between them. One that was scaled to 0 is left. */
-const wantedBy = (autoscaler: KubeObject, replicas: number): number => {
-  const { minReplicas, maxReplicas } = specOf(autoscaler);
-  const asked = Number(autoscaler.metadata.annotations?.[DESIRED] ?? replicas);
+/**
+ * Clamps the count that the metrics call for, or else the current count, to the HPA's bounds. A Deployment at 0 stays
+ * at 0.
+ */
+const computeDesiredReplicas = (autoscaler: KubeObject, replicas: number): number => {
+  const { minReplicas, maxReplicas } = getSpec(autoscaler);
+  const requestedReplicas = Number(autoscaler.metadata.annotations?.[DESIRED_REPLICAS_ANNOTATION] ?? replicas);
   if (replicas === 0) return 0;
-  return Math.min(Math.max(asked, count(minReplicas) ?? 1), count(maxReplicas) ?? asked);
+  return Math.min(
+    Math.max(requestedReplicas, asNumberOrNull(minReplicas) ?? 1),
+    asNumberOrNull(maxReplicas) ?? requestedReplicas,
+  );
 };
 
 export const autoscalersOf = (context: Context, deployment: KubeObject): KubeObject[] =>
   list(context.store, AUTOSCALERS, deployment.metadata.namespace ?? '').filter((autoscaler) => {
-    const target = specOf(autoscaler)['scaleTargetRef'];
+    const target = getSpec(autoscaler)['scaleTargetRef'];
     return isObject(target) && target['kind'] === 'Deployment' && target['name'] === deployment.metadata.name;
   });
 
-/** Scales the Deployment that it names. */
-export const reconcileAutoscaler = (context: Context, known: KubeObject): void => {
-  const { namespace = '', name } = known.metadata;
+/** Scales the Deployment that the HPA targets. */
+export const reconcileAutoscaler = (context: Context, changedAutoscaler: KubeObject): void => {
+  const { namespace = '', name } = changedAutoscaler.metadata;
   const autoscaler = find(context.store, AUTOSCALERS, namespace, name);
-  const target = autoscaler === undefined ? null : specOf(autoscaler)['scaleTargetRef'];
+  const target = autoscaler === undefined ? null : getSpec(autoscaler)['scaleTargetRef'];
   if (autoscaler === undefined || !isObject(target) || target['kind'] !== 'Deployment') return;
   const deployment = find(context.store, DEPLOYMENTS, namespace, String(target['name']));
   if (deployment === undefined || deployment.metadata.deletionTimestamp !== undefined) return;
-  const spec = specOf(deployment);
-  const replicas = wantedBy(autoscaler, count(spec['replicas']) ?? 1);
+  const spec = getSpec(deployment);
+  const replicas = computeDesiredReplicas(autoscaler, asNumberOrNull(spec['replicas']) ?? 1);
   if (replicas === spec['replicas']) return;
-  const scaled = { ...deployment, spec: { ...spec, replicas } } as KubeObject;
-  update(context.store, DEPLOYMENTS, deployment, scaled, { manager: 'kube-controller-manager' });
+  const scaledDeployment = { ...deployment, spec: { ...spec, replicas } } as KubeObject;
+  update(context.store, DEPLOYMENTS, deployment, scaledDeployment, { manager: 'kube-controller-manager' });
 };

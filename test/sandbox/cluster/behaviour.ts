@@ -1,34 +1,46 @@
 import { createHash } from 'node:crypto';
 import { durationMs } from './context.ts';
 
-/** What a pod does, as its image's tag and its annotations say. The words are those of the e2e stack's farm. */
+/**
+ * A pod's behaviour, set by its image tag and its annotations. The e2e stack's pod farm uses the same tags and
+ * annotations.
+ */
 export interface Behaviour {
   readonly version: string;
-  /** Share of requests answered 500: tag `bad` is 0.5, `bad5` 0.05; annotation `farm/error-rate`. */
+  /**
+   * The share of requests that fail with 500. It is 0.5 for the tag `bad` and 0.05 for `bad5`. The annotation
+   * `farm/error-rate` overrides it.
+   */
   readonly errorRate: number;
-  /** Tag `slow` is 300, `slow80` 80; annotation `farm/latency-ms`; 2 otherwise. */
+  /**
+   * The latency is 300 ms for the tag `slow`, 80 ms for `slow80`, and otherwise 2 ms. The annotation `farm/latency-ms`
+   * overrides it.
+   */
   readonly latencyMs: number;
-  /** Time to answer for 2 % of requests; annotation `farm/latency-p99-ms`. */
+  /** The latency of the slowest 2% of requests, set by the annotation `farm/latency-p99-ms`. */
   readonly latencyP99Ms: number;
-  /** Tag `crash` never starts, tag `missing` has no image, annotation `farm/ready: "false"` runs and is never ready. */
+  /**
+   * With the tag `crash` the pod never starts, and with `missing` its image cannot be pulled. With the annotation
+   * `farm/ready: "false"` it runs, but never becomes ready.
+   */
   readonly start: 'ready' | 'crash' | 'missing' | 'never-ready';
   readonly startDelayMs: number | null;
   readonly stopDelayMs: number | null;
 }
 
-const numberAfter = (word: string, tag: string, whenBare: number): number | null => {
+const parseNumberInTag = (word: string, tag: string, defaultValue: number): number | null => {
   const [match, digits] = new RegExp(`${word}(\\d*)`).exec(tag) ?? [];
   if (match === undefined) return null;
-  return digits === undefined || digits === '' ? whenBare : Number(digits);
+  return digits === undefined || digits === '' ? defaultValue : Number(digits);
 };
 
-const startOf = (tag: string, annotations: Readonly<Record<string, string>>): Behaviour['start'] => {
+const getStartBehaviour = (tag: string, annotations: Readonly<Record<string, string>>): Behaviour['start'] => {
   if (tag.includes('crash')) return 'crash';
   if (tag.includes('missing')) return 'missing';
   return annotations['farm/ready'] === 'false' ? 'never-ready' : 'ready';
 };
 
-const delay = (annotations: Readonly<Record<string, string>>, name: string): number | null => {
+const readDelayAnnotation = (annotations: Readonly<Record<string, string>>, name: string): number | null => {
   const text = annotations[`sandbox/${name}`] ?? annotations[`farm/${name}`];
   return text === undefined ? null : durationMs(text, 0);
 };
@@ -37,34 +49,36 @@ export const tagOf = (image: string): string => image.split(/[:@]/).at(-1) ?? im
 
 export const behaviourOf = (image: string, annotations: Readonly<Record<string, string>> = {}): Behaviour => {
   const version = tagOf(image);
-  const latencyMs = Number(annotations['farm/latency-ms'] ?? numberAfter('slow', version, 300) ?? 2);
+  const latencyMs = Number(annotations['farm/latency-ms'] ?? parseNumberInTag('slow', version, 300) ?? 2);
   return {
     version,
-    errorRate: Number(annotations['farm/error-rate'] ?? (numberAfter('bad', version, 50) ?? 0) / 100),
+    errorRate: Number(annotations['farm/error-rate'] ?? (parseNumberInTag('bad', version, 50) ?? 0) / 100),
     latencyMs,
     latencyP99Ms: Number(annotations['farm/latency-p99-ms'] ?? latencyMs),
-    start: startOf(version, annotations),
-    startDelayMs: delay(annotations, 'start-delay'),
-    stopDelayMs: delay(annotations, 'stop-delay'),
+    start: getStartBehaviour(version, annotations),
+    startDelayMs: readDelayAnnotation(annotations, 'start-delay'),
+    stopDelayMs: readDelayAnnotation(annotations, 'stop-delay'),
   };
 };
 
-/** What the nodes make of an image, by its name as written. */
+/** Controls how the nodes resolve images. The keys are image names as written in the pod spec. */
 export interface NodeImages {
-  /** A text that makes its tag resolve to another digest. */
+  /** Simulates a tag that was pushed again. The value is hashed to give the tag a different digest. */
   readonly moved: ReadonlyMap<string, string>;
-  /** The repository that nodes name it by: containerd takes the first that it knows for a digest. */
+  /**
+   * The repository that nodes report for an image. containerd reports the first repository that it knows for a digest.
+   */
   readonly named: ReadonlyMap<string, string>;
   /** Images that the registry does not have. */
   readonly gone: ReadonlySet<string>;
 }
 
-/** The digest that a tag resolves to: always the same one for the same tag, unless the sandbox is told to move it. */
+/** Returns the `imageID` of a container. A tag always resolves to the same digest, unless a test moves the tag. */
 export const imageIdOf = (image: string, { moved, named }: NodeImages): string => {
   const repository = named.get(image) ?? image.replace(/(@.*|:[^:/@]+)$/, '');
-  const pinned = /@(sha256:[0-9a-f]{64})$/.exec(image)?.[1];
+  const pinnedDigest = /@(sha256:[0-9a-f]{64})$/.exec(image)?.[1];
   const digest =
-    pinned ??
+    pinnedDigest ??
     `sha256:${createHash('sha256')
       .update(moved.get(image) ?? image)
       .digest('hex')}`;

@@ -5,19 +5,22 @@ import { matchesSelector } from './selectors.ts';
 import type { Store } from './store.ts';
 import { list } from './store.ts';
 
-/** How fast the cluster moves, in ms. Tests change it while it runs. */
+/** The delays of the simulated cluster, in ms. Tests can change them while it runs. */
 export interface Pace {
-  /** From a pod's creation until it is ready; the template annotation `sandbox/start-delay` (`2s`, `500ms`) overrides. */
+  /**
+   * The time from a pod's creation until it is ready. The template annotation `sandbox/start-delay` (`2s`, `500ms`)
+   * overrides it.
+   */
   startDelayMs: number;
-  /** From a pod's deletion until its process is gone; `sandbox/stop-delay` overrides. */
+  /** The time from a pod's deletion until its process exits. The annotation `sandbox/stop-delay` overrides it. */
   stopDelayMs: number;
-  /** From a change of a route until its status tells. */
+  /** The time from a change of a route until its status reports the change. */
   routeStatusDelayMs: number;
-  /** From a change of a route or of endpoints until traffic follows. */
+  /** The time from a change of a route or of endpoints until traffic follows it. */
   routeApplyDelayMs: number;
   /** While set, the gateway neither reports nor applies anything. */
   gatewayIsFrozen: boolean;
-  /** While set, workloads' controllers do nothing. */
+  /** While set, the workload controllers do nothing. */
   controllersAreFrozen: boolean;
 }
 
@@ -25,29 +28,29 @@ export interface Context {
   readonly store: Store;
   readonly pace: Pace;
   readonly timers: Set<NodeJS.Timeout>;
-  /** Reconciliations that are due, so that many events make one. */
+  /** The keys of the pending reconciliations, so that many events cause only one. */
   readonly due: Set<string>;
   readonly state: { stopped: boolean };
 }
 
-const required = (group: string, plural: string): Resource => {
+const requireResource = (group: string, plural: string): Resource => {
   const resource = resourceOf(group, plural);
   if (resource === undefined) throw new Error(`${plural} is not served`);
   return resource;
 };
 
-export const AUTOSCALERS = required('autoscaling', 'horizontalpodautoscalers');
-export const PODS = required('', 'pods');
-export const SERVICES = required('', 'services');
-export const DEPLOYMENTS = required('apps', 'deployments');
-export const JOBS = required('batch', 'jobs');
-export const REPLICA_SETS = required('apps', 'replicasets');
-export const ENDPOINT_SLICES = required('discovery.k8s.io', 'endpointslices');
-export const HTTP_ROUTES = required('gateway.networking.k8s.io', 'httproutes');
-export const GRPC_ROUTES = required('gateway.networking.k8s.io', 'grpcroutes');
-export const KNATIVE_SERVICES = required('serving.knative.dev', 'services');
-export const REVISIONS = required('serving.knative.dev', 'revisions');
-export const GATEWAYS = required('gateway.networking.k8s.io', 'gateways');
+export const AUTOSCALERS = requireResource('autoscaling', 'horizontalpodautoscalers');
+export const PODS = requireResource('', 'pods');
+export const SERVICES = requireResource('', 'services');
+export const DEPLOYMENTS = requireResource('apps', 'deployments');
+export const JOBS = requireResource('batch', 'jobs');
+export const REPLICA_SETS = requireResource('apps', 'replicasets');
+export const ENDPOINT_SLICES = requireResource('discovery.k8s.io', 'endpointslices');
+export const HTTP_ROUTES = requireResource('gateway.networking.k8s.io', 'httproutes');
+export const GRPC_ROUTES = requireResource('gateway.networking.k8s.io', 'grpcroutes');
+export const KNATIVE_SERVICES = requireResource('serving.knative.dev', 'services');
+export const REVISIONS = requireResource('serving.knative.dev', 'revisions');
+export const GATEWAYS = requireResource('gateway.networking.k8s.io', 'gateways');
 
 export const DEFAULT_PACE: Readonly<Pace> = {
   startDelayMs: 300,
@@ -66,7 +69,7 @@ export const later = (context: Context, ms: number, action: () => void): void =>
   context.timers.add(timer);
 };
 
-/** Runs the action once, soon, however often it is asked for before that. */
+/** Runs the action after `ms`, unless an action with the same key is already pending. */
 export const soon = (context: Context, key: string, ms: number, action: () => void): void => {
   if (context.due.has(key)) return;
   context.due.add(key);
@@ -93,7 +96,7 @@ export const selected = (
 
 export const timestamp = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z');
 
-/** `2s`, `300ms`; the fallback for anything else. */
+/** Parses a duration such as `2s` or `300ms`. Returns the fallback for any other text. */
 export const durationMs = (text: string | undefined, fallback: number): number => {
   const [, amount, unit] = /^([\d.]+)(ms|s|m)$/.exec(text ?? '') ?? [];
   if (amount === undefined) return fallback;

@@ -1,78 +1,78 @@
 import type { Json, JsonObject, KubeObject } from './objects.ts';
 import { clone, isObject } from './objects.ts';
 
-const fill = (target: JsonObject, defaults: JsonObject): void => {
+const fillMissingFields = (target: JsonObject, defaults: JsonObject): void => {
   for (const [key, value] of Object.entries(defaults)) target[key] ??= value;
 };
 
-const objectsIn = (value: Json | undefined): JsonObject[] => (Array.isArray(value) ? value.filter(isObject) : []);
+const asObjectArray = (value: Json | undefined): JsonObject[] => (Array.isArray(value) ? value.filter(isObject) : []);
 
-const pullPolicy = (image: Json | undefined): string => {
+const getDefaultPullPolicy = (image: Json | undefined): string => {
   const text = typeof image === 'string' ? image : '';
   const tag = /:([^/:@]+)(@.*)?$/.exec(text)?.[1];
   return !text.includes('@') && (tag === undefined || tag === 'latest') ? 'Always' : 'IfNotPresent';
 };
 
-const probeDefaults = (probe: Json | undefined): void => {
+const applyProbeDefaults = (probe: Json | undefined): void => {
   if (!isObject(probe)) return;
-  fill(probe, { timeoutSeconds: 1, periodSeconds: 10, successThreshold: 1, failureThreshold: 3 });
-  if (isObject(probe['httpGet'])) fill(probe['httpGet'], { scheme: 'HTTP', path: '/' });
+  fillMissingFields(probe, { timeoutSeconds: 1, periodSeconds: 10, successThreshold: 1, failureThreshold: 3 });
+  if (isObject(probe['httpGet'])) fillMissingFields(probe['httpGet'], { scheme: 'HTTP', path: '/' });
 };
 
-const containerDefaults = (container: JsonObject): void => {
-  fill(container, {
+const applyContainerDefaults = (container: JsonObject): void => {
+  fillMissingFields(container, {
     resources: {},
     terminationMessagePath: '/dev/termination-log',
     terminationMessagePolicy: 'File',
-    imagePullPolicy: pullPolicy(container['image']),
+    imagePullPolicy: getDefaultPullPolicy(container['image']),
   });
-  for (const port of objectsIn(container['ports'])) fill(port, { protocol: 'TCP' });
-  for (const probe of ['readinessProbe', 'livenessProbe', 'startupProbe']) probeDefaults(container[probe]);
+  for (const port of asObjectArray(container['ports'])) fillMissingFields(port, { protocol: 'TCP' });
+  for (const probe of ['readinessProbe', 'livenessProbe', 'startupProbe']) applyProbeDefaults(container[probe]);
 };
 
-const podSpecDefaults = (spec: JsonObject): void => {
-  fill(spec, {
+const applyPodSpecDefaults = (spec: JsonObject): void => {
+  fillMissingFields(spec, {
     restartPolicy: 'Always',
     terminationGracePeriodSeconds: 30,
     dnsPolicy: 'ClusterFirst',
     securityContext: {},
     schedulerName: 'default-scheduler',
   });
-  for (const field of ['containers', 'initContainers']) objectsIn(spec[field]).forEach(containerDefaults);
+  for (const field of ['containers', 'initContainers']) asObjectArray(spec[field]).forEach(applyContainerDefaults);
 };
 
-const templateDefaults = (template: Json | undefined): void => {
-  // Charts print `annotations:` with nothing behind it, which the API server reads as an empty map and leaves out.
+const applyPodTemplateDefaults = (template: Json | undefined): void => {
+  // Helm charts render an empty `annotations:` key. The API server reads it as an empty map, and omits it.
   const metadata = isObject(template) ? template['metadata'] : null;
   if (isObject(metadata) && metadata['annotations'] === null) delete metadata['annotations'];
-  if (isObject(template) && isObject(template['spec'])) podSpecDefaults(template['spec']);
+  if (isObject(template) && isObject(template['spec'])) applyPodSpecDefaults(template['spec']);
 };
 
-const podDefaults = (object: KubeObject): void => {
+const applyPodDefaults = (object: KubeObject): void => {
   if (!isObject(object.spec)) return;
-  podSpecDefaults(object.spec);
-  fill(object.spec, { priority: 0, enableServiceLinks: true, preemptionPolicy: 'PreemptLowerPriority' });
+  applyPodSpecDefaults(object.spec);
+  fillMissingFields(object.spec, { priority: 0, enableServiceLinks: true, preemptionPolicy: 'PreemptLowerPriority' });
   object.status ??= { phase: 'Pending', qosClass: 'BestEffort' };
 };
 
-const deploymentDefaults = (object: KubeObject): void => {
+const applyDeploymentDefaults = (object: KubeObject): void => {
   if (!isObject(object.spec)) return;
   const { spec } = object;
-  fill(spec, { replicas: 1, strategy: {}, revisionHistoryLimit: 10, progressDeadlineSeconds: 600 });
+  fillMissingFields(spec, { replicas: 1, strategy: {}, revisionHistoryLimit: 10, progressDeadlineSeconds: 600 });
   const { strategy } = spec;
   if (isObject(strategy)) {
-    fill(strategy, { type: 'RollingUpdate' });
-    if (strategy['type'] === 'RollingUpdate') fill(strategy, { rollingUpdate: {} });
+    fillMissingFields(strategy, { type: 'RollingUpdate' });
+    if (strategy['type'] === 'RollingUpdate') fillMissingFields(strategy, { rollingUpdate: {} });
     if (isObject(strategy['rollingUpdate']))
-      fill(strategy['rollingUpdate'], { maxUnavailable: '25%', maxSurge: '25%' });
+      fillMissingFields(strategy['rollingUpdate'], { maxUnavailable: '25%', maxSurge: '25%' });
   }
-  templateDefaults(spec['template']);
+  applyPodTemplateDefaults(spec['template']);
   object.status ??= {};
 };
 
-const jobDefaults = (object: KubeObject): void => {
+const applyJobDefaults = (object: KubeObject): void => {
   if (!isObject(object.spec)) return;
-  fill(object.spec, {
+  fillMissingFields(object.spec, {
     parallelism: 1,
     completions: 1,
     backoffLimit: 6,
@@ -80,22 +80,22 @@ const jobDefaults = (object: KubeObject): void => {
     suspend: false,
     podReplacementPolicy: 'TerminatingOrFailed',
   });
-  templateDefaults(object.spec['template']);
+  applyPodTemplateDefaults(object.spec['template']);
   object.status ??= {};
 };
 
-/** A cluster IP that is the same for the same name: nothing listens there. */
-const clusterIp = (text: string): string => {
+/** Derives a stable cluster IP from a Service's name. Nothing listens on that address. */
+const deriveClusterIp = (text: string): string => {
   let hash = 7;
   for (const letter of text) hash = (hash * 31 + letter.charCodeAt(0)) % 65_000;
   return `10.96.${Math.floor(hash / 254)}.${(hash % 254) + 1}`;
 };
 
-const serviceDefaults = (object: KubeObject): void => {
+const applyServiceDefaults = (object: KubeObject): void => {
   if (!isObject(object.spec)) return;
   const { spec } = object;
-  const ip = clusterIp(`${object.metadata.namespace}/${object.metadata.name}`);
-  fill(spec, {
+  const ip = deriveClusterIp(`${object.metadata.namespace}/${object.metadata.name}`);
+  fillMissingFields(spec, {
     clusterIP: ip,
     clusterIPs: [spec['clusterIP'] ?? ip],
     type: 'ClusterIP',
@@ -104,64 +104,70 @@ const serviceDefaults = (object: KubeObject): void => {
     ipFamilyPolicy: 'SingleStack',
     internalTrafficPolicy: 'Cluster',
   });
-  for (const port of objectsIn(spec['ports'])) fill(port, { protocol: 'TCP', targetPort: port['port'] ?? null });
+  for (const port of asObjectArray(spec['ports']))
+    fillMissingFields(port, { protocol: 'TCP', targetPort: port['port'] ?? null });
   object.status ??= { loadBalancer: {} };
 };
 
-const backendDefaults = (backend: JsonObject): void => fill(backend, { group: '', kind: 'Service', weight: 1 });
+const applyBackendRefDefaults = (backend: JsonObject): void =>
+  fillMissingFields(backend, { group: '', kind: 'Service', weight: 1 });
 
-const routeDefaults = (object: KubeObject): void => {
+const applyGatewayRouteDefaults = (object: KubeObject): void => {
   if (!isObject(object.spec)) return;
-  for (const parent of objectsIn(object.spec['parentRefs']))
-    fill(parent, { group: 'gateway.networking.k8s.io', kind: 'Gateway' });
+  for (const parent of asObjectArray(object.spec['parentRefs']))
+    fillMissingFields(parent, { group: 'gateway.networking.k8s.io', kind: 'Gateway' });
   if (object.kind === 'HTTPRoute')
-    fill(object.spec, { rules: [{ matches: [{ path: { type: 'PathPrefix', value: '/' } }] }] });
-  for (const rule of objectsIn(object.spec['rules'])) {
-    if (object.kind === 'HTTPRoute') fill(rule, { matches: [{ path: { type: 'PathPrefix', value: '/' } }] });
-    for (const match of objectsIn(rule['matches'])) {
-      if (object.kind === 'HTTPRoute') fill(match, { path: { type: 'PathPrefix', value: '/' } });
+    fillMissingFields(object.spec, { rules: [{ matches: [{ path: { type: 'PathPrefix', value: '/' } }] }] });
+  for (const rule of asObjectArray(object.spec['rules'])) {
+    if (object.kind === 'HTTPRoute')
+      fillMissingFields(rule, { matches: [{ path: { type: 'PathPrefix', value: '/' } }] });
+    for (const match of asObjectArray(rule['matches'])) {
+      if (object.kind === 'HTTPRoute') fillMissingFields(match, { path: { type: 'PathPrefix', value: '/' } });
     }
-    objectsIn(rule['backendRefs']).forEach(backendDefaults);
+    asObjectArray(rule['backendRefs']).forEach(applyBackendRefDefaults);
   }
 };
 
-const namespaceDefaults = (object: KubeObject): void => {
+const applyNamespaceDefaults = (object: KubeObject): void => {
   object.metadata.labels = { ...object.metadata.labels, 'kubernetes.io/metadata.name': object.metadata.name };
   object.spec ??= { finalizers: ['kubernetes'] };
   object.status ??= { phase: 'Active' };
 };
 
-const autoscalerDefaults = (object: KubeObject): void => {
-  if (isObject(object.spec)) fill(object.spec, { minReplicas: 1 });
+const applyAutoscalerDefaults = (object: KubeObject): void => {
+  if (isObject(object.spec)) fillMissingFields(object.spec, { minReplicas: 1 });
 };
 
-/** pkg/apis/serving/v1/route_defaults.go of knative/serving. */
-const knativeDefaults = (object: KubeObject): void => {
+/** Applies Knative's defaults, as in pkg/apis/serving/v1/route_defaults.go of knative/serving. */
+const applyKnativeServiceDefaults = (object: KubeObject): void => {
   if (!isObject(object.spec)) return;
-  fill(object.spec, { traffic: [{ latestRevision: true, percent: 100 }] });
-  for (const entry of objectsIn(object.spec['traffic']))
-    fill(entry, { latestRevision: entry['revisionName'] === undefined, percent: 0 });
+  fillMissingFields(object.spec, { traffic: [{ latestRevision: true, percent: 100 }] });
+  for (const entry of asObjectArray(object.spec['traffic']))
+    fillMissingFields(entry, { latestRevision: entry['revisionName'] === undefined, percent: 0 });
 };
 
-const BY_KIND: Readonly<Record<string, (object: KubeObject) => void>> = {
-  'Service serving.knative.dev/v1': knativeDefaults,
-  Namespace: namespaceDefaults,
-  Deployment: deploymentDefaults,
-  HorizontalPodAutoscaler: autoscalerDefaults,
-  Job: jobDefaults,
+const DEFAULTERS_BY_KIND: Readonly<Record<string, (object: KubeObject) => void>> = {
+  'Service serving.knative.dev/v1': applyKnativeServiceDefaults,
+  Namespace: applyNamespaceDefaults,
+  Deployment: applyDeploymentDefaults,
+  HorizontalPodAutoscaler: applyAutoscalerDefaults,
+  Job: applyJobDefaults,
   ReplicaSet: (object) => {
-    if (isObject(object.spec)) templateDefaults(object.spec['template']);
+    if (isObject(object.spec)) applyPodTemplateDefaults(object.spec['template']);
   },
-  Pod: podDefaults,
-  Service: serviceDefaults,
-  HTTPRoute: routeDefaults,
-  GRPCRoute: routeDefaults,
+  Pod: applyPodDefaults,
+  Service: applyServiceDefaults,
+  HTTPRoute: applyGatewayRouteDefaults,
+  GRPCRoute: applyGatewayRouteDefaults,
 };
 
-/** A copy with the fields that the API server fills in. Only those that somebody reads are here. */
+/**
+ * Returns a copy of the object with the API server's defaults filled in. Only the defaults that a client reads are
+ * simulated.
+ */
 export const withDefaults = (object: KubeObject): KubeObject => {
-  const filled = clone(object);
-  const known = `${filled.kind} ${filled.apiVersion}`;
-  BY_KIND[known in BY_KIND ? known : filled.kind]?.(filled);
-  return filled;
+  const defaulted = clone(object);
+  const versionedKind = `${defaulted.kind} ${defaulted.apiVersion}`;
+  DEFAULTERS_BY_KIND[versionedKind in DEFAULTERS_BY_KIND ? versionedKind : defaulted.kind]?.(defaulted);
+  return defaulted;
 };

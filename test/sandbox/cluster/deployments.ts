@@ -6,47 +6,51 @@ import { asJson, clone, sameJson, viewSpec, viewStatus } from './objects.ts';
 import { HASH_LABEL, isTemplateOf, livePods, scaleReplicaSet, templateHash } from './replica-sets.ts';
 import { create, find, remove, update } from './store.ts';
 
-const REVISION = 'deployment.kubernetes.io/revision';
-const MANAGER = { manager: 'kube-controller-manager' };
+const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
+const CONTROLLER_WRITE_OPTIONS = { manager: 'kube-controller-manager' };
 
 interface Strategy {
   strategy?: { type?: string; rollingUpdate?: { maxSurge?: number | string; maxUnavailable?: number | string } };
 }
 
-interface Counts {
+interface ReplicaSetCounts {
   readonly replicaSet: KubeObject;
   readonly wanted: number;
   readonly pods: number;
   readonly ready: number;
 }
 
-const replicasOf = (object: KubeObject): number => viewSpec<WorkloadSpec>(object).replicas ?? 1;
-const revisionOf = (object: KubeObject): number => Number(object.metadata.annotations?.[REVISION] ?? '0');
+const getSpecReplicas = (object: KubeObject): number => viewSpec<WorkloadSpec>(object).replicas ?? 1;
+const getRevisionNumber = (object: KubeObject): number =>
+  Number(object.metadata.annotations?.[REVISION_ANNOTATION] ?? '0');
 
-const amount = (value: number | string | undefined, of: number, round: (number: number) => number): number =>
-  typeof value === 'number' ? value : round((Number.parseFloat(value ?? '25%') / 100) * of);
+const resolveIntOrPercent = (
+  value: number | string | undefined,
+  total: number,
+  round: (number: number) => number,
+): number => (typeof value === 'number' ? value : round((Number.parseFloat(value ?? '25%') / 100) * total));
 
-/** Annotations of the Deployment are copied to its ReplicaSets, where they stay. */
-const copiedAnnotations = (deployment: KubeObject, revision: number): Record<string, string> => {
+/** A Deployment's annotations are copied to its ReplicaSet, and are never removed from it. */
+const buildReplicaSetAnnotations = (deployment: KubeObject, revision: number): Record<string, string> => {
   const {
-    [REVISION]: _own,
+    [REVISION_ANNOTATION]: _revision,
     'kubectl.kubernetes.io/last-applied-configuration': _applied,
     ...rest
   } = deployment.metadata.annotations ?? {};
   return {
     ...rest,
-    'deployment.kubernetes.io/desired-replicas': String(replicasOf(deployment)),
-    [REVISION]: String(revision),
+    'deployment.kubernetes.io/desired-replicas': String(getSpecReplicas(deployment)),
+    [REVISION_ANNOTATION]: String(revision),
   };
 };
 
 const createReplicaSet = (context: Context, deployment: KubeObject, revision: number): KubeObject => {
   const { selector, template } = viewSpec<WorkloadSpec>(deployment);
   const { name, namespace = '' } = deployment.metadata;
-  const taken = (hash: string): boolean =>
+  const isHashTaken = (hash: string): boolean =>
     find(context.store, REPLICA_SETS, namespace, `${name}-${hash}`) !== undefined;
   let collision = 0;
-  while (taken(templateHash(template, collision))) collision += 1;
+  while (isHashTaken(templateHash(template, collision))) collision += 1;
   const hash = templateHash(template, collision);
   const labels = { ...template.metadata?.labels, [HASH_LABEL]: hash };
   const spec = {
@@ -58,49 +62,65 @@ const createReplicaSet = (context: Context, deployment: KubeObject, revision: nu
     name: `${name}-${hash}`,
     namespace,
     labels,
-    annotations: copiedAnnotations(deployment, revision),
+    annotations: buildReplicaSetAnnotations(deployment, revision),
     ownerReferences: [controllerReference(deployment)],
   };
   const object = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata, spec: asJson(spec), status: { replicas: 0 } };
-  return create(context.store, REPLICA_SETS, object, MANAGER);
+  return create(context.store, REPLICA_SETS, object, CONTROLLER_WRITE_OPTIONS);
 };
 
-/** The ReplicaSet of the template as it is now. One from before is used again, under a new revision. */
-const currentReplicaSet = (context: Context, deployment: KubeObject, all: readonly KubeObject[]): KubeObject => {
+/**
+ * Finds or creates the ReplicaSet for the current pod template. An old one with that template is reused under a new
+ * revision.
+ */
+const ensureCurrentReplicaSet = (
+  context: Context,
+  deployment: KubeObject,
+  replicaSets: readonly KubeObject[],
+): KubeObject => {
   const { template } = viewSpec<WorkloadSpec>(deployment);
-  const others = all.filter((replicaSet) => !isTemplateOf(replicaSet, template));
-  const latest = Math.max(0, ...others.map(revisionOf));
-  const found = all.find((replicaSet) => isTemplateOf(replicaSet, template));
-  if (found === undefined) return createReplicaSet(context, deployment, latest + 1);
-  const revision = Math.max(revisionOf(found), latest + 1);
-  const annotations = { ...found.metadata.annotations, ...copiedAnnotations(deployment, revision) };
-  if (sameJson(annotations, found.metadata.annotations)) return found;
+  const others = replicaSets.filter((replicaSet) => !isTemplateOf(replicaSet, template));
+  const latestRevision = Math.max(0, ...others.map(getRevisionNumber));
+  const existing = replicaSets.find((replicaSet) => isTemplateOf(replicaSet, template));
+  if (existing === undefined) return createReplicaSet(context, deployment, latestRevision + 1);
+  const revision = Math.max(getRevisionNumber(existing), latestRevision + 1);
+  const annotations = { ...existing.metadata.annotations, ...buildReplicaSetAnnotations(deployment, revision) };
+  if (sameJson(annotations, existing.metadata.annotations)) return existing;
   return update(
     context.store,
     REPLICA_SETS,
-    found,
-    { ...found, metadata: { ...found.metadata, annotations } },
-    MANAGER,
+    existing,
+    { ...existing, metadata: { ...existing.metadata, annotations } },
+    CONTROLLER_WRITE_OPTIONS,
   );
 };
 
-const countsOf = (context: Context, replicaSet: KubeObject): Counts => {
+const countReplicaSetPods = (context: Context, replicaSet: KubeObject): ReplicaSetCounts => {
   const pods = livePods(context, replicaSet);
-  return { replicaSet, wanted: replicasOf(replicaSet), pods: pods.length, ready: pods.filter(isReady).length };
+  return { replicaSet, wanted: getSpecReplicas(replicaSet), pods: pods.length, ready: pods.filter(isReady).length };
 };
 
-const sum = (counts: readonly Counts[], field: 'wanted' | 'pods' | 'ready'): number =>
+const sumReplicaCounts = (counts: readonly ReplicaSetCounts[], field: 'wanted' | 'pods' | 'ready'): number =>
   counts.reduce((total, entry) => total + entry[field], 0);
 
-/** One step of a rolling update: as the real controller, surge and unavailability by the strategy. */
-const roll = (context: Context, deployment: KubeObject, next: Counts, old: readonly Counts[]): void => {
-  const desired = replicasOf(deployment);
+/** Makes one step of a rolling update. Like the real controller, it honours `maxSurge` and `maxUnavailable`. */
+const advanceRollingUpdate = (
+  context: Context,
+  deployment: KubeObject,
+  next: ReplicaSetCounts,
+  old: readonly ReplicaSetCounts[],
+): void => {
+  const desired = getSpecReplicas(deployment);
   const { strategy } = viewSpec<Strategy>(deployment);
   const isRecreate = strategy?.type === 'Recreate';
-  const unavailable = amount(strategy?.rollingUpdate?.maxUnavailable, desired, Math.floor);
-  const surge = amount(strategy?.rollingUpdate?.maxSurge, desired, Math.ceil);
-  const oldWanted = sum(old, 'wanted');
-  const room = isRecreate ? (sum(old, 'pods') > 0 ? 0 : desired) : desired + surge - oldWanted - next.wanted;
+  const unavailable = resolveIntOrPercent(strategy?.rollingUpdate?.maxUnavailable, desired, Math.floor);
+  const surge = resolveIntOrPercent(strategy?.rollingUpdate?.maxSurge, desired, Math.ceil);
+  const oldWanted = sumReplicaCounts(old, 'wanted');
+  const room = isRecreate
+    ? sumReplicaCounts(old, 'pods') > 0
+      ? 0
+      : desired
+    : desired + surge - oldWanted - next.wanted;
   const target = next.wanted > desired ? desired : Math.min(desired, next.wanted + Math.max(0, room));
   scaleReplicaSet(context, next.replicaSet, target);
   const spare = oldWanted + next.wanted - (desired - unavailable) - Math.max(0, next.wanted - next.ready);
@@ -108,20 +128,20 @@ const roll = (context: Context, deployment: KubeObject, next: Counts, old: reado
   for (const entry of old) {
     const unhealthy = Math.min(removable, entry.wanted - entry.ready);
     const healthy = Math.min(removable - unhealthy, entry.wanted - unhealthy);
-    const taken = Math.max(0, unhealthy + healthy);
-    removable -= taken;
-    scaleReplicaSet(context, entry.replicaSet, entry.wanted - taken);
+    const removed = Math.max(0, unhealthy + healthy);
+    removable -= removed;
+    scaleReplicaSet(context, entry.replicaSet, entry.wanted - removed);
   }
 };
 
-const forgetOld = (context: Context, deployment: KubeObject, old: readonly Counts[]): void => {
+const pruneOldReplicaSets = (context: Context, deployment: KubeObject, old: readonly ReplicaSetCounts[]): void => {
   const { revisionHistoryLimit = 10 } = viewSpec<WorkloadSpec>(deployment);
   const idle = old.filter(({ wanted, pods }) => wanted === 0 && pods === 0).map(({ replicaSet }) => replicaSet);
-  const byAge = [...idle].sort((left, right) => revisionOf(right) - revisionOf(left));
+  const byAge = [...idle].sort((left, right) => getRevisionNumber(right) - getRevisionNumber(left));
   for (const replicaSet of byAge.slice(revisionHistoryLimit)) remove(context.store, REPLICA_SETS, replicaSet);
 };
 
-const condition = (
+const buildCondition = (
   before: readonly Condition[],
   type: string,
   status: string,
@@ -135,10 +155,15 @@ const condition = (
   return { type, status, reason, message, lastUpdateTime: now.replace(/\.\d+Z$/, 'Z'), lastTransitionTime };
 };
 
-const progress = (deployment: KubeObject, next: Counts, complete: boolean, before: readonly Condition[]): Condition => {
+const buildProgressingCondition = (
+  deployment: KubeObject,
+  next: ReplicaSetCounts,
+  isComplete: boolean,
+  before: readonly Condition[],
+): Condition => {
   const { name } = next.replicaSet.metadata;
-  if (complete)
-    return condition(
+  if (isComplete)
+    return buildCondition(
       before,
       'Progressing',
       'True',
@@ -147,31 +172,37 @@ const progress = (deployment: KubeObject, next: Counts, complete: boolean, befor
     );
   const { progressDeadlineSeconds = 600 } = viewSpec<WorkloadSpec>(deployment);
   const old = before.find(({ type }) => type === 'Progressing');
-  const about = `ReplicaSet "${name}" is progressing (${next.ready} of ${next.wanted} ready).`;
-  const isSame = old?.message === about || old?.reason === 'ProgressDeadlineExceeded';
+  const progressMessage = `ReplicaSet "${name}" is progressing (${next.ready} of ${next.wanted} ready).`;
+  const isSame = old?.message === progressMessage || old?.reason === 'ProgressDeadlineExceeded';
   const since = Date.parse(old?.lastUpdateTime ?? timestamp());
   if (isSame && Date.now() - since >= progressDeadlineSeconds * 1000)
-    return condition(
+    return buildCondition(
       before,
       'Progressing',
       'False',
       'ProgressDeadlineExceeded',
       `ReplicaSet "${name}" has timed out progressing.`,
     );
-  return condition(before, 'Progressing', 'True', 'ReplicaSetUpdated', about);
+  return buildCondition(before, 'Progressing', 'True', 'ReplicaSetUpdated', progressMessage);
 };
 
-const report = (context: Context, deployment: KubeObject, next: Counts, old: readonly Counts[]): void => {
-  const desired = replicasOf(deployment);
-  const all = [next, ...old];
-  const [pods, ready] = [sum(all, 'pods'), sum(all, 'ready')];
-  const complete = next.pods === desired && next.ready === desired && pods === desired;
+const updateDeploymentStatus = (
+  context: Context,
+  deployment: KubeObject,
+  next: ReplicaSetCounts,
+  old: readonly ReplicaSetCounts[],
+): void => {
+  const desired = getSpecReplicas(deployment);
+  const allCounts = [next, ...old];
+  const [pods, ready] = [sumReplicaCounts(allCounts, 'pods'), sumReplicaCounts(allCounts, 'ready')];
+  const isComplete = next.pods === desired && next.ready === desired && pods === desired;
   const { conditions: before = [] } = viewStatus<{ conditions: Condition[] }>(deployment);
-  const available =
+  const isAvailable =
     ready >=
-    desired - amount(viewSpec<Strategy>(deployment).strategy?.rollingUpdate?.maxUnavailable, desired, Math.floor);
-  const reason = available ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable';
-  const message = `Deployment ${available ? 'has' : 'does not have'} minimum availability.`;
+    desired -
+      resolveIntOrPercent(viewSpec<Strategy>(deployment).strategy?.rollingUpdate?.maxUnavailable, desired, Math.floor);
+  const reason = isAvailable ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable';
+  const message = `Deployment ${isAvailable ? 'has' : 'does not have'} minimum availability.`;
   const status = {
     observedGeneration: deployment.metadata.generation ?? 0,
     ...(pods > 0 && { replicas: pods }),
@@ -179,33 +210,33 @@ const report = (context: Context, deployment: KubeObject, next: Counts, old: rea
     ...(ready > 0 && { readyReplicas: ready, availableReplicas: ready }),
     ...(desired > ready && { unavailableReplicas: desired - ready }),
     conditions: [
-      condition(before, 'Available', available ? 'True' : 'False', reason, message),
-      progress(deployment, next, complete, before),
+      buildCondition(before, 'Available', isAvailable ? 'True' : 'False', reason, message),
+      buildProgressingCondition(deployment, next, isComplete, before),
     ],
   };
-  const revision = next.replicaSet.metadata.annotations?.[REVISION] ?? '1';
-  const annotations = { ...deployment.metadata.annotations, [REVISION]: revision };
-  const wanted = { ...deployment, metadata: { ...deployment.metadata, annotations }, status: asJson(status) };
-  update(context.store, DEPLOYMENTS, deployment, wanted, { ...MANAGER, statusOnly: true });
+  const revision = next.replicaSet.metadata.annotations?.[REVISION_ANNOTATION] ?? '1';
+  const annotations = { ...deployment.metadata.annotations, [REVISION_ANNOTATION]: revision };
+  const updated = { ...deployment, metadata: { ...deployment.metadata, annotations }, status: asJson(status) };
+  update(context.store, DEPLOYMENTS, deployment, updated, { ...CONTROLLER_WRITE_OPTIONS, statusOnly: true });
   const { progressDeadlineSeconds = 600 } = viewSpec<WorkloadSpec>(deployment);
-  if (!complete && progressDeadlineSeconds < 60)
+  if (!isComplete && progressDeadlineSeconds < 60)
     later(context, progressDeadlineSeconds * 1000 + 1000, () => reconcileDeployment(context, deployment));
 };
 
-/** Level-triggered: whatever happened, brings ReplicaSets one step nearer and reports. */
-export const reconcileDeployment = (context: Context, known: KubeObject): void => {
-  const { namespace = '', name, uid } = known.metadata;
+/** Moves a Deployment's ReplicaSets one step towards its spec, and updates its status. It is level-triggered. */
+export const reconcileDeployment = (context: Context, changedDeployment: KubeObject): void => {
+  const { namespace = '', name, uid } = changedDeployment.metadata;
   const deployment = find(context.store, DEPLOYMENTS, namespace, name);
   if (deployment === undefined || deployment.metadata.uid !== uid || deployment.metadata.deletionTimestamp) return;
-  const all = owned(context, REPLICA_SETS, deployment);
+  const replicaSets = owned(context, REPLICA_SETS, deployment);
   const { paused = false } = viewSpec<WorkloadSpec>(deployment);
-  const newest = [...all].sort((left, right) => revisionOf(right) - revisionOf(left))[0];
-  const current = paused && newest !== undefined ? newest : currentReplicaSet(context, deployment, all);
+  const newest = [...replicaSets].sort((left, right) => getRevisionNumber(right) - getRevisionNumber(left))[0];
+  const current = paused && newest !== undefined ? newest : ensureCurrentReplicaSet(context, deployment, replicaSets);
   const old = owned(context, REPLICA_SETS, deployment)
     .filter(({ metadata }) => metadata.uid !== current.metadata.uid)
-    .map((replicaSet) => countsOf(context, replicaSet));
-  const next = countsOf(context, current);
-  if (!paused) roll(context, deployment, next, old);
-  forgetOld(context, deployment, old);
-  report(context, deployment, next, old);
+    .map((replicaSet) => countReplicaSetPods(context, replicaSet));
+  const next = countReplicaSetPods(context, current);
+  if (!paused) advanceRollingUpdate(context, deployment, next, old);
+  pruneOldReplicaSets(context, deployment, old);
+  updateDeploymentStatus(context, deployment, next, old);
 };

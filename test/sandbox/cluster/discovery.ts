@@ -2,33 +2,37 @@ import type { JsonObject } from './objects.ts';
 import type { Resource } from './resources.ts';
 import { groupVersions, RESOURCES } from './resources.ts';
 
-const groupsOf = (served: readonly Resource[]): string[] =>
+const listApiGroups = (served: readonly Resource[]): string[] =>
   [...new Set(served.map(({ group }) => group))].filter((group) => group !== '');
 
-const groupBody = (served: readonly Resource[], group: string): JsonObject => {
-  const versions = [...new Set(served.filter((entry) => entry.group === group).flatMap(({ versions: all }) => all))];
+const buildApiGroup = (served: readonly Resource[], group: string): JsonObject => {
+  const versions = [
+    ...new Set(
+      served.filter((entry) => entry.group === group).flatMap(({ versions: groupVersionNames }) => groupVersionNames),
+    ),
+  ];
   const entries = versions.map((version) => ({ groupVersion: `${group}/${version}`, version }));
   return { name: group, versions: entries, preferredVersion: entries[0] ?? {} };
 };
 
-const resourceBodies = (resource: Resource): JsonObject[] => {
+const buildApiResources = (resource: Resource): JsonObject[] => {
   const { plural, kind, namespaced } = resource;
   const verbs = ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'];
-  const own = { name: plural, singularName: kind.toLowerCase(), namespaced, kind, verbs };
+  const mainResource = { name: plural, singularName: kind.toLowerCase(), namespaced, kind, verbs };
   const status = { name: `${plural}/status`, singularName: '', namespaced, kind, verbs: ['get', 'patch', 'update'] };
-  return resource.status ? [own, status] : [own];
+  return resource.status ? [mainResource, status] : [mainResource];
 };
 
-const resourceList = (served: readonly Resource[], groupVersion: string): JsonObject | null => {
+const buildApiResourceList = (served: readonly Resource[], groupVersion: string): JsonObject | null => {
   const inGroup = served.filter((entry) => groupVersions(entry).includes(groupVersion));
   return inGroup.length === 0
     ? null
-    : { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: inGroup.flatMap(resourceBodies) };
+    : { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: inGroup.flatMap(buildApiResources) };
 };
 
 /**
- * The answer to a discovery path (`/api`, `/apis`, `/apis/GROUP`, `/apis/GROUP/VERSION`); null where nothing is served.
- * `unserved`: kinds that this cluster does not have.
+ * Builds the response for a discovery path (`/api`, `/apis`, `/apis/GROUP`, `/apis/GROUP/VERSION`). Returns null if
+ * nothing is served there. `unserved` lists the kinds that this cluster does not have.
  */
 export const discovery = (segments: readonly string[], unserved: ReadonlySet<string>): JsonObject | null => {
   const [root, group, version] = segments;
@@ -36,14 +40,14 @@ export const discovery = (segments: readonly string[], unserved: ReadonlySet<str
   if (root === 'api') {
     return group === undefined
       ? { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs: [] }
-      : resourceList(served, group);
+      : buildApiResourceList(served, group);
   }
-  const groups = groupsOf(served);
+  const groups = listApiGroups(served);
   if (group === undefined) {
-    return { kind: 'APIGroupList', apiVersion: 'v1', groups: groups.map((name) => groupBody(served, name)) };
+    return { kind: 'APIGroupList', apiVersion: 'v1', groups: groups.map((name) => buildApiGroup(served, name)) };
   }
-  if (version !== undefined) return resourceList(served, `${group}/${version}`);
-  return groups.includes(group) ? { kind: 'APIGroup', apiVersion: 'v1', ...groupBody(served, group) } : null;
+  if (version !== undefined) return buildApiResourceList(served, `${group}/${version}`);
+  return groups.includes(group) ? { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(served, group) } : null;
 };
 
 export const VERSION: JsonObject = {

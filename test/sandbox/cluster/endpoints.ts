@@ -8,24 +8,24 @@ import { asJson, viewSpec, viewStatus } from './objects.ts';
 import { serviceSelects } from './selectors.ts';
 import { create, find, list, update } from './store.ts';
 
-const selectedBy = (context: Context, service: KubeObject): KubeObject[] => {
+const listSelectedPodsWithIp = (context: Context, service: KubeObject): KubeObject[] => {
   const { selector } = viewSpec<ServiceSpec>(service);
   return list(context.store, PODS, service.metadata.namespace ?? '').filter(
     (pod) => serviceSelects(selector, pod.metadata.labels) && viewStatus<PodStatus>(pod).podIP !== undefined,
   );
 };
 
-/** A named port is looked for in the pod: one that has none of them gets no requests. */
-const hasPort = (service: KubeObject, pod: KubeObject): boolean => {
+/** A named target port is looked up in the pod. A pod that has none of the Service's ports gets no requests. */
+const hasServiceTargetPort = (service: KubeObject, pod: KubeObject): boolean => {
   const { ports = [] } = viewSpec<ServiceSpec>(service);
-  return ports.length === 0 || portsOf(service, [pod]).some((port) => 'port' in port);
+  return ports.length === 0 || buildEndpointPorts(service, [pod]).some((port) => 'port' in port);
 };
 
-/** The pods that a Service selects, that have an address and one of its ports. */
+/** Lists the pods that a Service selects, and that have an IP address and one of its ports. */
 export const podsOfService = (context: Context, service: KubeObject): KubeObject[] =>
-  selectedBy(context, service).filter((pod) => hasPort(service, pod));
+  listSelectedPodsWithIp(context, service).filter((pod) => hasServiceTargetPort(service, pod));
 
-const endpointOf = (pod: KubeObject): object => {
+const buildEndpoint = (pod: KubeObject): object => {
   const terminating = pod.metadata.deletionTimestamp !== undefined;
   const { name, namespace, uid } = pod.metadata;
   return {
@@ -36,38 +36,43 @@ const endpointOf = (pod: KubeObject): object => {
   };
 };
 
-const portsOf = (service: KubeObject, pods: readonly KubeObject[]): object[] =>
+const buildEndpointPorts = (service: KubeObject, pods: readonly KubeObject[]): object[] =>
   (viewSpec<ServiceSpec>(service).ports ?? []).map(({ name = '', port, targetPort = port, protocol = 'TCP' }) => {
-    const declared = pods.flatMap((pod) =>
+    const containerPorts = pods.flatMap((pod) =>
       viewSpec<PodTemplate['spec']>(pod).containers.flatMap(({ ports }) => ports ?? []),
     );
     const number =
-      typeof targetPort === 'number' ? targetPort : declared.find((entry) => entry.name === targetPort)?.containerPort;
+      typeof targetPort === 'number'
+        ? targetPort
+        : containerPorts.find((entry) => entry.name === targetPort)?.containerPort;
     return { name, protocol, ...(number !== undefined && { port: number }) };
   });
 
-/** Keeps the EndpointSlice of a Service as its pods are, and one without ports for pods that have none of them. */
-export const reconcileEndpoints = (context: Context, known: KubeObject): void => {
-  const { namespace = '', name } = known.metadata;
+/**
+ * Syncs a Service's EndpointSlice with its pods. Pods that have none of its ports go into a second slice without ports.
+ */
+export const reconcileEndpoints = (context: Context, changedService: KubeObject): void => {
+  const { namespace = '', name } = changedService.metadata;
   const service = find(context.store, SERVICES, namespace, name);
   if (service === undefined || viewSpec<ServiceSpec>(service).selector === undefined) return;
   const pods = podsOfService(context, service);
-  const others = selectedBy(context, service).filter((pod) => !pods.includes(pod));
+  const podsWithoutPort = listSelectedPodsWithIp(context, service).filter((pod) => !pods.includes(pod));
   const slices = owned(context, ENDPOINT_SLICES, service);
-  const isIdle = (slice: KubeObject): boolean => Array.isArray(slice['ports']) && slice['ports'].length === 0;
+  const isPortless = (slice: KubeObject): boolean => Array.isArray(slice['ports']) && slice['ports'].length === 0;
   const hasPorts = (viewSpec<ServiceSpec>(service).ports ?? []).length > 0;
-  const idle = hasPorts ? slices.find(isIdle) : undefined;
-  keepSlice(
+  const portlessSlice = hasPorts ? slices.find(isPortless) : undefined;
+  upsertEndpointSlice(
     context,
     service,
-    slices.find((slice) => slice !== idle),
+    slices.find((slice) => slice !== portlessSlice),
     pods,
-    portsOf(service, pods),
+    buildEndpointPorts(service, pods),
   );
-  if (others.length > 0 || idle !== undefined) keepSlice(context, service, idle, others, []);
+  if (podsWithoutPort.length > 0 || portlessSlice !== undefined)
+    upsertEndpointSlice(context, service, portlessSlice, podsWithoutPort, []);
 };
 
-const keepSlice = (
+const upsertEndpointSlice = (
   context: Context,
   service: KubeObject,
   slice: KubeObject | undefined,
@@ -75,7 +80,7 @@ const keepSlice = (
   ports: readonly object[],
 ): void => {
   const { namespace = '', name } = service.metadata;
-  const content = { addressType: 'IPv4', endpoints: asJson(pods.map(endpointOf)), ports: asJson(ports) };
+  const content = { addressType: 'IPv4', endpoints: asJson(pods.map(buildEndpoint)), ports: asJson(ports) };
   const options = { manager: 'kube-controller-manager' };
   if (slice !== undefined) {
     update(context.store, ENDPOINT_SLICES, slice, { ...slice, ...content }, options);

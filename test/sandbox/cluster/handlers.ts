@@ -29,11 +29,11 @@ export interface WriteRequest {
   readonly userAgent: string;
 }
 
-/** As the requested version shows it, to be written at once: what is in it is the store's. */
+/** Returns the object under the requested API version. The copy is shallow, so it must be serialised at once. */
 export const present = (object: KubeObject, apiVersion: string): JsonObject =>
   ({ ...object, apiVersion }) as unknown as JsonObject;
 
-const optionsOf = ({ target, userAgent }: WriteRequest): WriteOptions & { readonly strict: boolean } => {
+const parseWriteOptions = ({ target, userAgent }: WriteRequest): WriteOptions & { readonly strict: boolean } => {
   const dryRun = target.query.getAll('dryRun').filter((value) => value !== '');
   if (dryRun.some((value) => value !== 'All')) {
     const message = `Unsupported value: ${JSON.stringify(dryRun)}: supported values: "All"`;
@@ -53,7 +53,7 @@ const optionsOf = ({ target, userAgent }: WriteRequest): WriteOptions & { readon
   };
 };
 
-const objectFrom = (body: Json, { resource, target }: WriteRequest): KubeObject => {
+const parseRequestObject = (body: Json, { resource, target }: WriteRequest): KubeObject => {
   if (!isObject(body)) throw badRequest(`the body is not a ${resource.kind}`);
   if (resource.custom && body['kind'] === undefined)
     throw badRequest(
@@ -79,17 +79,19 @@ const objectFrom = (body: Json, { resource, target }: WriteRequest): KubeObject 
   } as unknown as KubeObject;
 };
 
-const SUFFIX = 'bcdfghjklmnpqrstvwxz2456789';
+const NAME_SUFFIX_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 export const nameSuffix = (): string =>
-  Array.from({ length: 5 }, () => SUFFIX[Math.floor(Math.random() * SUFFIX.length)]).join('');
+  Array.from({ length: 5 }, () => NAME_SUFFIX_ALPHABET[Math.floor(Math.random() * NAME_SUFFIX_ALPHABET.length)]).join(
+    '',
+  );
 
-const named = (object: KubeObject): KubeObject => {
+const withGeneratedName = (object: KubeObject): KubeObject => {
   const { name, generateName } = object.metadata;
   if (name || !generateName) return { ...object, metadata: { ...object.metadata, name: name ?? '' } };
   return { ...object, metadata: { ...object.metadata, name: `${generateName.slice(0, 58)}${nameSuffix()}` } };
 };
 
-const prepared = (
+const pruneAndDefaultObject = (
   request: WriteRequest,
   object: KubeObject,
   verb: 'create' | 'update' | 'patch',
@@ -101,9 +103,9 @@ const prepared = (
 
 export const handleCreate = (request: WriteRequest): Answer => {
   const { store, resource, target } = request;
-  const options = optionsOf(request);
-  const sent = objectFrom(parseJson(request.text, 'error decoding body'), request);
-  const object = prepared(request, named(sent), 'create', options.strict);
+  const options = parseWriteOptions(request);
+  const requestObject = parseRequestObject(parseJson(request.text, 'error decoding body'), request);
+  const object = pruneAndDefaultObject(request, withGeneratedName(requestObject), 'create', options.strict);
   const namespaces = resourceOf('', 'namespaces');
   if (resource.namespaced && namespaces && !find(store, namespaces, '', target.namespace))
     throw notFound(namespaces, target.namespace);
@@ -114,32 +116,37 @@ export const handleCreate = (request: WriteRequest): Answer => {
   return { code: 201, body: present(create(store, resource, stored, options), target.apiVersion) };
 };
 
-const replace = (request: WriteRequest, wanted: KubeObject, before: KubeObject, verb: 'update' | 'patch'): Answer => {
+const replaceObject = (
+  request: WriteRequest,
+  desired: KubeObject,
+  before: KubeObject,
+  verb: 'update' | 'patch',
+): Answer => {
   const { store, resource, target } = request;
-  const options = optionsOf(request);
-  if (wanted.metadata.name !== target.name)
+  const options = parseWriteOptions(request);
+  if (desired.metadata.name !== target.name)
     throw badRequest(
-      `the name of the object (${wanted.metadata.name}) does not match the name on the URL (${target.name})`,
+      `the name of the object (${desired.metadata.name}) does not match the name on the URL (${target.name})`,
     );
-  const { resourceVersion } = wanted.metadata;
+  const { resourceVersion } = desired.metadata;
   if (resourceVersion !== undefined && resourceVersion !== before.metadata.resourceVersion)
     throw modified(resource, target.name);
-  const object = prepared(request, wanted, verb, options.strict);
+  const object = pruneAndDefaultObject(request, desired, verb, options.strict);
   if (!options.statusOnly) validate(resource, object, before);
   return { code: 200, body: present(update(store, resource, before, object, options), target.apiVersion) };
 };
 
 export const handleUpdate = (request: WriteRequest): Answer => {
   const { store, resource, target } = request;
-  const wanted = objectFrom(parseJson(request.text, 'error decoding body'), request);
-  if (wanted.metadata.name !== target.name)
+  const desired = parseRequestObject(parseJson(request.text, 'error decoding body'), request);
+  if (desired.metadata.name !== target.name)
     throw badRequest(
-      `the name of the object (${wanted.metadata.name}) does not match the name on the URL (${target.name})`,
+      `the name of the object (${desired.metadata.name}) does not match the name on the URL (${target.name})`,
     );
-  return replace(request, wanted, get(store, resource, target.namespace, target.name), 'update');
+  return replaceObject(request, desired, get(store, resource, target.namespace, target.name), 'update');
 };
 
-const patchOf = (contentType: string): ((document: Json, patch: Json) => Json) => {
+const selectPatchFunction = (contentType: string): ((document: Json, patch: Json) => Json) => {
   switch (contentType.split(';')[0]?.trim()) {
     case 'application/json-patch+json':
       return jsonPatch;
@@ -157,16 +164,16 @@ const patchOf = (contentType: string): ((document: Json, patch: Json) => Json) =
 
 export const handlePatch = (request: WriteRequest): Answer => {
   const { store, resource, target } = request;
-  const apply = patchOf(request.contentType);
+  const applyPatch = selectPatchFunction(request.contentType);
   const before = get(store, resource, target.namespace, target.name);
   const patch = parseJson(request.text, 'error decoding patch');
-  if (target.subresource === 'scale') return patchScale(request, before, apply, patch);
-  const patched = apply(asJson(present(before, target.apiVersion)), patch);
+  if (target.subresource === 'scale') return patchScale(request, before, applyPatch, patch);
+  const patched = applyPatch(asJson(present(before, target.apiVersion)), patch);
   if (!isObject(patched)) throw badRequest('the patch leaves no object');
-  return replace(request, patched as unknown as KubeObject, before, 'patch');
+  return replaceObject(request, patched as unknown as KubeObject, before, 'patch');
 };
 
-const scaleOf = (object: KubeObject): JsonObject => {
+const buildScaleSubresource = (object: KubeObject): JsonObject => {
   const { name, namespace = '', uid = '', resourceVersion = '', creationTimestamp = '' } = object.metadata;
   const { replicas = 1, selector } = viewSpec<WorkloadSpec>(object);
   const labels = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
@@ -182,32 +189,41 @@ const scaleOf = (object: KubeObject): JsonObject => {
 const patchScale = (
   request: WriteRequest,
   before: KubeObject,
-  apply: (document: Json, patch: Json) => Json,
+  applyPatch: (document: Json, patch: Json) => Json,
   patch: Json,
 ): Answer => {
-  const scale = apply(scaleOf(before), patch);
+  const scale = applyPatch(buildScaleSubresource(before), patch);
   const spec = isObject(scale) && isObject(scale['spec']) ? scale['spec'] : {};
-  const wanted = {
+  const desired = {
     ...before,
     spec: { ...(isObject(before.spec) ? before.spec : {}), replicas: spec['replicas'] ?? 0 },
   };
-  validate(request.resource, wanted, before);
-  return { code: 200, body: scaleOf(update(request.store, request.resource, before, wanted, optionsOf(request))) };
+  validate(request.resource, desired, before);
+  return {
+    code: 200,
+    body: buildScaleSubresource(update(request.store, request.resource, before, desired, parseWriteOptions(request))),
+  };
 };
 
-/** From the body, or, only where that is empty, from the query: a `dryRun` beside a body is not seen. */
-const deleteOptions = (request: WriteRequest): DeleteOptions => {
+/**
+ * Reads DeleteOptions from the body, or from the query if the body is empty. With a body, `dryRun` in the query is
+ * ignored.
+ */
+const parseDeleteOptions = (request: WriteRequest): DeleteOptions => {
   const { target, text } = request;
   if (text.trim() === '') {
     const policy = target.query.get('propagationPolicy');
-    return { dryRun: optionsOf(request).dryRun ?? false, ...(policy !== null && { propagationPolicy: policy }) };
+    return {
+      dryRun: parseWriteOptions(request).dryRun ?? false,
+      ...(policy !== null && { propagationPolicy: policy }),
+    };
   }
   const body = parseJson(text, 'error decoding body');
-  const sent = isObject(body) ? body : {};
-  const { uid, resourceVersion } = isObject(sent['preconditions']) ? sent['preconditions'] : {};
-  const { propagationPolicy, gracePeriodSeconds } = sent;
+  const options = isObject(body) ? body : {};
+  const { uid, resourceVersion } = isObject(options['preconditions']) ? options['preconditions'] : {};
+  const { propagationPolicy, gracePeriodSeconds } = options;
   return {
-    dryRun: Array.isArray(sent['dryRun']) && sent['dryRun'].includes('All'),
+    dryRun: Array.isArray(options['dryRun']) && options['dryRun'].includes('All'),
     ...(typeof uid === 'string' && { uid }),
     ...(typeof resourceVersion === 'string' && { resourceVersion }),
     ...(typeof propagationPolicy === 'string' && { propagationPolicy }),
@@ -218,7 +234,7 @@ const deleteOptions = (request: WriteRequest): DeleteOptions => {
 export const handleDelete = (request: WriteRequest): Answer => {
   const { store, resource, target } = request;
   const object = get(store, resource, target.namespace, target.name);
-  const removed = remove(store, resource, object, deleteOptions(request));
+  const removed = remove(store, resource, object, parseDeleteOptions(request));
   if (!removed.gone || resource.returnsDeleted) return { code: 200, body: present(removed.object, target.apiVersion) };
   const { group, plural: kind } = resource;
   const details = { name: target.name, ...(group !== '' && { group }), kind, uid: object.metadata.uid ?? '' };
@@ -227,47 +243,49 @@ export const handleDelete = (request: WriteRequest): Answer => {
 
 export const handleGet = (store: Store, resource: Resource, target: Target): Answer => {
   const object = get(store, resource, target.namespace, target.name);
-  if (target.subresource === 'scale') return { code: 200, body: scaleOf(object) };
+  if (target.subresource === 'scale') return { code: 200, body: buildScaleSubresource(object) };
   return { code: 200, body: present(object, target.apiVersion) };
 };
 
-/** What a list or a watch is about, by its selectors. */
+/** Builds the filter for a list or watch request from its label and field selectors. */
 export const selectionOf = (target: Target): ((object: KubeObject) => boolean) => {
   const byLabel = parseLabelSelector(target.query.get('labelSelector') ?? '');
   const byField = parseFieldSelector(target.query.get('fieldSelector') ?? '', target.plural);
   return (object) => byLabel(object.metadata.labels ?? {}) && byField(object);
 };
 
-/** Items carry their kind only where the resource is a custom one, as in the real API. Pages hold `limit` items. */
+/**
+ * Returns a page of up to `limit` items. As in the real API, only the items of a custom resource include their kind.
+ */
 export const handleList = (store: Store, resource: Resource, target: Target): Answer => {
   const items = list(store, resource, target.namespace).filter(selectionOf(target));
   const limit = Number(target.query.get('limit') ?? '0') || items.length;
   const start = Number(target.query.get('continue') ?? '0');
   const page = items.slice(start, start + limit);
-  const more = start + limit < items.length;
-  const bare = (object: KubeObject): JsonObject => {
+  const hasMore = start + limit < items.length;
+  const toListItem = (object: KubeObject): JsonObject => {
     const { apiVersion, kind, ...rest } = present(object, target.apiVersion);
     return resource.custom ? { apiVersion: apiVersion ?? '', kind: kind ?? '', ...rest } : rest;
   };
   const metadata = {
     resourceVersion: String(store.counter.revision),
-    ...(more && { continue: String(start + limit), remainingItemCount: items.length - start - limit }),
+    ...(hasMore && { continue: String(start + limit), remainingItemCount: items.length - start - limit }),
   };
-  const body = { kind: `${resource.kind}List`, apiVersion: target.apiVersion, metadata, items: page.map(bare) };
+  const body = { kind: `${resource.kind}List`, apiVersion: target.apiVersion, metadata, items: page.map(toListItem) };
   return { code: 200, body };
 };
 
 export const handleAccessReview = (identity: Identity, body: Json): Answer => {
   const spec = isObject(body) && isObject(body['spec']) ? body['spec'] : {};
-  const asked = isObject(spec['resourceAttributes']) ? spec['resourceAttributes'] : {};
-  const text = (key: string): string => (typeof asked[key] === 'string' ? asked[key] : '');
-  const sub = text('subresource');
+  const attributes = isObject(spec['resourceAttributes']) ? spec['resourceAttributes'] : {};
+  const readAttribute = (key: string): string => (typeof attributes[key] === 'string' ? attributes[key] : '');
+  const subresource = readAttribute('subresource');
   const allowed = isAllowed(identity, {
-    verb: text('verb'),
-    group: text('group'),
-    resource: sub === '' ? text('resource') : `${text('resource')}/${sub}`,
-    name: text('name'),
-    namespace: text('namespace'),
+    verb: readAttribute('verb'),
+    group: readAttribute('group'),
+    resource: subresource === '' ? readAttribute('resource') : `${readAttribute('resource')}/${subresource}`,
+    name: readAttribute('name'),
+    namespace: readAttribute('namespace'),
   });
   const apiVersion = 'authorization.k8s.io/v1';
   const review = { kind: 'SelfSubjectAccessReview', apiVersion, metadata: {}, spec, status: { allowed } };

@@ -24,72 +24,78 @@ import { validate } from './validate.ts';
 export interface Cluster {
   readonly url: string;
   readonly adminToken: string;
-  /** Change what is in it while the cluster runs. */
+  /** The cluster's delays. Tests can change them while it runs. */
   readonly pace: Pace;
-  /** All requests so far, reads too; see `writes` for those that changed something. */
+  /** All requests so far, including reads. `writes` returns only the write requests. */
   readonly calls: Call[];
   readonly faults: ClusterFault[];
-  /** Kinds, such as `ServiceMonitor`, that this cluster answers as if nobody had installed them. */
+  /** Kinds, such as `ServiceMonitor`, that this cluster treats as not installed. */
   readonly unserved: Set<string>;
-  /** Image as written → a text that makes its tag resolve to another digest from now on. */
+  /** Maps an image to a text that makes its tag resolve to a different digest, as if the tag had been pushed again. */
   readonly movedImages: Map<string, string>;
-  /** Image as written → the repository that nodes name it by from now on; the digest stays. */
+  /** Maps an image to the repository that nodes report for it. The digest does not change. */
   readonly namedImages: Map<string, string>;
-  /** Images, as written, that new pods cannot pull. */
+  /** Images that new pods cannot pull, as written in the pod spec. */
   readonly goneImages: Set<string>;
+  /** Maps `NAMESPACE/NAME:PORT` to the URL to which the Service proxy forwards requests. */
   readonly proxied: Map<string, string>;
-  /** What pods answer through the API server. */
+  /** The HTTP endpoints that pods serve through the API server's proxy. */
   readonly podPages: PodPage[];
   readonly dataPlane: DataPlane;
-  /** Of Knative: what a revision without pods is asked through. */
+  /** Knative's activator, which receives the requests for a revision that has no pods. */
   readonly activator: Activator;
   readonly context: Context;
-  /** Requests that were to change an object: dry runs and reviews of access are none. */
+  /** Returns the requests that tried to change an object. Dry runs and access reviews are left out. */
   writes(): Call[];
-  /** A new token with exactly these rights. */
+  /** Creates a token with exactly these RBAC permissions. */
   token(user: string, rules: readonly AccessRule[]): string;
   revokeToken(token: string): void;
-  /** Creates or replaces, as an administrator would, outside the audit log. */
+  /** Creates or replaces objects as a cluster admin. This is not recorded in `calls`. */
   apply(objects: readonly object[]): void;
   get(apiVersion: string, kind: string, namespace: string, name: string): KubeObject | null;
   list(apiVersion: string, kind: string, namespace: string): KubeObject[];
   delete(apiVersion: string, kind: string, namespace: string, name: string): void;
-  /** Watches in flight end; clients have to list again. With `forget`, old versions answer 410. */
+  /**
+   * Closes all open watches. With `forget`, a watch from an old resourceVersion gets 410, so clients must list again.
+   */
   dropWatches(options?: { readonly forget: boolean }): void;
   kubeconfig(token?: string): string;
   stop(): Promise<void>;
 }
 
-const servedKind = (apiVersion: string, kind: string): Resource => {
+const requireServedResource = (apiVersion: string, kind: string): Resource => {
   const resource = resourceOfKind(apiVersion, kind);
   if (resource === undefined) throw new Error(`the sandbox does not serve ${apiVersion} ${kind}`);
   return resource;
 };
 
-const applyOne = (context: Context, given: KubeObject): void => {
-  const resource = servedKind(given.apiVersion, given.kind);
-  const namespace = resource.namespaced ? (given.metadata.namespace ?? 'default') : '';
-  const object = withDefaults({ ...given, metadata: { ...given.metadata, ...(resource.namespaced && { namespace }) } });
+const applyObject = (context: Context, manifest: KubeObject): void => {
+  const resource = requireServedResource(manifest.apiVersion, manifest.kind);
+  const namespace = resource.namespaced ? (manifest.metadata.namespace ?? 'default') : '';
+  const object = withDefaults({
+    ...manifest,
+    metadata: { ...manifest.metadata, ...(resource.namespaced && { namespace }) },
+  });
   const before = find(context.store, resource, namespace, object.metadata.name);
   validate(resource, object, before ?? null);
   if (before === undefined) create(context.store, resource, object, { manager: 'kubectl' });
   else update(context.store, resource, before, object, { manager: 'kubectl' });
 };
 
-const kubeconfigOf = (server: string, token: string, namespace: string): string =>
+const buildKubeconfig = (server: string, token: string, namespace: string): string =>
   JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',
-    // Plain HTTP on loopback: clients want to be told that nothing is verified.
+    // The server speaks plain HTTP on loopback, which clients only accept with `insecure-skip-tls-verify`.
     clusters: [{ name: 'sandbox', cluster: { server, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'deployer', user: { token } }],
     contexts: [{ name: 'sandbox', context: { cluster: 'sandbox', user: 'deployer', namespace } }],
     'current-context': 'sandbox',
   });
 
-const base = (namespaces: readonly string[]): KubeObject[] => [
+const buildInitialObjects = (namespaces: readonly string[]): KubeObject[] => [
   ...namespaces.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
-  // Each cluster publishes its certificate in every namespace.
+  // A real cluster publishes its CA certificate in every namespace.
   ...namespaces.map((namespace) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -104,27 +110,30 @@ const base = (namespaces: readonly string[]): KubeObject[] => [
   },
 ];
 
-const isWrite = ({ verb, dryRun, resource }: Call): boolean =>
+const isWriteRequest = ({ verb, dryRun, resource }: Call): boolean =>
   ['create', 'update', 'patch', 'delete'].includes(verb) && !dryRun && !resource.endsWith('accessreviews');
 
-const objectAccess = (context: Context, unserved: Set<string>): Pick<Cluster, 'apply' | 'get' | 'list' | 'delete'> => ({
+const createObjectAccess = (
+  context: Context,
+  unserved: Set<string>,
+): Pick<Cluster, 'apply' | 'get' | 'list' | 'delete'> => ({
   apply: (objects) => {
     for (const object of objects as readonly KubeObject[]) {
       if (resourceOfKind(object.apiVersion, object.kind)?.isRare === true) unserved.delete(object.kind);
-      applyOne(context, object);
+      applyObject(context, object);
     }
   },
   get: (apiVersion, kind, namespace, name) =>
-    find(context.store, servedKind(apiVersion, kind), namespace, name) ?? null,
-  list: (apiVersion, kind, namespace) => [...list(context.store, servedKind(apiVersion, kind), namespace)],
+    find(context.store, requireServedResource(apiVersion, kind), namespace, name) ?? null,
+  list: (apiVersion, kind, namespace) => [...list(context.store, requireServedResource(apiVersion, kind), namespace)],
   delete: (apiVersion, kind, namespace, name) => {
-    const resource = servedKind(apiVersion, kind);
+    const resource = requireServedResource(apiVersion, kind);
     const object = find(context.store, resource, namespace, name);
     if (object) remove(context.store, resource, object);
   },
 });
 
-const createContext = (pace: Partial<Pace>): Context => ({
+const createClusterContext = (pace: Partial<Pace>): Context => ({
   store: createStore(),
   pace: { ...DEFAULT_PACE, ...pace },
   timers: new Set(),
@@ -132,7 +141,7 @@ const createContext = (pace: Partial<Pace>): Context => ({
   state: { stopped: false },
 });
 
-const createState = (context: Context): ApiServerState => ({
+const createApiServerState = (context: Context): ApiServerState => ({
   store: context.store,
   tokens: new Map<string, Identity>(),
   calls: [],
@@ -154,11 +163,14 @@ const dropWatches = (state: ApiServerState, forget: boolean): void => {
   for (const response of [...state.watches]) response.destroy();
 };
 
-/** A Kubernetes API server with the controllers of workloads, endpoints, garbage and a gateway, on 127.0.0.1. */
+/**
+ * Starts a mock Kubernetes API server on 127.0.0.1, with controllers for workloads, endpoints, garbage collection and a
+ * gateway.
+ */
 export const startCluster = async (
   options: { readonly pace?: Partial<Pace>; readonly namespaces?: readonly string[]; readonly namespace?: string } = {},
 ): Promise<Cluster> => {
-  const context = createContext(options.pace ?? {});
+  const context = createClusterContext(options.pace ?? {});
   const movedImages = new Map<string, string>();
   const namedImages = new Map<string, string>();
   const goneImages = new Set<string>();
@@ -166,16 +178,16 @@ export const startCluster = async (
   const dataPlane = startGateway(context);
   startProxies(context, dataPlane);
   const activator = startKnative(context, dataPlane);
-  const state = createState(context);
+  const state = createApiServerState(context);
   const server = createApiServer(state);
-  // As real servers do: a client that was slow must not find its connection closed.
+  // Keeps idle connections open as a real API server does, so that a slow client does not find its connection closed.
   server.keepAliveTimeout = 180_000;
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const adminToken = addToken(state, 'admin', EVERYTHING);
-  const access = objectAccess(context, state.unserved);
+  const access = createObjectAccess(context, state.unserved);
   const namespaces = ['default', 'monitoring', ...(options.namespaces ?? ['shop'])];
-  access.apply([...base(namespaces), gateway(options.namespace ?? 'shop', namespaces)]);
+  access.apply([...buildInitialObjects(namespaces), buildGateway(options.namespace ?? 'shop', namespaces)]);
   const { calls, faults, unserved, proxied, podPages } = state;
   const shared = {
     url,
@@ -196,23 +208,23 @@ export const startCluster = async (
   return {
     ...shared,
     ...access,
-    writes: () => calls.filter(isWrite),
+    writes: () => calls.filter(isWriteRequest),
     token: (user, rules) => addToken(state, user, rules),
     revokeToken: (token) => void state.tokens.delete(token),
     dropWatches: ({ forget } = { forget: false }) => dropWatches(state, forget),
-    kubeconfig: (token = adminToken) => kubeconfigOf(url, token, options.namespace ?? 'default'),
-    stop: () => stop(context, server),
+    kubeconfig: (token = adminToken) => buildKubeconfig(url, token, options.namespace ?? 'default'),
+    stop: () => stopCluster(context, server),
   };
 };
 
-const gateway = (namespace: string, namespaces: readonly string[]): KubeObject => ({
+const buildGateway = (namespace: string, namespaces: readonly string[]): KubeObject => ({
   apiVersion: 'gateway.networking.k8s.io/v1',
   kind: GATEWAYS.kind,
   metadata: { name: 'web', namespace: namespaces.includes(namespace) ? namespace : 'default' },
   spec: { gatewayClassName: 'sandbox', listeners: [{ name: 'http', protocol: 'HTTP', port: 80 }] },
 });
 
-const stop = async (context: Context, server: ReturnType<typeof createApiServer>): Promise<void> => {
+const stopCluster = async (context: Context, server: ReturnType<typeof createApiServer>): Promise<void> => {
   context.state.stopped = true;
   for (const timer of context.timers) clearTimeout(timer);
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));

@@ -7,16 +7,19 @@ import { isObject, sameJson, viewSpec } from './objects.ts';
 import { createPod, livePods } from './replica-sets.ts';
 import { find, update } from './store.ts';
 
-const accountOf = (job: KubeObject): string =>
+const getJobServiceAccountName = (job: KubeObject): string =>
   viewSpec<{ template?: { spec?: { serviceAccountName?: string } } }>(job).template?.spec?.serviceAccountName ??
   'default';
 
-/** One pod, which never ends by itself; none without its ServiceAccount. Nothing runs in it: test/e2e/real-node runs real Jobs. */
-export const reconcileJob = (context: Context, known: KubeObject): void => {
-  const { namespace = '', name, uid = '' } = known.metadata;
+/**
+ * Gives a Job one pod, unless its ServiceAccount is missing. The pod runs nothing and never ends by itself. Real Jobs
+ * are tested in test/e2e/real-node.
+ */
+export const reconcileJob = (context: Context, changedJob: KubeObject): void => {
+  const { namespace = '', name, uid = '' } = changedJob.metadata;
   const job = find(context.store, JOBS, namespace, name);
   if (job === undefined || job.metadata.uid !== uid || job.metadata.deletionTimestamp !== undefined) return;
-  if (livePods(context, job).length === 0 && hasAccount(context.store, namespace, accountOf(job))) {
+  if (livePods(context, job).length === 0 && hasAccount(context.store, namespace, getJobServiceAccountName(job))) {
     createPod(context, job, {
       'job-name': name,
       'batch.kubernetes.io/job-name': name,
@@ -27,12 +30,12 @@ export const reconcileJob = (context: Context, known: KubeObject): void => {
   const before = isObject(job.status) ? job.status : {};
   const { startTime = timestamp() } = before;
   const status = { ...before, startTime, active: pods.length, ready: pods.filter(isReady).length };
-  // Each write of a status is an event, which would make the next.
+  // Skips an unchanged status, because each write is an event that would trigger another reconciliation.
   if (sameJson(before, status)) return;
   update(context.store, JOBS, job, { ...job, status }, { statusOnly: true, manager: 'kube-controller-manager' });
 };
 
-/** What runs in the Job's pod ends with this exit code, and is not tried again. */
+/** Ends the Job's pod with this exit code. A failed Job is not retried. */
 export const endJob = (context: Context, job: KubeObject, exitCode: number): void => {
   const [phase, reason, condition] =
     exitCode === 0

@@ -8,7 +8,7 @@ import type { Condition, Json, KubeObject } from './objects.ts';
 import { asJson, clone, sameJson, viewSpec, viewStatus } from './objects.ts';
 import { create, find, update } from './store.ts';
 
-interface Target {
+interface TrafficTarget {
   readonly revisionName?: string;
   readonly latestRevision?: boolean;
   readonly percent?: number;
@@ -20,33 +20,36 @@ interface ServiceSpec {
     readonly metadata?: { labels?: Record<string, string>; annotations?: Record<string, string> };
     readonly spec: Json;
   };
-  readonly traffic?: readonly Target[];
+  readonly traffic?: readonly TrafficTarget[];
 }
 
 interface ServiceStatus {
   readonly latestReadyRevisionName: string;
-  readonly traffic: readonly Target[];
+  readonly traffic: readonly TrafficTarget[];
 }
 
-/** What is a Configuration and a Route in a real cluster. */
-interface State {
-  /** By uid of the Service: the template that the newest revision is from, and its number. */
+/** The state that a real Knative keeps in Configuration and Route objects. */
+interface KnativeState {
+  /** The template and generation of each Knative Service's newest revision, by the Service's uid. */
   readonly made: Map<string, { readonly template: Json; readonly generation: number }>;
-  /** By uid: the traffic that the data plane has. */
-  readonly applied: Map<string, readonly Target[]>;
+  /** The traffic split that the data plane has applied, by the Knative Service's uid. */
+  readonly applied: Map<string, readonly TrafficTarget[]>;
   readonly asked: Asked;
 }
 
 export interface Activator {
-  /** Whoever is sent to a revision says so: it keeps its pods, or gets one. */
+  /** Records a request to a revision, so that it keeps its pods or is scaled up from zero. */
   ask(service: string): void;
 }
 
-const revisionName = (service: KubeObject, generation: number): string =>
+const formatRevisionName = (service: KubeObject, generation: number): string =>
   `${service.metadata.name}-${String(generation).padStart(5, '0')}`;
 
-/** Each other template is a revision more, whatever else of the Service changes (pkg/reconciler/configuration). */
-const makeRevision = (context: Context, state: State, service: KubeObject): number => {
+/**
+ * Creates a revision if the template has changed, and returns the newest generation. Other changes to the Service
+ * create none (pkg/reconciler/configuration).
+ */
+const ensureRevision = (context: Context, state: KnativeState, service: KubeObject): number => {
   const { uid = '', namespace = '', name } = service.metadata;
   const { template } = viewSpec<ServiceSpec>(service);
   const last = state.made.get(uid);
@@ -60,7 +63,7 @@ const makeRevision = (context: Context, state: State, service: KubeObject): numb
     'serving.knative.dev/service': name,
   };
   const metadata = {
-    name: revisionName(service, generation),
+    name: formatRevisionName(service, generation),
     namespace,
     labels,
     annotations: { ...template.metadata?.annotations },
@@ -71,22 +74,29 @@ const makeRevision = (context: Context, state: State, service: KubeObject): numb
   return generation;
 };
 
-const generationOf = ({ metadata }: KubeObject): number =>
+const getConfigurationGeneration = ({ metadata }: KubeObject): number =>
   Number(metadata.labels?.['serving.knative.dev/configurationGeneration'] ?? '0');
 
-/** Entries by their revisions; null while one of them is missing or not ready: then nothing is changed (traffic.go). */
-const resolved = (context: Context, service: KubeObject, latest: string): readonly Target[] | null => {
+/**
+ * Resolves each traffic entry to a revision name. Returns null if a revision is missing or not ready, in which case
+ * Knative leaves the traffic unchanged (traffic.go).
+ */
+const resolveTrafficTargets = (
+  context: Context,
+  service: KubeObject,
+  latestReadyName: string,
+): readonly TrafficTarget[] | null => {
   const { traffic = [] } = viewSpec<ServiceSpec>(service);
-  const named = traffic.map((entry) => ({ ...entry, revisionName: entry.revisionName ?? latest }));
-  const isServed = named.every((entry) => {
+  const targets = traffic.map((entry) => ({ ...entry, revisionName: entry.revisionName ?? latestReadyName }));
+  const isServed = targets.every((entry) => {
     const revision = find(context.store, REVISIONS, service.metadata.namespace ?? '', entry.revisionName);
     return revision !== undefined && isTrue(revision, 'Ready');
   });
-  return isServed ? named : null;
+  return isServed ? targets : null;
 };
 
-const configured = (revisions: readonly KubeObject[], created: string): Condition => {
-  const revision = revisions.find(({ metadata }) => metadata.name === created);
+const buildConfigurationsReadyCondition = (revisions: readonly KubeObject[], latestCreatedName: string): Condition => {
+  const revision = revisions.find(({ metadata }) => metadata.name === latestCreatedName);
   const ready = viewStatus<{ conditions: Condition[] }>(revision ?? ({} as KubeObject)).conditions?.find(
     ({ type }) => type === 'Ready',
   );
@@ -96,89 +106,109 @@ const configured = (revisions: readonly KubeObject[], created: string): Conditio
         'ConfigurationsReady',
         'False',
         'RevisionFailed',
-        `Revision "${created}" failed with message: ${ready.message}.`,
+        `Revision "${latestCreatedName}" failed with message: ${ready.message}.`,
       )
     : condition('ConfigurationsReady', 'Unknown');
 };
 
-const routed = (targets: readonly Target[] | null, isApplied: boolean): Condition => {
+const buildRoutesReadyCondition = (targets: readonly TrafficTarget[] | null, isApplied: boolean): Condition => {
   if (targets === null) return condition('RoutesReady', 'False', 'RevisionMissing', 'A revision is not ready.');
   return isApplied
     ? condition('RoutesReady', 'True')
     : condition('RoutesReady', 'Unknown', 'OutOfDate', 'The Route is still working.');
 };
 
-const apply = (
+const applyTrafficToDataPlane = (
   context: Context,
   plane: DataPlane,
-  state: State,
+  state: KnativeState,
   service: KubeObject,
-  targets: readonly Target[],
+  targets: readonly TrafficTarget[],
 ): void => {
   const { uid = '', namespace = '', name } = service.metadata;
   const route = routeKey('ksvc', namespace, name);
-  const backends = targets.map((one) => ({ service: `${namespace}/${one.revisionName}`, weight: one.percent ?? 0 }));
+  const backends = targets.map((target) => ({
+    service: `${namespace}/${target.revisionName}`,
+    weight: target.percent ?? 0,
+  }));
   state.applied.set(uid, targets);
   plane.rules.set(route, [{ route, index: 0, backends }]);
-  reconcileService(context, plane, state, service);
+  reconcileKnativeService(context, plane, state, service);
 };
 
-const applyLater = (context: Context, plane: DataPlane, state: State, service: KubeObject): void =>
+const scheduleTrafficUpdate = (context: Context, plane: DataPlane, state: KnativeState, service: KubeObject): void =>
   soon(context, `ksvc ${service.metadata.uid}`, context.pace.routeApplyDelayMs, () => {
-    const now = find(context.store, KNATIVE_SERVICES, service.metadata.namespace ?? '', service.metadata.name);
-    if (now === undefined) return;
-    const latest = viewStatus<ServiceStatus>(now).latestReadyRevisionName ?? '';
-    const targets = resolved(context, now, latest);
-    if (context.pace.gatewayIsFrozen) applyLater(context, plane, state, now);
-    else if (targets !== null) apply(context, plane, state, now, targets);
+    const current = find(context.store, KNATIVE_SERVICES, service.metadata.namespace ?? '', service.metadata.name);
+    if (current === undefined) return;
+    const latestReadyName = viewStatus<ServiceStatus>(current).latestReadyRevisionName ?? '';
+    const targets = resolveTrafficTargets(context, current, latestReadyName);
+    if (context.pace.gatewayIsFrozen) scheduleTrafficUpdate(context, plane, state, current);
+    else if (targets !== null) applyTrafficToDataPlane(context, plane, state, current, targets);
   });
 
-/** pkg/reconciler/service/service.go, with what the Configuration and the Route do for it. */
-const reconcileService = (context: Context, plane: DataPlane, state: State, known: KubeObject): void => {
-  const { namespace = '', name } = known.metadata;
+/**
+ * Reconciles a Knative Service like pkg/reconciler/service/service.go, including the work of its Configuration and
+ * Route.
+ */
+const reconcileKnativeService = (
+  context: Context,
+  plane: DataPlane,
+  state: KnativeState,
+  changedService: KubeObject,
+): void => {
+  const { namespace = '', name } = changedService.metadata;
   const service = find(context.store, KNATIVE_SERVICES, namespace, name);
-  if (service === undefined || service.metadata.uid !== known.metadata.uid) return;
-  const created = revisionName(service, makeRevision(context, state, service));
-  const revisions = revisionsOf(context, service).sort((a, b) => generationOf(b) - generationOf(a));
-  const latest = revisions.find((one) => isTrue(one, 'Ready'))?.metadata.name ?? '';
-  const targets = latest === '' ? null : resolved(context, service, latest);
+  if (service === undefined || service.metadata.uid !== changedService.metadata.uid) return;
+  const latestCreatedName = formatRevisionName(service, ensureRevision(context, state, service));
+  const revisions = revisionsOf(context, service).sort(
+    (a, b) => getConfigurationGeneration(b) - getConfigurationGeneration(a),
+  );
+  const latestReadyName = revisions.find((revision) => isTrue(revision, 'Ready'))?.metadata.name ?? '';
+  const targets = latestReadyName === '' ? null : resolveTrafficTargets(context, service, latestReadyName);
   const applied = state.applied.get(service.metadata.uid ?? '') ?? [];
   const isApplied = targets !== null && sameJson(targets, applied);
-  const own = [configured(revisions, created), routed(targets, isApplied)];
-  const worst = own.find(({ status }) => status === 'False') ?? own.find(({ status }) => status === 'Unknown');
+  const conditions = [
+    buildConfigurationsReadyCondition(revisions, latestCreatedName),
+    buildRoutesReadyCondition(targets, isApplied),
+  ];
+  const worst =
+    conditions.find(({ status }) => status === 'False') ?? conditions.find(({ status }) => status === 'Unknown');
   const status = asJson({
     observedGeneration: service.metadata.generation ?? 1,
-    conditions: [...own, { ...(worst ?? condition('Ready', 'True')), type: 'Ready' }],
-    latestCreatedRevisionName: created,
-    latestReadyRevisionName: latest,
+    conditions: [...conditions, { ...(worst ?? condition('Ready', 'True')), type: 'Ready' }],
+    latestCreatedRevisionName: latestCreatedName,
+    latestReadyRevisionName: latestReadyName,
     traffic: applied.map((entry) => ({ ...entry, latestRevision: entry.latestRevision === true })),
   });
   update(context.store, KNATIVE_SERVICES, service, { ...service, status }, { ...MANAGER, statusOnly: true });
-  if (targets !== null && !isApplied) applyLater(context, plane, state, service);
+  if (targets !== null && !isApplied) scheduleTrafficUpdate(context, plane, state, service);
 };
 
-/** Plays Knative Serving: revisions from templates, their pods as long as somebody asks for them, and `spec.traffic`. */
+/**
+ * Simulates Knative Serving. It creates revisions from templates, scales idle ones to zero, and applies `spec.traffic`.
+ */
 export const startKnative = (context: Context, plane: DataPlane): Activator => {
-  const state: State = { made: new Map(), applied: new Map(), asked: new Map() };
-  const serviceLater = (service: KubeObject): void =>
-    soon(context, `Knative ${service.metadata.uid}`, 1, () => reconcileService(context, plane, state, service));
-  const revisionLater = (revision: KubeObject): void =>
+  const state: KnativeState = { made: new Map(), applied: new Map(), asked: new Map() };
+  const enqueueService = (service: KubeObject): void =>
+    soon(context, `Knative ${service.metadata.uid}`, 1, () => reconcileKnativeService(context, plane, state, service));
+  const enqueueRevision = (revision: KubeObject): void =>
     soon(context, `Revision ${revision.metadata.uid}`, 1, () => reconcileRevision(context, revision));
-  const ownerOf = (object: KubeObject, kind: string): string | undefined =>
-    object.metadata.ownerReferences?.find((one) => one.kind === kind && one.apiVersion.startsWith('serving.'))?.name;
+  const findKnativeOwnerName = (object: KubeObject, kind: string): string | undefined =>
+    object.metadata.ownerReferences?.find((owner) => owner.kind === kind && owner.apiVersion.startsWith('serving.'))
+      ?.name;
   context.store.listeners.add(({ resource, object, type }) => {
     const { namespace = '' } = object.metadata;
     if (type === 'DELETED') return;
-    if (resource === KNATIVE_SERVICES) serviceLater(object);
+    if (resource === KNATIVE_SERVICES) enqueueService(object);
     if (resource === REVISIONS) {
-      revisionLater(object);
+      enqueueRevision(object);
       if (type === 'ADDED') watchIdle(context, state.asked, object);
-      const service = find(context.store, KNATIVE_SERVICES, namespace, ownerOf(object, 'Service') ?? '');
-      if (service !== undefined) serviceLater(service);
+      const service = find(context.store, KNATIVE_SERVICES, namespace, findKnativeOwnerName(object, 'Service') ?? '');
+      if (service !== undefined) enqueueService(service);
     }
     if (resource === DEPLOYMENTS) {
-      const revision = find(context.store, REVISIONS, namespace, ownerOf(object, 'Revision') ?? '');
-      if (revision !== undefined) revisionLater(revision);
+      const revision = find(context.store, REVISIONS, namespace, findKnativeOwnerName(object, 'Revision') ?? '');
+      if (revision !== undefined) enqueueRevision(revision);
     }
   });
   return { ask: (service) => ask(context, state.asked, service) };

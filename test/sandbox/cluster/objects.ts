@@ -27,7 +27,7 @@ export interface Metadata {
   managedFields?: Json[];
 }
 
-/** An object as it is stored and sent. What lies under `spec` and `status` is read through the views below. */
+/** A Kubernetes object as it is stored and sent. Read its `spec` and `status` with `viewSpec` and `viewStatus`. */
 export interface KubeObject {
   apiVersion: string;
   kind: string;
@@ -98,13 +98,13 @@ export interface Condition {
   observedGeneration?: number;
 }
 
-/** The same object, its spec and status seen as what its kind makes of them. */
+/** Casts an object's `spec` to the type for its kind, without copying or validating it. */
 export const viewSpec = <Spec>(object: KubeObject): Spec => (object.spec ?? {}) as unknown as Spec;
 export const viewStatus = <Status>(object: KubeObject): Partial<Status> =>
   (object.status ?? {}) as unknown as Partial<Status>;
 export const asJson = (value: object): Json => JSON.parse(JSON.stringify(value)) as Json;
 
-/** Of what JSON can hold: `structuredClone` takes ten times as long, and each write makes several. */
+/** Deep-copies a JSON value. `structuredClone` takes ten times as long, and each write makes several copies. */
 export const clone = <Value>(value: Value): Value => {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(clone) as Value;
@@ -118,7 +118,7 @@ export const clone = <Value>(value: Value): Value => {
 export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Equal as JSON, whatever the order of keys; an absent key and `undefined` are the same. */
+/** Compares two values as JSON, ignoring the order of keys. A missing key equals `undefined`. */
 export const sameJson = (left: unknown, right: unknown): boolean => {
   if (left === right) return true;
   if (Array.isArray(left) && Array.isArray(right))

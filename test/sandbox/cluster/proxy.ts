@@ -20,16 +20,19 @@ export interface PodRequest {
 export interface PodReply {
   readonly status: number;
   readonly body: string;
-  /** Infinity: it hangs. */
+  /** The delay before the response. With Infinity, the request hangs. */
   readonly afterMs: number;
   /** The pod closes the connection in the middle of a body with this framing. */
   readonly cutOff?: 'content-length' | 'chunked';
 }
 
-/** The pod refuses the connection, whatever later pages would answer. */
+/** Makes the pod refuse the connection. Later handlers are ignored. */
 export const REFUSED: PodReply = { status: 0, body: '', afterMs: 0 };
 
-/** What a pod answers to `/path?query` at a port: its text, a status instead of one, or null where nobody listens. */
+/**
+ * Handles a request for `/path?query` on a pod's port. Returns a body, a status code or a full response, or null if it
+ * does not listen there.
+ */
 export type PodPage = (
   pod: KubeObject,
   port: number,
@@ -39,56 +42,59 @@ export type PodPage = (
 
 export interface Proxied {
   readonly store: Store;
-  /** `NAMESPACE/NAME:PORT` → the URL behind it. */
+  /** Maps `NAMESPACE/NAME:PORT` to the URL to which the Service proxy forwards requests. */
   readonly proxied: Map<string, string>;
-  /** The first that answers for a pod. Without one nobody listens. */
+  /** The first handler that does not return null responds for a pod. If there is none, the connection is refused. */
   readonly podPages: PodPage[];
 }
 
-const unavailable = (message: string): ApiError => new ApiError({ code: 503, reason: 'ServiceUnavailable', message });
+const buildUnavailableError = (message: string): ApiError =>
+  new ApiError({ code: 503, reason: 'ServiceUnavailable', message });
 
-/** `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`. */
-const partsOf = ({ name: text }: Target): { readonly name: string; readonly port: string } => {
+/** Parses a proxy target of the form `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`. */
+const parseProxyTarget = ({ name: text }: Target): { readonly name: string; readonly port: string } => {
   const parts = text.split(':');
   const [name = '', port = ''] = parts.length === 3 ? parts.slice(1) : parts;
   return { name, port };
 };
 
-/** Forwards a GET to what stands behind a Service; the answer's status is passed through. */
-const proxyService = (state: Proxied, target: Target, response: ServerResponse): ServerResponse => {
-  const { name, port } = partsOf(target);
+/** Forwards a GET to a Service's backend, and returns the backend's response with its status. */
+const proxyToService = (state: Proxied, target: Target, response: ServerResponse): ServerResponse => {
+  const { name, port } = parseProxyTarget(target);
   const services = resourceOf('', 'services');
   if (services) get(state.store, services, target.namespace, name);
-  const behind = state.proxied.get(`${target.namespace}/${name}:${port}`);
-  if (behind === undefined) throw unavailable(`no endpoints available for service "${target.name}"`);
-  // As the API server does: its own credentials stay with it.
+  const backendUrl = state.proxied.get(`${target.namespace}/${name}:${port}`);
+  if (backendUrl === undefined) throw buildUnavailableError(`no endpoints available for service "${target.name}"`);
+  // Like the real API server, the proxy does not forward the client's credentials.
   const { host: _host, authorization: _authorization, ...headers } = response.req.headers;
-  const forwarded = httpRequest(new URL(target.rest, behind), { headers }, (answer) => {
-    response.writeHead(answer.statusCode ?? 502, answer.headers);
-    answer.pipe(response);
+  const forwarded = httpRequest(new URL(target.rest, backendUrl), { headers }, (backendResponse) => {
+    response.writeHead(backendResponse.statusCode ?? 502, backendResponse.headers);
+    backendResponse.pipe(response);
   });
-  const failed = {
+  const failure = {
     code: 503,
     reason: 'ServiceUnavailable',
     message: 'error trying to reach service: connection refused',
   };
-  forwarded.on('error', () => sendJson(response, 503, statusBody(failed)));
+  forwarded.on('error', () => sendJson(response, 503, statusBody(failure)));
   response.on('close', () => forwarded.destroy());
   forwarded.end();
   return response;
 };
 
-/** Without a port the first one of its containers, as the API server takes it; a name of a port is none. */
-const portOf = (pod: KubeObject, text: string): number => {
-  const first = viewSpec<PodTemplate['spec']>(pod).containers[0]?.ports?.[0]?.containerPort;
-  return text === '' ? (first ?? 80) : Number(text);
+/**
+ * Defaults to the first container's first port, as the API server does. A named port is not resolved, and gives NaN.
+ */
+const resolvePodPort = (pod: KubeObject, text: string): number => {
+  const firstPort = viewSpec<PodTemplate['spec']>(pod).containers[0]?.ports?.[0]?.containerPort;
+  return text === '' ? (firstPort ?? 80) : Number(text);
 };
 
 /**
  * The API server flushes a chunked response at once. It holds one with Content-Length for 200ms, so that its client sees no
  * header before the reset (k8s.io/apimachinery v0.36.1, pkg/util/proxy/upgradeaware.go).
  */
-const breakOff = (response: ServerResponse, { status, body, cutOff }: PodReply): void => {
+const abortResponse = (response: ServerResponse, { status, body, cutOff }: PodReply): void => {
   if (cutOff === 'chunked') {
     response.writeHead(status);
     response.write(body.slice(0, 1));
@@ -96,38 +102,44 @@ const breakOff = (response: ServerResponse, { status, body, cutOff }: PodReply):
   setTimeout(() => response.destroy(), 1);
 };
 
-const sendReply = (response: ServerResponse, reply: PodReply): ServerResponse => {
+const sendPodResponse = (response: ServerResponse, reply: PodReply): ServerResponse => {
   const { status, body, afterMs, cutOff } = reply;
   if (!Number.isFinite(afterMs)) return response;
-  const timer = setTimeout(() => (cutOff ? breakOff(response, reply) : sendText(response, status, body)), afterMs);
+  const timer = setTimeout(() => (cutOff ? abortResponse(response, reply) : sendText(response, status, body)), afterMs);
   return response.on('close', () => clearTimeout(timer));
 };
 
-const proxyPod = (
+const proxyToPod = (
   state: Proxied,
   pods: Resource,
   target: Target,
   body: string,
   response: ServerResponse,
 ): ServerResponse => {
-  const { name, port: text } = partsOf(target);
+  const { name, port: text } = parseProxyTarget(target);
   const pod = get(state.store, pods, target.namespace, name);
-  const port = portOf(pod, text);
+  const port = resolvePodPort(pod, text);
   const { podIP = '' } = viewStatus<PodStatus>(pod);
-  if (podIP === '' || Number.isNaN(port)) throw unavailable('error trying to reach service: address not allowed');
+  if (podIP === '' || Number.isNaN(port))
+    throw buildUnavailableError('error trying to reach service: address not allowed');
   const { authorization: _authorization, ...headers } = response.req.headers;
   const request = { method: response.req.method ?? 'GET', headers, body };
-  const page = isReady(pod)
-    ? (state.podPages.map((answer) => answer(pod, port, target.rest, request)).find((one) => one !== null) ?? null)
+  const podResponse = isReady(pod)
+    ? (state.podPages.map((handler) => handler(pod, port, target.rest, request)).find((result) => result !== null) ??
+      null)
     : null;
-  if (page === null || page === REFUSED) {
-    throw unavailable(`error trying to reach service: dial tcp ${podIP}:${port}: connect: connection refused`);
+  if (podResponse === null || podResponse === REFUSED) {
+    throw buildUnavailableError(
+      `error trying to reach service: dial tcp ${podIP}:${port}: connect: connection refused`,
+    );
   }
-  if (typeof page === 'object') return sendReply(response, page);
-  return typeof page === 'number' ? sendText(response, page, `${page}\n`) : sendText(response, 200, page);
+  if (typeof podResponse === 'object') return sendPodResponse(response, podResponse);
+  return typeof podResponse === 'number'
+    ? sendText(response, podResponse, `${podResponse}\n`)
+    : sendText(response, 200, podResponse);
 };
 
-/** Through the API server: a GET to a Service, or any request to a pod. */
+/** Handles the API server's `proxy` subresource, for a GET to a Service or any request to a pod. */
 export const proxy = (
   state: Proxied,
   resource: Resource,
@@ -136,5 +148,5 @@ export const proxy = (
   response: ServerResponse,
 ): ServerResponse =>
   resource.plural === 'pods'
-    ? proxyPod(state, resource, target, body, response)
-    : proxyService(state, target, response);
+    ? proxyToPod(state, resource, target, body, response)
+    : proxyToService(state, target, response);

@@ -9,7 +9,7 @@ import { asJson, clone, sameJson, viewSpec } from './objects.ts';
 import { create, remove, update } from './store.ts';
 
 export const HASH_LABEL = 'pod-template-hash';
-const SAFE = 'bcdfghjklmnpqrstvwxz2456789';
+const HASH_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
 export const templateHash = (template: PodTemplate, collision: number): string =>
   [
@@ -18,7 +18,7 @@ export const templateHash = (template: PodTemplate, collision: number): string =
       .digest()
       .subarray(0, 10),
   ]
-    .map((byte) => SAFE[byte % SAFE.length])
+    .map((byte) => HASH_ALPHABET[byte % HASH_ALPHABET.length])
     .join('');
 
 export const withoutHash = (template: PodTemplate): PodTemplate => {
@@ -33,7 +33,7 @@ export const isTemplateOf = (replicaSet: KubeObject, template: PodTemplate): boo
 export const livePods = (context: Context, replicaSet: KubeObject): KubeObject[] =>
   owned(context, PODS, replicaSet).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 
-/** As the owner's template says, with these labels beside the template's. */
+/** Creates a pod from its owner's template, with these labels added. */
 export const createPod = (context: Context, owner: KubeObject, labels: Readonly<Record<string, string>> = {}): void => {
   const { template } = viewSpec<WorkloadSpec>(owner);
   const { namespace = '', name } = owner.metadata;
@@ -44,7 +44,7 @@ export const createPod = (context: Context, owner: KubeObject, labels: Readonly<
       ...clone(template.metadata ?? {}),
       labels: { ...template.metadata?.labels, ...labels },
       generateName: `${name}-`,
-      // The API server cuts what it completes: 58 characters and five of its own.
+      // The API server truncates `generateName` to 58 characters, and appends five random ones.
       name: `${`${name}-`.slice(0, 58)}${nameSuffix()}`,
       namespace,
       ownerReferences: [controllerReference(owner)],
@@ -54,23 +54,26 @@ export const createPod = (context: Context, owner: KubeObject, labels: Readonly<
   create(context.store, PODS, pod, { manager: 'kube-controller-manager' });
 };
 
-/** Brings the number of pods to what the ReplicaSet asks for and reports. Pods that are not ready go first, then the newest. */
+/**
+ * Creates or deletes pods to match a ReplicaSet's replicas, and updates its status. Unready pods are deleted first,
+ * then the newest.
+ */
 export const reconcileReplicaSet = (context: Context, replicaSet: KubeObject): void => {
   if (replicaSet.metadata.deletionTimestamp !== undefined) return;
   const { replicas = 1 } = viewSpec<WorkloadSpec>(replicaSet);
   const pods = livePods(context, replicaSet);
   for (let missing = replicas - pods.length; missing > 0; missing -= 1) createPod(context, replicaSet);
-  const order = [...pods].sort(
+  const deletionOrder = [...pods].sort(
     (left, right) =>
       Number(isReady(left)) - Number(isReady(right)) ||
       Number(right.metadata.resourceVersion) - Number(left.metadata.resourceVersion),
   );
-  for (const pod of order.slice(0, Math.max(0, pods.length - replicas))) remove(context.store, PODS, pod);
-  const now = livePods(context, replicaSet);
-  const ready = now.filter(isReady).length;
+  for (const pod of deletionOrder.slice(0, Math.max(0, pods.length - replicas))) remove(context.store, PODS, pod);
+  const currentPods = livePods(context, replicaSet);
+  const ready = currentPods.filter(isReady).length;
   const status = {
-    replicas: now.length,
-    fullyLabeledReplicas: now.length,
+    replicas: currentPods.length,
+    fullyLabeledReplicas: currentPods.length,
     ...(ready > 0 && { readyReplicas: ready, availableReplicas: ready }),
     observedGeneration: replicaSet.metadata.generation ?? 0,
   };
@@ -86,6 +89,6 @@ export const reconcileReplicaSet = (context: Context, replicaSet: KubeObject): v
 export const scaleReplicaSet = (context: Context, replicaSet: KubeObject, replicas: number): KubeObject => {
   const spec = viewSpec<WorkloadSpec>(replicaSet);
   if (spec.replicas === replicas) return replicaSet;
-  const wanted = { ...replicaSet, spec: asJson({ ...spec, replicas }) };
-  return update(context.store, REPLICA_SETS, replicaSet, wanted, { manager: 'kube-controller-manager' });
+  const scaled = { ...replicaSet, spec: asJson({ ...spec, replicas }) };
+  return update(context.store, REPLICA_SETS, replicaSet, scaled, { manager: 'kube-controller-manager' });
 };
