@@ -10,11 +10,11 @@ import { PROMETHEUS_URL } from '../stack/settings.ts';
 import { presetMetrics } from './presets.ts';
 
 const NAMESPACE = 'after-incident';
-/** Stable hardly ever fails by itself, so that chance cannot roll back the good release. */
+/** Stable's error rate is so low that chance cannot roll back the good release. */
 const ERROR_RATE = 0.000_01;
 const INCIDENT = { errorRate: 0.5, ms: 8_000, calmMs: 6_000 } as const;
-/** It answers some requests, so that it uses the series of the good canary's 200s again. */
-const BAD = '3.0-bad70';
+/** The bad version answers some requests with 200, so it reuses the series that counted the good canary's 200s. */
+const BAD_VERSION = '3.0-bad70';
 const MAX_FAILED_REQUESTS = 25;
 
 /** Returns how many series Traefik exports for the canary Service now. */
@@ -24,7 +24,12 @@ const countCanarySeries = async (): Promise<number> => {
   return listAt(await response.json(), 'data', 'result').length;
 };
 
-const claimOwnCounts = ({ claims }: Context, { result }: ActionRun, served: number, failed: number): void => {
+const expectReportCountsOnlyThisCanary = (
+  { claims }: Context,
+  { result }: ActionRun,
+  served: number,
+  failed: number,
+): void => {
   const reported = [numberAt(result, 'harm', 'canaryRequests'), numberAt(result, 'harm', 'canaryFailures')];
   claims.claim(
     "the report counts this canary's requests and failures, and no others",
@@ -32,11 +37,11 @@ const claimOwnCounts = ({ claims }: Context, { result }: ActionRun, served: numb
     `reported ${reported[1]} of ${reported[0]}, clients saw ${failed} of ${served}`,
   );
   const warnings = listAt(result, 'warnings');
-  const hasFallen = warnings.some((text) => String(text).includes('Counters decreased'));
-  claims.claim('no warning blames a counter reset', !hasFallen, warnings);
+  const hasCounterResetWarning = warnings.some((text) => String(text).includes('Counters decreased'));
+  claims.claim('no warning blames a counter reset', !hasCounterResetWarning, warnings);
 };
 
-const run = async (context: Context): Promise<void> => {
+const runAfterIncidentSuite = async (context: Context): Promise<void> => {
   const { claims } = context;
   const podAnnotations = { 'farm/error-rate': String(ERROR_RATE) };
   const objects = [
@@ -44,32 +49,32 @@ const run = async (context: Context): Promise<void> => {
     service(NAMESPACE, 'checkout'),
     httpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
   ];
-  const opened = await openCase(context, { namespace: NAMESPACE, objects, rps: 24 });
-  const release = (version: string, weights: string, interval: string): Promise<ActionRun> =>
+  const testCase = await openCase(context, { namespace: NAMESPACE, objects, rps: 24 });
+  const runRelease = (version: string, weights: string, interval: string): Promise<ActionRun> =>
     runAction(context, {
-      ...releaseInputs(opened.shop, imageOf('checkout', version), 'checkout'),
+      ...releaseInputs(testCase.shop, imageOf('checkout', version), 'checkout'),
       ...{ metrics: presetMetrics('traefik'), weights, interval },
     });
   await haveIncident(NAMESPACE, INCIDENT.errorRate / ERROR_RATE, INCIDENT.ms);
   await sleep(INCIDENT.calmMs);
 
-  claimStatus(context, await release('2.0', '50', '5s'), 'promoted', 'completed', 0);
-  // The sandbox's Traefik does the same. This times out if the real one keeps the series.
+  claimStatus(context, await runRelease('2.0', '50', '5s'), 'promoted', 'completed', 0);
+  // The sandbox's Traefik deletes the canary's series too. This wait times out if the real Traefik keeps them.
   await context.kube.until("Traefik deletes the canary's series", async () => (await countCanarySeries()) === 0);
-  const bad = await release(BAD, '5, 50', '60s');
-  const { versions } = await opened.traffic.end();
+  const badRun = await runRelease(BAD_VERSION, '5, 50', '60s');
+  const { versions } = await testCase.traffic.end();
 
-  claimStatus(context, bad, 'rolled-back', 'metric-failed', 1);
-  const failed = versions[BAD]?.non2xx ?? 0;
+  claimStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
+  const failed = versions[BAD_VERSION]?.non2xx ?? 0;
   claims.claim(`the bad release costs at most ${MAX_FAILED_REQUESTS} requests`, failed <= MAX_FAILED_REQUESTS, failed);
-  const served = opened.traffic.answers.filter(({ version }) => version === BAD).length;
-  claimOwnCounts(context, bad, served, failed);
-  await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
+  const served = testCase.traffic.answers.filter(({ version }) => version === BAD_VERSION).length;
+  expectReportCountsOnlyThisCanary(context, badRun, served, failed);
+  await claimRestored(context, testCase, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
 export const afterIncident: Suite = {
   name: 'after-incident',
   title: "after an incident on stable, Traefik's counters promote a good release and roll back the next, bad one",
   alone: false,
-  run,
+  run: runAfterIncidentSuite,
 };

@@ -7,33 +7,34 @@ import { median, spread } from '../harness/statistics.ts';
 import type { Suite } from '../harness/suite.ts';
 
 const NAMESPACE = 'blue-green';
-const TIMES = { full: 10, short: 3 } as const;
-/** So long everything has been on the new version when it is called back. */
-const SWITCHED_MS = 3000;
+const REPETITIONS = { full: 10, short: 3 } as const;
+/** The new version serves all traffic for this long before the test aborts the rollout. */
+const ABORT_AFTER_SWITCH_MS = 3000;
 
-const run = async (context: Context): Promise<void> => {
+const runBlueGreenSuite = async (context: Context): Promise<void> => {
   const { claims, full } = context;
   const { opened, inputs, weights } = await openRelease(context, NAMESPACE, 200);
-  const times: number[] = [];
-  for (let turn = 0; turn < TIMES[full ? 'full' : 'short']; turn += 1) {
-    const given = { ...inputs, strategy: 'blue-green', weights: '5', interval: '3s', 'keep-stable': '10m' };
-    const action = startAction(given, context.github.url);
+  const abortLatencies: number[] = [];
+  for (let attempt = 0; attempt < REPETITIONS[full ? 'full' : 'short']; attempt += 1) {
+    const blueGreenInputs = { ...inputs, strategy: 'blue-green', weights: '5', interval: '3s', 'keep-stable': '10m' };
+    const action = startAction(blueGreenInputs, context.github.url);
     await during(context, action, 'the switch', async () => {
       const { weight, from } = weights.held().at(-1) ?? { weight: 0, from: 0 };
-      return weight === 1 && Date.now() - from > SWITCHED_MS;
+      return weight === 1 && Date.now() - from > ABORT_AFTER_SWITCH_MS;
     });
-    const sentAt = Date.now();
+    const abortedAt = Date.now();
     await annotate(context.kube, NAMESPACE, 'abort');
     claimStatus(context, await action.done, 'aborted', 'aborted-by-user', 1);
-    const last = opened.traffic.answers.findLast(({ version }) => version === NEW)?.endedAt ?? Number.NaN;
-    times.push(Math.round(last - sentAt));
+    const lastCanaryResponseAt =
+      opened.traffic.answers.findLast(({ version }) => version === NEW)?.endedAt ?? Number.NaN;
+    abortLatencies.push(Math.round(lastCanaryResponseAt - abortedAt));
     await claimRestored(context, opened, UNTOUCHED);
   }
   weights.stop();
   claims.claim(
     'an abort after the switch has the old version back within a second',
-    median(times) < 1000,
-    spread(times, 'ms'),
+    median(abortLatencies) < 1000,
+    spread(abortLatencies, 'ms'),
   );
   claimNoneLost(context, await opened.traffic.end());
 };
@@ -42,5 +43,5 @@ export const blueGreen: Suite = {
   name: 'blue-green',
   title: 'everything moves at once, and is back on the old version within a second of an abort',
   alone: false,
-  run,
+  run: runBlueGreenSuite,
 };

@@ -7,11 +7,11 @@ import type { Context } from '../harness/shop.ts';
 import type { Suite } from '../harness/suite.ts';
 import { fits, percent, shareOf } from '../harness/traffic.ts';
 
-/** Enough for the way back; the rest is left to the post step. */
-const ALMOST_NONE: Patience = [1000, 500];
+/** These grace periods are just long enough to return traffic to stable. The post step has to do the rest. */
+const SHORT_GRACE_PERIODS: Patience = [1000, 500];
 
-/** ms from the cancel to the last request that reached the canary. */
-const forceCancelled = async (context: Context): Promise<number> => {
+/** Force-cancels a rollout, and returns the ms from the cancel to the last request that reached the canary. */
+const runForceCancelCase = async (context: Context): Promise<number> => {
   const { claims } = context;
   const release = await openRelease(context, 'force-cancelled');
   const { opened, weights } = release;
@@ -19,45 +19,49 @@ const forceCancelled = async (context: Context): Promise<number> => {
   const action = startAction(inputs, context.github.url);
   await untilBaking(context, action, release);
   const cancelledAt = Date.now();
-  const main = await action.cancel(ALMOST_NONE);
-  const seconds = ((main.endedAt - cancelledAt) / 1000).toFixed(1);
-  claims.note('main ended after the cancel', `${seconds} s, exit ${main.exitCode}`);
-  const done = await post(context, inputs, main);
+  const mainRun = await action.cancel(SHORT_GRACE_PERIODS);
+  const seconds = ((mainRun.endedAt - cancelledAt) / 1000).toFixed(1);
+  claims.note('main ended after the cancel', `${seconds} s, exit ${mainRun.exitCode}`);
+  const postRun = await post(context, inputs, mainRun);
   weights.stop();
   const report = await opened.traffic.end();
-  const last = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? Number.NaN;
+  const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW)?.sentAt ?? Number.NaN;
 
-  const isKilled = main.outputs['status'] === undefined;
-  claims.claim('main is killed before it could finish', isKilled, isKilled ? 'no status' : main.outputs['status']);
-  claimStatus(context, done, 'aborted', 'cancelled', 1);
+  const isKilled = mainRun.outputs['status'] === undefined;
+  claims.claim('main is killed before it could finish', isKilled, isKilled ? 'no status' : mainRun.outputs['status']);
+  claimStatus(context, postRun, 'aborted', 'cancelled', 1);
   claims.claim('users are back on stable', weightNow(weights) === 0, percent(weightNow(weights)));
   claimNoneLost(context, report);
   await claimRestored(context, opened, UNTOUCHED);
-  return Math.round(last - cancelledAt);
+  return Math.round(lastCanaryRequestAt - cancelledAt);
 };
 
-/** The runner's machine is gone: no signal, no post step. */
-const killed = async (context: Context): Promise<void> => {
+/** Simulates a lost runner: the action gets no signal that it can handle, and no post step runs. */
+const runKilledRunnerCase = async (context: Context): Promise<void> => {
   const { claims } = context;
   const release = await openRelease(context, 'killed');
   const { opened, inputs, weights } = release;
-  const dead = startAction({ ...inputs, interval: '60s' }, context.github.url);
-  await untilBaking(context, dead, release);
-  dead.kill('SIGKILL');
-  await dead.done;
+  const killedAction = startAction({ ...inputs, interval: '60s' }, context.github.url);
+  await untilBaking(context, killedAction, release);
+  killedAction.kill('SIGKILL');
+  await killedAction.done;
   const killedAt = Date.now();
-  const next = startAction({ ...inputs, 'on-expired': 'rollback' }, context.github.url);
-  const backAt = async (): Promise<boolean> => weightNow(weights) === 0;
-  await during(context, next, 'the way back', backAt);
+  const nextAction = startAction({ ...inputs, 'on-expired': 'rollback' }, context.github.url);
+  const isTrafficOnStable = async (): Promise<boolean> => weightNow(weights) === 0;
+  await during(context, nextAction, 'the way back', isTrafficOnStable);
   const returnedAt = weights.held().at(-1)?.from ?? 0;
-  const run = await next.done;
+  const run = await nextAction.done;
   weights.stop();
 
   const share = shareOf(opened.traffic.answers, NEW, killedAt, returnedAt - 1000);
   claims.claim('the canary keeps its 10 % meanwhile', fits(share, 0.1), `${percent(share.share)} of ${share.requests}`);
-  const reached = weights.held().map(({ weight }) => Number(weight.toFixed(2)));
-  const first = reached.slice(0, reached.indexOf(0.1) + 3);
-  claims.claim('the dead rollout is rolled back before the next begins', first.join() === '0,0.1,0,0.1', reached);
+  const weightHistory = weights.held().map(({ weight }) => Number(weight.toFixed(2)));
+  const firstWeights = weightHistory.slice(0, weightHistory.indexOf(0.1) + 3);
+  claims.claim(
+    'the dead rollout is rolled back before the next begins',
+    firstWeights.join() === '0,0.1,0,0.1',
+    weightHistory,
+  );
   claims.note('from the kill to the way back', `${((returnedAt - killedAt) / 1000).toFixed(1)} s`);
   claimStatus(context, run, 'promoted', 'completed', 0);
   claimNoneLost(context, await opened.traffic.end());
@@ -65,8 +69,8 @@ const killed = async (context: Context): Promise<void> => {
   await claimRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
-/** Stable is being replaced: nothing but the canary is known to be good. */
-const late = async (context: Context): Promise<void> => {
+/** Cancels the run while stable is being updated, when only the canary is known to be good. */
+const runLateCancelCase = async (context: Context): Promise<void> => {
   const { claims, kube } = context;
   const { opened, inputs, weights } = await openRelease(context, 'late');
   const action = startAction({ ...inputs, weights: '50' }, context.github.url);
@@ -74,11 +78,11 @@ const late = async (context: Context): Promise<void> => {
   const isUpdated = async (): Promise<boolean> =>
     textAt(await kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') === IMAGE;
   await during(context, action, 'the update of stable', isUpdated);
-  const main = await action.cancel();
-  claimStatus(context, main, 'halted', 'cancelled', 1);
-  const after = await post(context, inputs, main);
-  const quiet = after.exitCode === 0 && after.outputs['status'] === undefined;
-  claims.claim('its post step leaves it so', quiet, quiet ? 'exit 0' : tailOf(after));
+  const mainRun = await action.cancel();
+  claimStatus(context, mainRun, 'halted', 'cancelled', 1);
+  const postRun = await post(context, inputs, mainRun);
+  const isPostStepNoop = postRun.exitCode === 0 && postRun.outputs['status'] === undefined;
+  claims.claim('its post step leaves it so', isPostStepNoop, isPostStepNoop ? 'exit 0' : tailOf(postRun));
 
   const from = Date.now();
   await kube.until(
@@ -89,8 +93,8 @@ const late = async (context: Context): Promise<void> => {
   claims.claim('the route sends everything to the canary', weightNow(weights) === 1, percent(weightNow(weights)));
   const { share, requests } = shareOf(opened.traffic.answers, NEW, from, from + 5000);
   claims.claim('the new version answers everything', share === 1, `${percent(share)} of ${requests}`);
-  const advice = /\*\*What to do\.\*\* (.*)/.exec(main.summary)?.[1];
-  claims.claim('a person is told what to do', advice?.includes('canary') ?? false, advice ?? main.summary);
+  const advice = /\*\*What to do\.\*\* (.*)/.exec(mainRun.summary)?.[1];
+  claims.claim('a person is told what to do', advice?.includes('canary') ?? false, advice ?? mainRun.summary);
   claimNoneLost(context, await opened.traffic.end());
 };
 
@@ -101,9 +105,9 @@ export const cancel: Suite = {
   releases: 3,
   run: async (context) => {
     await Promise.all([
-      killed(context),
-      late(context),
-      forceCancelled(context).then((ms) =>
+      runKilledRunnerCase(context),
+      runLateCancelCase(context),
+      runForceCancelCase(context).then((ms) =>
         context.claims.note('from the cancel to the last canary request', `${ms} ms`),
       ),
     ]);

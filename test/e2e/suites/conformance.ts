@@ -8,21 +8,26 @@ import { deployment, httpRoute, service } from '../harness/objects.ts';
 import type { Suite } from '../harness/suite.ts';
 import { API_URL, PROMETHEUS_URL } from '../stack/settings.ts';
 
-/** Its users are what the metrics store is asked about. */
+/** The conformance tests query the metrics provider about the traffic in this namespace. */
 const NAMESPACE = 'measured';
 
-const E2E = join(import.meta.dirname, '..');
-const VITEST = join(E2E, '../../node_modules/vitest/vitest.mjs');
+const E2E_FOLDER = join(import.meta.dirname, '..');
+const VITEST_PATH = join(E2E_FOLDER, '../../node_modules/vitest/vitest.mjs');
 
-/** Runs the rules with vitest and gives its report; a test that fails is in the report. */
-const report = async (folder: string, entrance: object): Promise<unknown> => {
+/**
+ * Runs the conformance tests with vitest, and returns its JSON report. A failed test is in the report, and does not
+ * throw.
+ */
+const runConformanceTests = async (folder: string, connection: object): Promise<unknown> => {
   const files = { entrance: join(folder, 'entrance.json'), report: join(folder, 'conformance.json') };
-  fs.writeFileSync(files.entrance, JSON.stringify(entrance), { mode: 0o600 });
-  const args = ['run', '--root', E2E, '--dir', join(E2E, 'conformance'), '--testTimeout', '60000'];
+  fs.writeFileSync(files.entrance, JSON.stringify(connection), { mode: 0o600 });
+  const args = ['run', '--root', E2E_FOLDER, '--dir', join(E2E_FOLDER, 'conformance'), '--testTimeout', '60000'];
   const env = { ...process.env, CANARY_E2E_ENTRANCE: files.entrance };
   const output = ['--reporter', 'json', '--outputFile', files.report];
-  const said = await promisify(execFile)(process.execPath, [VITEST, ...args, ...output], { env }).catch(String);
-  if (!fs.existsSync(files.report)) throw new Error(`vitest gave no report: ${JSON.stringify(said)}`);
+  const vitestOutput = await promisify(execFile)(process.execPath, [VITEST_PATH, ...args, ...output], { env }).catch(
+    String,
+  );
+  if (!fs.existsSync(files.report)) throw new Error(`vitest gave no report: ${JSON.stringify(vitestOutput)}`);
   return JSON.parse(fs.readFileSync(files.report, 'utf8'));
 };
 
@@ -38,13 +43,21 @@ export const conformance: Suite = {
     const { traffic } = await openCase(context, { namespace: NAMESPACE, objects, rps: 60 });
     const metrics = { url: PROMETHEUS_URL, namespace: NAMESPACE, scrapeIntervalMs: 1000 };
     const server = { url: API_URL, ca: stack.certificate, token: stack.token };
-    const results = await report(stack.folders.run, { ...server, metrics });
+    const results = await runConformanceTests(stack.folders.run, { ...server, metrics });
     await traffic.end();
     const tests = listAt(results, 'testResults').flatMap((file) => listAt(file, 'assertionResults'));
-    const broken = tests.filter((one) => at(one, 'status') !== 'passed');
-    for (const one of broken)
-      claims.claim(textAt(one, 'fullName'), false, at(one, 'failureMessages') ?? at(one, 'status'));
-    const kept = tests.length - broken.length;
-    claims.claim('the real ones keep the rules', broken.length === 0 && kept > 0, `${kept} of ${tests.length} rules`);
+    const failedTests = tests.filter((testResult) => at(testResult, 'status') !== 'passed');
+    for (const testResult of failedTests)
+      claims.claim(
+        textAt(testResult, 'fullName'),
+        false,
+        at(testResult, 'failureMessages') ?? at(testResult, 'status'),
+      );
+    const passedCount = tests.length - failedTests.length;
+    claims.claim(
+      'the real ones keep the rules',
+      failedTests.length === 0 && passedCount > 0,
+      `${passedCount} of ${tests.length} rules`,
+    );
   },
 };

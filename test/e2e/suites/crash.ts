@@ -11,129 +11,161 @@ import { aligned } from '../harness/table.ts';
 import { percent } from '../harness/traffic.ts';
 import { randomOf } from '../stack/random.ts';
 
-/** Cases at a time: most of a case's time is spent waiting for a dead run's lease. */
-const SIDE_BY_SIDE = 14;
-/** Of which so many are up to their death, which is work for the machine; the few of the short form all at once. */
-const LIVING = 4;
-const LIVING_SHORT = 4;
+/** Many cases can run at once, because most of a case's time is spent waiting for the killed run's Lease to expire. */
+const MAX_CONCURRENT_CASES = 14;
+/**
+ * The number of cases whose action may be running, not yet killed, which loads the machine. The short form's few cases
+ * all run at once.
+ */
+const MAX_LIVE_RUNS = 4;
+const MAX_LIVE_RUNS_SHORT_FORM = 4;
 
-const FAILING: Scenario = {
+const FAILING_SCENARIO: Scenario = {
   name: 'failing',
   version: '2.0-bad50',
   inputs: { weights: '50', interval: '20s' },
   signal: null,
 };
-const CANCELLED: Scenario = {
+const CANCELLED_SCENARIO: Scenario = {
   name: 'cancelled',
   version: '2.0',
   inputs: { weights: '50', interval: '20s' },
   signal: 'SIGINT',
 };
-const SCENARIOS: Readonly<Record<string, Scenario>> = { good: GOOD, failing: FAILING, cancelled: CANCELLED };
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  good: GOOD,
+  failing: FAILING_SCENARIO,
+  cancelled: CANCELLED_SCENARIO,
+};
 
-interface Entry {
+interface PlannedCrash {
   readonly place: Place;
   readonly net: Net;
 }
 
-const inTurn = (nets: readonly Net[], turn: number): readonly Net[] => nets.slice(turn % nets.length).slice(0, 1);
+const pickRoundRobin = (recoveries: readonly Net[], turn: number): readonly Net[] =>
+  recoveries.slice(turn % recoveries.length).slice(0, 1);
 
 /**
- * All of a good release by every net; where nothing but a saved state tells a place from the one before, by the nets in
- * turn. Every fifth place also meets another image.
+ * Pairs each crash point of a good release with every recovery mechanism that covers it. If only the saved state
+ * distinguishes a point from the previous one, the mechanisms take turns. Every fifth point is also followed by a
+ * release of another image.
  */
-const goodEntries = (places: readonly Place[], nets: readonly Net[]): readonly Entry[] =>
+const planGoodReleaseCrashes = (places: readonly Place[], recoveries: readonly Net[]): readonly PlannedCrash[] =>
   places.flatMap((place, index) => {
-    const able = nets.filter((net) => net.covers(place));
-    const own = place.crash.when === 'before' ? inTurn(able, index) : able;
-    const others = index % 5 === 0 ? [otherImage] : [];
-    return [...own, ...others].map((net) => ({ place, net }));
+    const applicable = recoveries.filter((recovery) => recovery.covers(place));
+    const selected = place.crash.when === 'before' ? pickRoundRobin(applicable, index) : applicable;
+    const extraRecoveries = index % 5 === 0 ? [otherImage] : [];
+    return [...selected, ...extraRecoveries].map((net) => ({ place, net }));
   });
 
-/** All of rolling back, the nets in turn: the first stages are those of a good release. */
-const backEntries = (places: readonly Place[], nets: readonly Net[], offset: number): readonly Entry[] =>
+/**
+ * Plans a crash at each point of a rollback, with the recovery mechanisms taking turns. The good release covers the
+ * earlier stages.
+ */
+const planRollbackCrashes = (
+  places: readonly Place[],
+  recoveries: readonly Net[],
+  offset: number,
+): readonly PlannedCrash[] =>
   places
     .filter(
       ({ name, crash: { when } }) => name.includes('rolling-back/') && (when !== 'before' || /way-back/.test(name)),
     )
     .flatMap((place, index) => {
-      const able = nets.filter((net) => net.covers(place));
-      return inTurn(able, index + offset).map((net) => ({ place, net }));
+      const applicable = recoveries.filter((net) => net.covers(place));
+      return pickRoundRobin(applicable, index + offset).map((net) => ({ place, net }));
     });
 
-const rehearsed = async (context: Context, scenario: Scenario, status: string): Promise<readonly Place[]> => {
+const discoverCrashPoints = async (context: Context, scenario: Scenario, status: string): Promise<readonly Place[]> => {
   const { run, proxy } = await rehearse(context, `crash-${scenario.name}`, scenario);
-  const is = run.outputs['status'];
-  context.claims.claim(`undisturbed, the ${scenario.name} release ends as ${status}`, is === status, is);
+  const actualStatus = run.outputs['status'];
+  context.claims.claim(
+    `undisturbed, the ${scenario.name} release ends as ${status}`,
+    actualStatus === status,
+    actualStatus,
+  );
   return placesOf(scenario.name, proxy.writes);
 };
 
-const fullEntries = async (context: Context, nets: readonly Net[]): Promise<readonly Entry[]> => {
+const planFullFormCrashes = async (context: Context, recoveries: readonly Net[]): Promise<readonly PlannedCrash[]> => {
   const [good, failing, cancelled] = await Promise.all([
-    rehearsed(context, GOOD, 'promoted'),
-    rehearsed(context, FAILING, 'rolled-back'),
-    rehearsed(context, CANCELLED, 'aborted'),
+    discoverCrashPoints(context, GOOD, 'promoted'),
+    discoverCrashPoints(context, FAILING_SCENARIO, 'rolled-back'),
+    discoverCrashPoints(context, CANCELLED_SCENARIO, 'aborted'),
   ]);
-  const entries = [...goodEntries(good, nets), ...backEntries(failing, nets, 0), ...backEntries(cancelled, nets, 1)];
+  const entries = [
+    ...planGoodReleaseCrashes(good, recoveries),
+    ...planRollbackCrashes(failing, recoveries, 0),
+    ...planRollbackCrashes(cancelled, recoveries, 1),
+  ];
   const places = new Set(entries.map(({ place }) => place.name)).size;
   context.claims.claim('there are at least 40 points', places >= 40, `${places} points, ${entries.length} cases`);
   return entries;
 };
 
-/** Writes that every good release of these inputs makes. */
-const FEWEST_WRITES = 40;
+/** Every good release with these inputs makes at least this many writes. */
+const MIN_WRITES_PER_RELEASE = 40;
 
-/** Where the watchdog has something to return. */
-const WATCHED = ['progressing/scale to 70', 'progressing/shift to 70', 'promoting/all-traffic'] as const;
+/** The stages in which the watchdog has traffic to return to stable. */
+const WATCHDOG_STAGES = ['progressing/scale to 70', 'progressing/shift to 70', 'promoting/all-traffic'] as const;
 
-/** Three writes of a good release, of its beginning, middle and end, by the nets in turn; and one for the watchdog. */
-const shortEntries = ({ seed }: Context, nets: readonly Net[]): readonly Entry[] => {
+/**
+ * Picks a random write from each third of a good release, with the recovery mechanisms taking turns. Adds one crash for
+ * the watchdog.
+ */
+const planShortFormCrashes = ({ seed }: Context, recoveries: readonly Net[]): readonly PlannedCrash[] => {
   const random = randomOf('crash', seed);
-  const third = FEWEST_WRITES / 3;
-  const watched = placeIn('good', WATCHED[Math.floor(random() * WATCHED.length)] ?? WATCHED[0]);
+  const third = MIN_WRITES_PER_RELEASE / 3;
+  const watchdogPoint = placeIn(
+    'good',
+    WATCHDOG_STAGES[Math.floor(random() * WATCHDOG_STAGES.length)] ?? WATCHDOG_STAGES[0],
+  );
   const places = [0, 1, 2].map((part) => {
     const index = Math.floor(third * (part + random()));
     return placeAt('good', index, random() < 0.5 ? 'before' : 'after');
   });
-  const others = nets.filter((net) => net !== watchdog);
-  const first = Math.floor(random() * others.length);
+  const otherRecoveries = recoveries.filter((recovery) => recovery !== watchdog);
+  const first = Math.floor(random() * otherRecoveries.length);
   return [
-    ...nets.filter((net) => net === watchdog).map((net) => ({ place: watched, net })), // It takes the longest.
-    ...places.flatMap((place, index) => inTurn(others, first + index).map((net) => ({ place, net }))),
+    ...recoveries
+      .filter((recovery) => recovery === watchdog)
+      .map((recovery) => ({ place: watchdogPoint, net: recovery })), // The watchdog's case starts first, because it takes the longest.
+    ...places.flatMap((place, index) => pickRoundRobin(otherRecoveries, first + index).map((net) => ({ place, net }))),
   ];
 };
 
-const NEW = imageOf('checkout', GOOD.version);
+const NEW_STABLE_IMAGE = imageOf('checkout', GOOD.version);
 
-/** Which of the two versions stable has to run in the end; null: either. */
-const expectedStable = ({ place, said }: Row, { returns }: Net): string | null => {
+/** Returns the image that stable must run in the end, or null if either version is acceptable. */
+const getExpectedStableImage = ({ place, said }: Row, { returns }: Net): string | null => {
   if (place.scenario !== 'good') return null;
-  if (returns) return place.isPastReturn === null ? null : place.isPastReturn ? NEW : OLD;
+  if (returns) return place.isPastReturn === null ? null : place.isPastReturn ? NEW_STABLE_IMAGE : OLD;
   return /^(promoted|unchanged)/.test(said) ? null : OLD;
 };
 
-/** What is wrong with a row; [] when it is as promised. */
-const faultsOf = (row: Row, net: Net): readonly string[] => {
-  const wanted = expectedStable(row, net);
+/** Lists the problems in a crash's result. The list is empty if the recovery was correct. */
+const listRecoveryProblems = (row: Row, recovery: Net): readonly string[] => {
+  const expectedImage = getExpectedStableImage(row, recovery);
   return [
     row.trouble === null ? '' : row.trouble,
     row.left.length === 0 ? '' : `left: ${row.left.join(', ')}`,
     row.isReached && row.finalWeight !== 0 ? `the canary has ${percent(row.finalWeight)}` : '',
-    wanted === null || row.stable === wanted || !row.isReached ? '' : `stable is ${row.stable}`,
+    expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable is ${row.stable}`,
   ].filter((text) => text !== '');
 };
 
-const seconds = (ms: number): string => (Number.isNaN(ms) ? '–' : (ms / 1000).toFixed(1));
-const times = (ms: readonly number[]): string =>
+const formatSecondsCell = (ms: number): string => (Number.isNaN(ms) ? '–' : (ms / 1000).toFixed(1));
+const formatDurationSpread = (ms: readonly number[]): string =>
   ms.length === 0
     ? 'never'
     : spread(
-        ms.map((one) => Math.round(one / 100) / 10),
+        ms.map((duration) => Math.round(duration / 100) / 10),
         's',
       );
-const percentOf = (share: number): string => (Number.isNaN(share) ? '–' : percent(share));
+const formatPercentCell = (share: number): string => (Number.isNaN(share) ? '–' : percent(share));
 
-const HEAD = [
+const TABLE_HEADER = [
   'killed at',
   'net',
   'at kill',
@@ -146,47 +178,53 @@ const HEAD = [
   'said',
 ];
 
-const cellsOf = (row: Row): readonly string[] => [
+const formatCrashRow = (row: Row): readonly string[] => [
   row.place.name,
   row.net,
-  percentOf(row.weightAtKill),
-  percentOf(row.finalWeight),
+  formatPercentCell(row.weightAtKill),
+  formatPercentCell(row.finalWeight),
   `${row.left.length}`,
   `${row.lost} of ${row.sent}`,
   `${row.harmed}`,
-  `${seconds(row.safeMs)} s`,
-  `${seconds(row.cleanMs)} s`,
+  `${formatSecondsCell(row.safeMs)} s`,
+  `${formatSecondsCell(row.cleanMs)} s`,
   row.said,
 ];
 
-interface Case extends Entry {
+interface FinishedCrash extends PlannedCrash {
   readonly turn: number;
   readonly row: Row;
 }
 
-const runAll = async (context: Context, entries: readonly Entry[]): Promise<readonly Case[]> => {
+const runPlannedCrashes = async (
+  context: Context,
+  entries: readonly PlannedCrash[],
+): Promise<readonly FinishedCrash[]> => {
   const waiting = entries.map((entry, turn) => ({ entry, turn, namespace: `crash-${turn + 1}` }));
-  const cases: Case[] = [];
-  const gate = createGate(context.full ? LIVING : LIVING_SHORT);
-  const lane = async (): Promise<void> => {
+  const cases: FinishedCrash[] = [];
+  const gate = createGate(context.full ? MAX_LIVE_RUNS : MAX_LIVE_RUNS_SHORT_FORM);
+  const runWorker = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       const { entry, turn, namespace } = next;
       const scenario = SCENARIOS[entry.place.scenario] ?? GOOD;
       const row = await crashOnce(context, namespace, { ...entry, scenario, gate });
       cases.push({ ...entry, turn, row });
-      const faults = faultsOf(row, entry.net);
+      const problems = listRecoveryProblems(row, entry.net);
       if (cases.length % 10 === 0) context.claims.note('so far', `${cases.length} of ${entries.length} cases`);
-      if (faults.length > 0 || row.lost > 0)
-        context.claims.note(`${namespace}, ${row.place.name}, ${row.net}`, `lost ${row.lost} | ${faults.join(' | ')}`);
+      if (problems.length > 0 || row.lost > 0)
+        context.claims.note(
+          `${namespace}, ${row.place.name}, ${row.net}`,
+          `lost ${row.lost} | ${problems.join(' | ')}`,
+        );
     }
   };
-  await Promise.all(Array.from({ length: SIDE_BY_SIDE }, lane));
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_CASES }, runWorker));
   return cases.sort((a, b) => a.turn - b.turn);
 };
 
-const claimAll = ({ claims }: Context, cases: readonly Case[]): void => {
+const expectAllCrashesRecovered = ({ claims }: Context, cases: readonly FinishedCrash[]): void => {
   const rows = cases.map(({ row }) => row);
-  const isStuck = ({ row, net }: Case): boolean => faultsOf(row, net).length > 0;
+  const isStuck = ({ row, net }: FinishedCrash): boolean => listRecoveryProblems(row, net).length > 0;
   const stuck = cases.filter(isStuck).map(({ row }) => `${row.place.name}, ${row.net}`);
   claims.claim(
     'every rollout ends whole and leaves nothing: none is stuck',
@@ -201,11 +239,17 @@ const claimAll = ({ claims }: Context, cases: readonly Case[]): void => {
     lost === 0,
     `${lost} of ${sent}`,
   );
-  for (const net of new Set(rows.map((row) => row.net))) {
-    const own = rows.filter((row) => row.net === net && row.isReached);
-    const split = own.filter(({ safeMs }) => safeMs > 0).map(({ safeMs }) => safeMs);
-    claims.note(`${net}: from the kill to all traffic on one version, where it was split`, times(split));
-    claims.note(`${net}: from the kill to clean`, times(own.map(({ cleanMs }) => cleanMs)));
+  for (const recovery of new Set(rows.map((row) => row.net))) {
+    const recoveryRows = rows.filter((row) => row.net === recovery && row.isReached);
+    const splitDurations = recoveryRows.filter(({ safeMs }) => safeMs > 0).map(({ safeMs }) => safeMs);
+    claims.note(
+      `${recovery}: from the kill to all traffic on one version, where it was split`,
+      formatDurationSpread(splitDurations),
+    );
+    claims.note(
+      `${recovery}: from the kill to clean`,
+      formatDurationSpread(recoveryRows.map(({ cleanMs }) => cleanMs)),
+    );
   }
 };
 
@@ -215,10 +259,12 @@ export const crash: Suite = {
   alone: 'full',
   releases: 4,
   run: async (context) => {
-    const nets = [sweep, nextRun, watchdog];
-    const entries = context.full ? await fullEntries(context, nets) : shortEntries(context, nets);
-    const cases = await runAll(context, entries);
-    claimAll(context, cases);
-    context.claims.print(`\n${aligned([HEAD, ...cases.map(({ row }) => cellsOf(row))])}\n`);
+    const recoveries = [sweep, nextRun, watchdog];
+    const entries = context.full
+      ? await planFullFormCrashes(context, recoveries)
+      : planShortFormCrashes(context, recoveries);
+    const cases = await runPlannedCrashes(context, entries);
+    expectAllCrashesRecovered(context, cases);
+    context.claims.print(`\n${aligned([TABLE_HEADER, ...cases.map(({ row }) => formatCrashRow(row))])}\n`);
   },
 };

@@ -15,26 +15,34 @@ import type { Suite } from '../harness/suite.ts';
 import { lost } from '../harness/traffic.ts';
 import { PROMETHEUS_URL } from '../stack/settings.ts';
 
-const GROUP = 'external.metrics.k8s.io';
-const API = `/apis/${GROUP}/v1beta1`;
-const API_SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices';
+const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';
+const EXTERNAL_METRICS_PATH = `/apis/${EXTERNAL_METRICS_GROUP}/v1beta1`;
+const API_SERVICES_PATH = '/apis/apiregistration.k8s.io/v1/apiservices';
 
-const countsOf = async (namespace: string, isCanary: boolean): Promise<{ all: number; failed: number }> => {
-  const sum = async (code: string): Promise<number> => {
+const queryRequestCounts = async (namespace: string, isCanary: boolean): Promise<{ all: number; failed: number }> => {
+  const sumRequests = async (code: string): Promise<number> => {
     const query = `sum(http_requests_total{namespace="${namespace}", pod${isCanary ? '=~' : '!~'}".*canary.*", code=~"${code}"})`;
-    const answer = await fetch(`${PROMETHEUS_URL}/api/v1/query?${new URLSearchParams({ query })}`);
-    return Number(listAt(await answer.json(), 'data', 'result', 0, 'value')[1] ?? 0);
+    const response = await fetch(`${PROMETHEUS_URL}/api/v1/query?${new URLSearchParams({ query })}`);
+    return Number(listAt(await response.json(), 'data', 'result', 0, 'value')[1] ?? 0);
   };
-  return { failed: await sum('5..'), all: await sum('.*') };
+  return { failed: await sumRequests('5..'), all: await sumRequests('.*') };
 };
 
-/** A web endpoint and an adapter in one, with the numbers of the stack's Prometheus. */
-const answerTo = async (url: string): Promise<object | null> => {
-  if (url.split('?')[0] === API)
-    return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${GROUP}/v1beta1`, resources: [] };
+/**
+ * Responds as both a web endpoint and an External Metrics adapter, with counts from the stack's Prometheus. Returns
+ * null for an unknown URL.
+ */
+const buildMetricsResponse = async (url: string): Promise<object | null> => {
+  if (url.split('?')[0] === EXTERNAL_METRICS_PATH)
+    return {
+      kind: 'APIResourceList',
+      apiVersion: 'v1',
+      groupVersion: `${EXTERNAL_METRICS_GROUP}/v1beta1`,
+      resources: [],
+    };
   const [, namespace, name] = /\/namespaces\/([\w-]+)\/(counts|error_ratio)\?/.exec(url) ?? [];
   if (namespace === undefined) return null;
-  const { all, failed } = await countsOf(namespace, url.includes('checkout-canary'));
+  const { all, failed } = await queryRequestCounts(namespace, url.includes('checkout-canary'));
   if (name === 'counts') return { all, failed };
   const item = {
     metricName: name,
@@ -44,14 +52,17 @@ const answerTo = async (url: string): Promise<object | null> => {
   };
   return {
     kind: 'ExternalMetricValueList',
-    apiVersion: `${GROUP}/v1beta1`,
+    apiVersion: `${EXTERNAL_METRICS_GROUP}/v1beta1`,
     metadata: {},
     items: all === 0 ? [] : [item],
   };
 };
 
-/** The stack has no cluster IPs: the aggregator is given a name, and the service proxy the IP of Prometheus's pod. */
-const register = async ({ kube }: Context, port: number): Promise<void> => {
+/**
+ * The stack has no cluster IPs. So the aggregation layer gets an ExternalName Service, and the service proxy gets the
+ * IP of Prometheus's pod.
+ */
+const registerMetricsAdapter = async ({ kube }: Context, port: number): Promise<void> => {
   const specs = {
     adapter: { type: 'ExternalName', externalName: 'localhost' },
     stats: { selector: { app: 'prometheus' } },
@@ -64,12 +75,12 @@ const register = async ({ kube }: Context, port: number): Promise<void> => {
       spec: { ...spec, ports: [{ port }] },
     });
   const service = { namespace: 'monitoring', name: 'adapter', port };
-  await kube.create(API_SERVICES, {
+  await kube.create(API_SERVICES_PATH, {
     apiVersion: 'apiregistration.k8s.io/v1',
     kind: 'APIService',
-    metadata: { name: `v1beta1.${GROUP}` },
+    metadata: { name: `v1beta1.${EXTERNAL_METRICS_GROUP}` },
     spec: {
-      group: GROUP,
+      group: EXTERNAL_METRICS_GROUP,
       version: 'v1beta1',
       service,
       insecureSkipTLSVerify: true,
@@ -77,19 +88,22 @@ const register = async ({ kube }: Context, port: number): Promise<void> => {
       versionPriority: 100,
     },
   });
-  await kube.until('the adapter', async () => (await kube.call('GET', API)).status === 200);
+  await kube.until('the adapter', async () => (await kube.call('GET', EXTERNAL_METRICS_PATH)).status === 200);
 };
 
-const WEB =
+const WEB_METRICS =
   '- { name: errors, url: "/namespaces/{{namespace}}/counts?of={{deployment}}", requests: $.all, failures: $.failed }';
-const EXTERNAL = '- { name: errors, external: error_ratio, labels: "deployment={{deployment}}", max: 0.01 }';
+const EXTERNAL_METRICS = '- { name: errors, external: error_ratio, labels: "deployment={{deployment}}", max: 0.01 }';
 
-/** Each in a shop of its own, and with the Role that its plan prints unless a kubeconfig is given. */
-const releases = async (context: Context, name: string, source: Inputs): Promise<void> => {
-  const plays = ['2.0', '2.0-bad5', '2.0-bad50'].map(async (version, index) => {
+/**
+ * Runs one good and two bad releases, each in its own shop. Each uses the Role that its plan prints, unless `source`
+ * has a kubeconfig.
+ */
+const runGoodAndBadReleases = async (context: Context, name: string, source: Inputs): Promise<void> => {
+  const runs = ['2.0', '2.0-bad5', '2.0-bad50'].map(async (version, index) => {
     const { inputs, opened, weights } = await openRelease(context, `${name}-${index}`, 40);
     const isGood = index === 0;
-    const given = {
+    const caseInputs = {
       ...inputs,
       ...source,
       prometheus: '',
@@ -97,30 +111,30 @@ const releases = async (context: Context, name: string, source: Inputs): Promise
       weights: '25',
       interval: isGood ? '10s' : '90s',
     };
-    const plan = await runAction(context, { ...given, command: 'plan', kubeconfig: context.stack.kubeconfig });
+    const plan = await runAction(context, { ...caseInputs, command: 'plan', kubeconfig: context.stack.kubeconfig });
     claimStatus(context, plan, 'planned', 'planned', 0);
     const kubeconfig =
       source['kubeconfig'] ?? (await grant(context, opened.shop.namespace, 'least', rightsIn(plan.summary)));
-    const run = await runAction(context, { ...given, kubeconfig });
+    const run = await runAction(context, { ...caseInputs, kubeconfig });
     if (isGood) claimStatus(context, run, 'promoted', 'completed', 0);
     else claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
     weights.stop();
     context.claims.note(`${name}, ${version}: requests that failed`, String(lost(await opened.traffic.end())));
   });
-  await Promise.all(plays);
+  await Promise.all(runs);
 };
 
 export const endpoints: Suite = {
   name: 'endpoints',
   title:
     'a web endpoint and the External Metrics API promote a good release, and roll back those that fail 5 % and 50 %',
-  // An APIService is there for the whole cluster.
+  // The suite runs alone, because an APIService affects the whole cluster.
   alone: true,
   run: async (context) => {
     const { certificate, folders, kubeconfig } = context.stack;
     const key = fs.readFileSync(join(folders.run, 'certs/apiserver.key'));
     const server = createServer({ key, cert: certificate }, async ({ url = '' }, response) => {
-      const content = await answerTo(url).catch(() => null);
+      const content = await buildMetricsResponse(url).catch(() => null);
       response
         .writeHead(content === null ? 404 : 200, { 'content-type': 'application/json' })
         .end(JSON.stringify(content));
@@ -128,16 +142,20 @@ export const endpoints: Suite = {
     await once(server.listen(0), 'listening');
     const { port } = server.address() as AddressInfo;
     try {
-      await register(context, port);
-      await releases(context, 'web', { metrics: WEB, web: `https://127.0.0.1:${port}`, 'web-ca': certificate });
-      await releases(context, 'web-service', {
-        metrics: WEB,
+      await registerMetricsAdapter(context, port);
+      await runGoodAndBadReleases(context, 'web', {
+        metrics: WEB_METRICS,
+        web: `https://127.0.0.1:${port}`,
+        'web-ca': certificate,
+      });
+      await runGoodAndBadReleases(context, 'web-service', {
+        metrics: WEB_METRICS,
         web: `service://monitoring/https:stats:${port}`,
         kubeconfig,
       });
-      await releases(context, 'external', { metrics: EXTERNAL });
+      await runGoodAndBadReleases(context, 'external', { metrics: EXTERNAL_METRICS });
     } finally {
-      await context.kube.call('DELETE', `${API_SERVICES}/v1beta1.${GROUP}`);
+      await context.kube.call('DELETE', `${API_SERVICES_PATH}/v1beta1.${EXTERNAL_METRICS_GROUP}`);
       server.close();
       server.closeAllConnections();
     }

@@ -9,33 +9,33 @@ import { someOf } from '../harness/some-of.ts';
 import type { Suite } from '../harness/suite.ts';
 import { randomOf } from '../stack/random.ts';
 
-/** Words of a case's name, `api 422 while` or all of it: these cases alone. */
-const ONLY = process.env['CANARY_FAULT'] ?? '';
+/** If set, only the cases whose name contains this text run, such as `api 422 while`. */
+const CASE_FILTER = process.env['CANARY_FAULT'] ?? '';
 
-const rowsOf = (tried: ReadonlyMap<FaultCase, Tried>): readonly Row[] => {
+const buildFaultTableRows = (results: ReadonlyMap<FaultCase, Tried>): readonly Row[] => {
   const rows = new Map<string, Map<Moment, string>>();
-  for (const one of CASES) {
-    const result = tried.get(one);
+  for (const faultCase of CASES) {
+    const result = results.get(faultCase);
     if (result === undefined) continue;
-    const name = `${one.side} ${one.fault.name}`;
+    const name = `${faultCase.side} ${faultCase.fault.name}`;
     const cells = rows.get(name) ?? new Map<Moment, string>();
-    rows.set(name, cells.set(one.moment, cellOf(result)));
+    rows.set(name, cells.set(faultCase.moment, cellOf(result)));
   }
   return [...rows].map(([name, cells]) => ({ name, cells }));
 };
 
-/** More of them starve two cores, and then nothing answers in time. */
-const LANES = { full: 9, short: 6 } as const;
-const SHORT_CASES = 6;
+/** More concurrent cases would starve two cores, and then no component responds in time. */
+const CONCURRENT_CASES = { full: 9, short: 6 } as const;
+const SHORT_FORM_CASE_COUNT = 6;
 
-const casesOf = ({ seed, full }: Context): readonly FaultCase[] => {
-  if (ONLY !== '') return CASES.filter((one) => nameOf(one).includes(ONLY));
-  return full ? CASES : someOf(CASES, SHORT_CASES, 'faults', seed);
+const selectFaultCases = ({ seed, full }: Context): readonly FaultCase[] => {
+  if (CASE_FILTER !== '') return CASES.filter((faultCase) => nameOf(faultCase).includes(CASE_FILTER));
+  return full ? CASES : someOf(CASES, SHORT_FORM_CASE_COUNT, 'faults', seed);
 };
 
-const tell = (one: FaultCase, result: Tried): void => {
+const printFailureDiagnostics = (faultCase: FaultCase, result: Tried): void => {
   console.log(dossierOf(result));
-  console.log(`      this one alone: CANARY_FAULT="${nameOf(one)}" npm run e2e -- faults`);
+  console.log(`      this one alone: CANARY_FAULT="${nameOf(faultCase)}" npm run e2e -- faults`);
 };
 
 export const faults: Suite = {
@@ -45,23 +45,23 @@ export const faults: Suite = {
   releases: 4,
   run: async (context) => {
     const { claims, full, seed } = context;
-    const tried = new Map<FaultCase, Tried>();
+    const results = new Map<FaultCase, Tried>();
     await inLanes(
-      casesOf(context),
-      full ? LANES.full : LANES.short,
+      selectFaultCases(context),
+      full ? CONCURRENT_CASES.full : CONCURRENT_CASES.short,
       (name) => openStackWorld(context, `faults-${name}`),
-      async (world, one) => {
-        // GitHub is no part of what is tried here; it takes turns at being dead.
-        const gitHubIsDead = randomOf('faults', seed, one.number)() < 0.2;
-        const result = await runCase(world, one, { gitHubIsDead });
-        tried.set(one, result);
-        const wrong = wrongIn(world, one, result);
+      async (environment, faultCase) => {
+        // GitHub is not under test here, so it is down in a random fifth of the cases.
+        const gitHubIsDead = randomOf('faults', seed, faultCase.number)() < 0.2;
+        const result = await runCase(environment, faultCase, { gitHubIsDead });
+        results.set(faultCase, result);
+        const problems = wrongIn(environment, faultCase, result);
         claims.figure({ kind: 'requests', sent: result.sent, lost: result.lost });
-        claims.claim(nameOf(one), wrong.length === 0, wrong.length === 0 ? cellOf(result) : wrong);
-        if (wrong.length > 0) tell(one, result);
-        return { isClean: wrong.length === 0 };
+        claims.claim(nameOf(faultCase), problems.length === 0, problems.length === 0 ? cellOf(result) : problems);
+        if (problems.length > 0) printFailureDiagnostics(faultCase, result);
+        return { isClean: problems.length === 0 };
       },
     );
-    console.log(`\n${faultTable(rowsOf(tried))}\n`);
+    console.log(`\n${faultTable(buildFaultTableRows(results))}\n`);
   },
 };

@@ -10,7 +10,7 @@ import { randomOf } from '../stack/random.ts';
 import { createHttpSender } from '../stack/senders.ts';
 import { PORT } from '../stack/settings.ts';
 
-const update = async (context: Context, namespace: string, template: object): Promise<void> => {
+const updateTemplateAndWait = async (context: Context, namespace: string, template: object): Promise<void> => {
   const path = `${paths.deployments(namespace)}/checkout`;
   const { metadata } = await context.kube.merge(path, { spec: { template } });
   await context.kube.until('the update', async () => {
@@ -21,30 +21,30 @@ const update = async (context: Context, namespace: string, template: object): Pr
     );
     return counts.join() === [generation, 3, 3, 3].join();
   });
-  await sleep(3000); // Old pods have gone.
+  await sleep(3000); // Waits until the old pods are gone.
 };
 
-const shopOf = (namespace: string) => [
+const buildFitnessShop = (namespace: string) => [
   deployment({ namespace, name: 'checkout', version: '1.0' }),
   service(namespace, 'checkout'),
   httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
 ];
 
-/** Unless a loss can be seen, "0 lost" proves nothing. */
-const showsLosses = async (context: Context): Promise<void> => {
+/** "0 lost" proves nothing unless the stack can show a lost request. */
+const expectStackDetectsLostRequests = async (context: Context): Promise<void> => {
   const namespace = 'fitness-loss';
-  const gentle = await openCase(context, { namespace, objects: shopOf(namespace), rps: 100 });
-  await update(context, namespace, { metadata: { annotations: { 'farm/drain': '0s' } } });
-  claimNoneLost(context, await gentle.traffic.end(), 'a rolling update of an app that drains loses nothing');
+  const drainingCase = await openCase(context, { namespace, objects: buildFitnessShop(namespace), rps: 100 });
+  await updateTemplateAndWait(context, namespace, { metadata: { annotations: { 'farm/drain': '0s' } } });
+  claimNoneLost(context, await drainingCase.traffic.end(), 'a rolling update of an app that drains loses nothing');
 
-  const abrupt = startTraffic({ sender: httpSender(gentle.shop.host), rps: 200, seed: context.seed });
-  await update(context, namespace, { metadata: { annotations: { 'farm/drain': null } } });
-  const report = await abrupt.end();
+  const abruptStopTraffic = startTraffic({ sender: httpSender(drainingCase.shop.host), rps: 200, seed: context.seed });
+  await updateTemplateAndWait(context, namespace, { metadata: { annotations: { 'farm/drain': null } } });
+  const report = await abruptStopTraffic.end();
   context.claims.claim('one of an app that stops at once loses some', lost(report) > 0, lostText(report));
 };
 
-/** What a pod answers can be foretold from the seed: the same run again gives the same failures. */
-const failsBySeed = async (context: Context): Promise<void> => {
+/** A pod's responses can be predicted from the seed, so repeating a run gives the same failures. */
+const expectFailuresFollowSeed = async (context: Context): Promise<void> => {
   const namespace = 'fitness-seed';
   const app = deployment({ namespace, name: 'checkout', version: '1.0-bad20', replicas: 1 });
   await openShop(context, namespace, [app]);
@@ -52,19 +52,19 @@ const failsBySeed = async (context: Context): Promise<void> => {
   const url = `http://${textAt(pod, 'status', 'podIP')}:${PORT.farm}`;
   const sender = createHttpSender({ url, host: 'checkout' });
   const codes: number[] = [];
-  for (let turn = 0; turn < 200; turn += 1) codes.push((await sender.send()).code);
+  for (let index = 0; index < 200; index += 1) codes.push((await sender.send()).code);
   sender.close();
 
   const random = randomOf(context.seed, `${namespace} ${imageOf('checkout', '1.0-bad20')}`, 0);
-  const foretold = codes.map(() => {
+  const predictedCodes = codes.map(() => {
     const code = random() < 0.2 ? 500 : 200;
-    random(); // The second number of each request decides how long it takes.
+    random(); // The second random number of each request decides its latency.
     return code;
   });
   const failures = codes.filter((code) => code === 500).length;
   context.claims.claim(
     'failures follow the seed',
-    codes.join() === foretold.join(),
+    codes.join() === predictedCodes.join(),
     `${failures} of ${codes.length} failed`,
   );
 };
@@ -75,6 +75,6 @@ export const fitness: Suite = {
   alone: false,
   releases: 2,
   run: async (context) => {
-    await Promise.all([showsLosses(context), failsBySeed(context)]);
+    await Promise.all([expectStackDetectsLostRequests(context), expectFailuresFollowSeed(context)]);
   },
 };

@@ -16,15 +16,15 @@ import type { Suite } from '../harness/suite.ts';
 import { grpcSender } from '../harness/traffic.ts';
 
 const NAMESPACE = 'grpc';
-const METRIC = 'grpc_server_handled_total';
+const GRPC_COUNTER_NAME = 'grpc_server_handled_total';
 
 /** Only the bad version's own calls may fail. */
-const bad = async (context: Context, opened: Case, inputs: Inputs): Promise<void> => {
+const runBadGrpcRelease = async (context: Context, opened: Case, inputs: Inputs): Promise<void> => {
   const run = await runAction(context, { ...inputs, image: imageOf('payments', '2.0-bad50') });
-  const harmed = opened.traffic.answers.filter(({ code }) => code !== 200);
+  const failedCalls = opened.traffic.answers.filter(({ code }) => code !== 200);
   claimStatus(context, run, 'rolled-back', 'metric-failed', 1);
-  const onlyCanary = harmed.length > 0 && harmed.every(({ version }) => version === '2.0-bad50');
-  context.claims.claim('only the bad canary failed calls', onlyCanary, `${harmed.length} calls`);
+  const hasOnlyCanaryFailed = failedCalls.length > 0 && failedCalls.every(({ version }) => version === '2.0-bad50');
+  context.claims.claim('only the bad canary failed calls', hasOnlyCanaryFailed, `${failedCalls.length} calls`);
   await claimRestored(context, opened, ['GRPCRoute/payments', 'Deployment/payments', 'Service/payments']);
 };
 
@@ -43,10 +43,10 @@ export const grpc: Suite = {
       objects: [app, grpcService(NAMESPACE, 'payments'), route],
       rps: 100,
       sender: grpcSender(`${NAMESPACE}.example`),
-      metric: METRIC,
+      metric: GRPC_COUNTER_NAME,
     });
     const inputs = { ...releaseInputs(opened.shop, image, 'payments'), metrics: GRPC_METRICS };
-    if (context.full) await bad(context, opened, inputs);
+    if (context.full) await runBadGrpcRelease(context, opened, inputs);
 
     const { run, held } = await runWatched(context, opened.shop, inputs, route, 'payments-canary');
     await opened.traffic.end();

@@ -1,4 +1,4 @@
-// A green release hurts no user: `allow` causes no outage, and `load` misses no broken response.
+// Checks that a successful release harms no user: `allow` causes no outage, and `load` misses no broken response.
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,17 +12,17 @@ import type { Suite } from '../harness/suite.ts';
 import { httpSender, startTraffic, untilServed } from '../harness/traffic.ts';
 import { BIN } from '../stack/settings.ts';
 
-const RULES = [{ backendRefs: [{ name: 'checkout', port: 80 }] }];
+const ROUTE_RULES = [{ backendRefs: [{ name: 'checkout', port: 80 }] }];
 const WITHOUT_METRICS: Inputs = { prometheus: '', metrics: '', weights: '50', interval: '2s', drain: '1s' };
 
-/** As podinfo's chart: one pod, `maxUnavailable: 1` and its own route. */
+/** Writes a chart like podinfo's, with one pod, `maxUnavailable: 1` and its own route. */
 const writeChart = (folder: string, namespace: string): void => {
   const web = deployment({ namespace, name: 'checkout', version: '{{ .Values.tag }}', replicas: 1 });
   const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 'MAX_UNAVAILABLE' } };
   const objects = [
     { ...web, spec: { ...(web.spec as object), strategy } },
     service(namespace, 'checkout'),
-    httpRoute(namespace, 'checkout', RULES),
+    httpRoute(namespace, 'checkout', ROUTE_RULES),
   ];
   const text = objects.map((object) => JSON.stringify(object)).join('\n---\n');
   mkdirSync(join(folder, 'templates'), { recursive: true });
@@ -32,9 +32,9 @@ const writeChart = (folder: string, namespace: string): void => {
 };
 
 /** Installs the chart with real Helm, and returns a function that releases it with more arguments. */
-const installChart = async (context: Context, shop: Shop, major: number, folder: string) => {
+const installChart = async (context: Context, shop: Shop, helmMajor: number, folder: string) => {
   const [chart, kubeconfig] = [join(folder, 'chart'), join(folder, 'kubeconfig')];
-  const PATH = [join(BIN, `real-node/helm${major}`), process.env['PATH']].join(delimiter);
+  const PATH = [join(BIN, `real-node/helm${helmMajor}`), process.env['PATH']].join(delimiter);
   writeChart(chart, shop.namespace);
   writeFileSync(kubeconfig, shop.kubeconfig, { mode: 0o600 });
   const env = { PATH, HOME: folder, KUBECONFIG: kubeconfig };
@@ -46,21 +46,21 @@ const installChart = async (context: Context, shop: Shop, major: number, folder:
   };
 };
 
-const releaseChartWithRoute = async (context: Context, major: number): Promise<void> => {
-  const shop = await openShop(context, `harm-helm${major}`, []);
+const releaseChartWithRoute = async (context: Context, helmMajor: number): Promise<void> => {
+  const shop = await openShop(context, `harm-helm${helmMajor}`, []);
   const folder = mkdtempSync(join(tmpdir(), 'canary-rollout-chart-'));
   try {
-    const release = await installChart(context, shop, major, folder);
+    const releaseChart = await installChart(context, shop, helmMajor, folder);
     const sender = httpSender(shop.host);
     await untilServed(sender);
     const traffic = startTraffic({ sender, rps: 30, seed: `${context.seed} ${shop.namespace}` });
-    const allowed = await release('', 'maxUnavailable');
-    const fixed = await release('--set maxUnavailable=0');
+    const allowedRun = await releaseChart('', 'maxUnavailable');
+    const fixedRun = await releaseChart('--set maxUnavailable=0');
     const report = await traffic.end();
 
-    claimStatus(context, allowed, 'rejected', 'unsafe-strategy', 1);
-    claimStatus(context, fixed, 'promoted', 'completed', 0);
-    claimNoneLost(context, report, `Helm ${major} with the route in the chart loses no request`);
+    claimStatus(context, allowedRun, 'rejected', 'unsafe-strategy', 1);
+    claimStatus(context, fixedRun, 'promoted', 'completed', 0);
+    claimNoneLost(context, report, `Helm ${helmMajor} with the route in the chart loses no request`);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -71,7 +71,7 @@ const releaseCutOffResponses = async (context: Context): Promise<void> => {
   const shop = await openShop(context, namespace, [
     deployment({ namespace, name: 'checkout', version: '1.0', replicas: 1 }),
     service(namespace, 'checkout'),
-    httpRoute(namespace, 'checkout', RULES),
+    httpRoute(namespace, 'checkout', ROUTE_RULES),
   ]);
   const run = await runAction(context, {
     ...releaseInputs(shop, imageOf('checkout', '2.0-bad33-cutoff'), 'checkout'),
@@ -92,7 +92,7 @@ export const harm: Suite = {
   needsHelm: true,
   run: async (context) => {
     await Promise.all([
-      ...[3, 4].map((major) => releaseChartWithRoute(context, major)),
+      ...[3, 4].map((helmMajor) => releaseChartWithRoute(context, helmMajor)),
       releaseCutOffResponses(context),
     ]);
   },

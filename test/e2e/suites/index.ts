@@ -49,7 +49,7 @@ import { waves } from './waves/index.ts';
 import { whole } from './whole/index.ts';
 import { worker } from './worker.ts';
 
-/** Those that need most room first: the others fit in beside them. */
+/** The suites that need the most capacity come first, so that the others can fit in next to them. */
 export const SUITES: readonly Suite[] = [
   clusters,
   crash,
@@ -103,8 +103,8 @@ export const SUITES: readonly Suite[] = [
 ];
 
 /**
- * What only real components can show, each of them once: the short form. The other suites are part of the full form, and run by
- * their names. Those that take longest are first.
+ * The short form runs, once each, the checks that need real components. The other suites run in the full form, or by
+ * name. The longest suites come first.
  */
 export const SHORT: readonly Suite[] = [
   routers,

@@ -17,12 +17,12 @@ import {
 } from './case.ts';
 import { foreignObject } from './surroundings.ts';
 
-const START = 3;
-const RAISED = 5;
-const PAUSED = 'autoscaling.keda.sh/paused';
-const PAUSED_REPLICAS = 'autoscaling.keda.sh/paused-replicas';
+const INITIAL_REPLICAS = 3;
+const RAISED_REPLICAS = 5;
+const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
+const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 
-const autoscaler = (namespace: string, spec: object = {}, name = 'checkout'): KubeObject =>
+const buildHpa = (namespace: string, spec: object = {}, name = 'checkout'): KubeObject =>
   foreignObject(
     'autoscaling/v2',
     'HorizontalPodAutoscaler',
@@ -41,7 +41,7 @@ const autoscaler = (namespace: string, spec: object = {}, name = 'checkout'): Ku
     },
   );
 
-const scaledObject = (namespace: string, annotations: Record<string, string>): KubeObject =>
+const buildScaledObject = (namespace: string, annotations: Record<string, string>): KubeObject =>
   foreignObject(
     'keda.sh/v1alpha1',
     'ScaledObject',
@@ -51,120 +51,127 @@ const scaledObject = (namespace: string, annotations: Record<string, string>): K
     },
   );
 
-/** What its objects were while the rollout ran, from watches. */
-interface Followed {
+/** The replica counts and HPA bounds that watches saw during the rollout. */
+interface ScalingHistory {
   readonly sizes: number[];
   readonly ready: number[];
   readonly minimums: number[];
   readonly maximums: number[];
+  /** The `minReplicas` values of the canary's copy of the HPA. */
   readonly copies: number[];
 }
 
-const nothing = (): Followed => ({ sizes: [], ready: [], minimums: [], maximums: [], copies: [] });
+const createScalingHistory = (): ScalingHistory => ({ sizes: [], ready: [], minimums: [], maximums: [], copies: [] });
 
-const follow = async ({ kube, namespace }: CheckContext, seen: Followed, action: RunningAction): Promise<void> => {
+const recordScalingHistory = async (
+  { kube, namespace }: CheckContext,
+  history: ScalingHistory,
+  action: RunningAction,
+): Promise<void> => {
   const autoscalers = collectionOf('HorizontalPodAutoscaler', namespace);
   const stops = await Promise.all([
     kube.watch(paths.deployments(namespace), 'checkout', (object) => {
-      seen.sizes.push(numberAt(object, 'spec', 'replicas'));
-      seen.ready.push(numberAt(object, 'status', 'readyReplicas'));
+      history.sizes.push(numberAt(object, 'spec', 'replicas'));
+      history.ready.push(numberAt(object, 'status', 'readyReplicas'));
     }),
     kube.watch(autoscalers, 'checkout', (object) => {
-      seen.minimums.push(numberAt(object, 'spec', 'minReplicas'));
-      seen.maximums.push(numberAt(object, 'spec', 'maxReplicas'));
+      history.minimums.push(numberAt(object, 'spec', 'minReplicas'));
+      history.maximums.push(numberAt(object, 'spec', 'maxReplicas'));
     }),
     kube.watch(autoscalers, 'checkout-canary', (object, type) => {
-      if (type !== 'DELETED') seen.copies.push(numberAt(object, 'spec', 'minReplicas'));
+      if (type !== 'DELETED') history.copies.push(numberAt(object, 'spec', 'minReplicas'));
     }),
   ]);
   await action.done;
   for (const stop of stops) stop();
 };
 
-/** Stable's pods for its half of the load, and the canary's for the other. */
-const WHOLE_LOAD = RAISED + Math.ceil(START / 2);
+/** The replicas that the full load needs: stable's pods for its half, plus the canary's pods for the other half. */
+const FULL_LOAD_REPLICAS = RAISED_REPLICAS + Math.ceil(INITIAL_REPLICAS / 2);
 
 /**
- * The load that the stack has no metrics for: somebody who scales stable up once half of the traffic is on the canary. The
- * step lasts until the canary's copy has followed, however long stable's new pods take.
+ * Simulates more load by scaling stable up once the canary has half of the traffic, because the stack serves no
+ * resource metrics. Promotes only after the canary's HPA has followed, however long stable's new pods take.
  */
-const raise = async ({ kube, namespace }: CheckContext, { copies }: Followed): Promise<void> => {
+const simulateLoadIncrease = async ({ kube, namespace }: CheckContext, { copies }: ScalingHistory): Promise<void> => {
   await kube.until('half of the traffic on the canary', async () => {
     const route = await kube.get(`${paths.httpRoutes(namespace)}/checkout`);
     const [rule] = listAt(route, 'spec', 'rules');
     return numberAt(listAt(rule, 'backendRefs')[1], 'weight') === 50;
   });
-  await kube.merge(`${paths.deployments(namespace)}/checkout`, { spec: { replicas: RAISED } });
-  await kube.until("half of stable's pods on the canary", async () => copies.includes(Math.ceil(WHOLE_LOAD / 2)));
+  await kube.merge(`${paths.deployments(namespace)}/checkout`, { spec: { replicas: RAISED_REPLICAS } });
+  await kube.until("half of stable's pods on the canary", async () =>
+    copies.includes(Math.ceil(FULL_LOAD_REPLICAS / 2)),
+  );
   await annotate(kube, namespace, 'promote');
 };
 
-const claimHeld = ({ claims }: CheckContext, { minimums, sizes, ready }: Followed): void => {
-  const distinct = [...new Set(minimums)];
+const expectMinReplicasHeld = ({ claims }: CheckContext, { minimums, sizes, ready }: ScalingHistory): void => {
+  const distinctMinimums = [...new Set(minimums)];
   claims.claim(
     'the minimum is held at the number of pods at the start',
-    distinct.includes(START),
-    `minReplicas was ${distinct.join(', ')}`,
+    distinctMinimums.includes(INITIAL_REPLICAS),
+    `minReplicas was ${distinctMinimums.join(', ')}`,
   );
-  const least = Math.min(...sizes, ...ready);
-  claims.claim('stable is never below its start', least >= START, `at least ${least} pods`);
+  const fewestPods = Math.min(...sizes, ...ready);
+  claims.claim('stable is never below its start', fewestPods >= INITIAL_REPLICAS, `at least ${fewestPods} pods`);
 };
 
-const WHAT =
+const HPA_DESCRIPTION =
   'an HPA on stable (min 1, max 8). The stack serves no metrics, so its controller keeps to the bounds alone';
 
-const good = async (context: CheckContext): Promise<Outcome> => {
-  const seen = nothing();
+const runHpaPromotion = async (context: CheckContext): Promise<Outcome> => {
+  const history = createScalingHistory();
   const { outcome } = await release(context, {
-    foreign: [autoscaler(context.namespace)],
+    foreign: [buildHpa(context.namespace)],
     version: '2.0',
     expect: 'promoted',
     does: 'holds its minimum, gives the canary a copy, puts the old value back',
-    // Its number of pods is what the case changed.
+    // This case also changes stable's replica count.
     onlyImage: false,
     inputs: { interval: '60s' },
     meanwhile: async (_opened, action) => {
-      await Promise.all([follow(context, seen, action), raise(context, seen)]);
+      await Promise.all([recordScalingHistory(context, history, action), simulateLoadIncrease(context, history)]);
     },
   });
-  claimHeld(context, seen);
-  const copies = [...new Set(seen.copies)];
+  expectMinReplicasHeld(context, history);
+  const canaryMinimums = [...new Set(history.copies)];
   context.claims.claim(
     "the canary's own minimum follows the step, stable that grows, and the promotion",
-    // 3 is half of stable on its way from 5 pods to 7, which a poll may or may not see.
-    ['1,2,3,4,7', '1,2,4,7'].includes(copies.join()),
-    `minReplicas was ${copies.join(', ')}`,
+    // A poll may or may not see 3, which is half of stable while it grows from 5 pods to 7.
+    ['1,2,3,4,7', '1,2,4,7'].includes(canaryMinimums.join()),
+    `minReplicas was ${canaryMinimums.join(', ')}`,
   );
   const stable = await context.kube.get(`${paths.deployments(context.namespace)}/checkout`);
   const [container] = listAt(stable, 'spec', 'template', 'spec', 'containers');
-  const is = `${textAt(container, 'image')} with ${numberAt(stable, 'spec', 'replicas')} pods`;
+  const stableDescription = `${textAt(container, 'image')} with ${numberAt(stable, 'spec', 'replicas')} pods`;
   context.claims.claim(
     'stable has the new image and the pods for the whole load',
-    is.endsWith(`:2.0 with ${WHOLE_LOAD} pods`),
-    is,
+    stableDescription.endsWith(`:2.0 with ${FULL_LOAD_REPLICAS} pods`),
+    stableDescription,
   );
   return outcome;
 };
 
-const bad = async (context: CheckContext): Promise<Outcome> => {
-  const seen = nothing();
+const runHpaRollback = async (context: CheckContext): Promise<Outcome> => {
+  const history = createScalingHistory();
   const { outcome } = await release(context, {
-    foreign: [autoscaler(context.namespace)],
+    foreign: [buildHpa(context.namespace)],
     version: '2.0-bad',
     expect: 'rolled-back',
     does: 'holds its minimum, and puts the old value back',
     inputs: { interval: '60s' },
-    meanwhile: (_opened, action) => follow(context, seen, action),
+    meanwhile: (_opened, action) => recordScalingHistory(context, history, action),
   });
-  claimHeld(context, seen);
+  expectMinReplicasHeld(context, history);
   return outcome;
 };
 
-const byPods = async (context: CheckContext): Promise<Outcome> => {
+const runHpaWithReplicasRouter = async (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
-  const seen = nothing();
+  const history = createScalingHistory();
   const { outcome } = await release(context, {
-    foreign: [autoscaler(namespace)],
+    foreign: [buildHpa(namespace)],
     objects: [
       deployment({ namespace, name: 'checkout', version: '1.0', labels: { app: 'checkout', track: 'stable' } }),
       service(namespace, 'checkout'),
@@ -175,41 +182,49 @@ const byPods = async (context: CheckContext): Promise<Outcome> => {
     does: 'holds its minimum and maximum',
     text: 'does not autoscale until the rollout ends',
     inputs: { route: 'replicas', weights: '25' },
-    meanwhile: (_opened, action) => follow(context, seen, action),
+    meanwhile: (_opened, action) => recordScalingHistory(context, history, action),
   });
-  claimHeld(context, seen);
-  const held = seen.maximums.includes(START);
-  context.claims.claim('the maximum is held too', held, `maxReplicas was ${[...new Set(seen.maximums)].join(', ')}`);
+  expectMinReplicasHeld(context, history);
+  const isMaximumHeld = history.maximums.includes(INITIAL_REPLICAS);
+  context.claims.claim(
+    'the maximum is held too',
+    isMaximumHeld,
+    `maxReplicas was ${[...new Set(history.maximums)].join(', ')}`,
+  );
   return outcome;
 };
 
-const keda =
+const createKedaCaseRunner =
   (version: string, expect: Release['expect']) =>
   async (context: CheckContext): Promise<Outcome> => {
     const { kube, namespace, claims } = context;
-    const seen: string[] = [];
-    const watch = async (_opened: Case, action: RunningAction): Promise<void> => {
+    const pausedValues: string[] = [];
+    const watchPausedAnnotation = async (_opened: Case, action: RunningAction): Promise<void> => {
       const stop = await kube.watch(collectionOf('ScaledObject', namespace), 'checkout', ({ metadata }) => {
-        seen.push(metadata.annotations?.[PAUSED] ?? 'absent');
+        pausedValues.push(metadata.annotations?.[KEDA_PAUSED_ANNOTATION] ?? 'absent');
       });
       await action.done;
       stop();
     };
     const { outcome } = await release(context, {
-      foreign: [scaledObject(namespace, { team: 'shop' })],
+      foreign: [buildScaledObject(namespace, { team: 'shop' })],
       version,
       expect,
       does: 'pauses KEDA by its annotation while the rollout runs',
       text: 'does not autoscale until the rollout ends',
       ...(expect === 'rolled-back' ? { inputs: { interval: '60s' } } : {}),
-      meanwhile: watch,
+      meanwhile: watchPausedAnnotation,
     });
-    const turns = seen.filter((value, index) => value !== seen[index - 1]).join(', ');
-    claims.claim('KEDA is paused for the time of the rollout', /^(absent, )?true, absent$/.test(turns), turns);
+    const transitions = pausedValues.filter((value, index) => value !== pausedValues[index - 1]).join(', ');
+    claims.claim(
+      'KEDA is paused for the time of the rollout',
+      /^(absent, )?true, absent$/.test(transitions),
+      transitions,
+    );
     return outcome;
   };
 
-const verticalAutoscaler = (context: CheckContext): Promise<Outcome> =>
+const runVpaCase = (context: CheckContext): Promise<Outcome> =>
   released(context, {
     foreign: [
       foreignObject(
@@ -230,27 +245,32 @@ const verticalAutoscaler = (context: CheckContext): Promise<Outcome> =>
     text: 'updateMode Recreate',
   });
 
-const refusal =
-  (foreign: (namespace: string) => NonNullable<Setting['foreign']>, text: string) =>
+const createAutoscalerRejectionRunner =
+  (buildAutoscalers: (namespace: string) => NonNullable<Setting['foreign']>, text: string) =>
   (context: CheckContext): Promise<Outcome> =>
-    refused(context, { foreign: foreign(context.namespace), reasonCode: 'autoscaler', text });
+    refused(context, { foreign: buildAutoscalers(context.namespace), reasonCode: 'autoscaler', text });
 
 export const cases: readonly CheckCase[] = [
   {
     check: 'autoscaling',
     name: 'hpa-good',
-    what: `${WHAT}; load is played by scaling stable from 3 to 5`,
+    what: `${HPA_DESCRIPTION}; load is played by scaling stable from 3 to 5`,
     isShort: true,
-    run: good,
+    run: runHpaPromotion,
   },
-  { check: 'autoscaling', name: 'hpa-bad', what: WHAT, run: bad },
-  { check: 'autoscaling', name: 'hpa-replicas', what: `${WHAT}, with route: replicas`, run: byPods },
+  { check: 'autoscaling', name: 'hpa-bad', what: HPA_DESCRIPTION, run: runHpaRollback },
+  {
+    check: 'autoscaling',
+    name: 'hpa-replicas',
+    what: `${HPA_DESCRIPTION}, with route: replicas`,
+    run: runHpaWithReplicasRouter,
+  },
   {
     check: 'autoscaling',
     name: 'hpa-two',
     what: 'two HPAs on stable',
-    run: refusal(
-      (namespace) => [autoscaler(namespace), autoscaler(namespace, {}, 'second')],
+    run: createAutoscalerRejectionRunner(
+      (namespace) => [buildHpa(namespace), buildHpa(namespace, {}, 'second')],
       'Several autoscalers target Deployment',
     ),
   },
@@ -258,9 +278,9 @@ export const cases: readonly CheckCase[] = [
     check: 'autoscaling',
     name: 'hpa-on-canary',
     what: "an HPA on a Deployment of the canary's name",
-    run: refusal(
+    run: createAutoscalerRejectionRunner(
       (namespace) => [
-        autoscaler(
+        buildHpa(
           namespace,
           { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-canary' } },
           'theirs',
@@ -273,24 +293,27 @@ export const cases: readonly CheckCase[] = [
     check: 'autoscaling',
     name: 'scaled-object-good',
     what: 'a KEDA ScaledObject on stable (a minimal definition of ours; no KEDA runs)',
-    run: keda('2.0', 'promoted'),
+    run: createKedaCaseRunner('2.0', 'promoted'),
   },
   {
     check: 'autoscaling',
     name: 'scaled-object-bad',
     what: 'a KEDA ScaledObject on stable (a minimal definition of ours; no KEDA runs)',
-    run: keda('2.0-bad', 'rolled-back'),
+    run: createKedaCaseRunner('2.0-bad', 'rolled-back'),
   },
   {
     check: 'autoscaling',
     name: 'scaled-object-elsewhere',
     what: 'a KEDA ScaledObject that is paused at 1 pod, where stable has 3',
-    run: refusal((namespace) => [scaledObject(namespace, { [PAUSED_REPLICAS]: '1' })], 'KEDA is about to scale it'),
+    run: createAutoscalerRejectionRunner(
+      (namespace) => [buildScaledObject(namespace, { [KEDA_PAUSED_REPLICAS_ANNOTATION]: '1' })],
+      'KEDA is about to scale it',
+    ),
   },
   {
     check: 'vertical-autoscaler',
     name: 'vpa',
     what: 'a VerticalPodAutoscaler on stable that restarts pods (a minimal definition of ours)',
-    run: verticalAutoscaler,
+    run: runVpaCase,
   },
 ];

@@ -17,76 +17,83 @@ import { httpSender, lostSince, lostText, startTraffic, untilServed } from '../.
 import type { Sender } from '../../stack/senders.ts';
 import { ALL_KINDS, claimAllEqual, everything, shopObjects } from './surroundings.ts';
 
-/** What a case of this suite gets: claims carry its name, and the namespace is its own. */
+/**
+ * The context of one case of the `clusters` suite. Its assertions carry the case's name, and it has its own namespace.
+ */
 export interface CheckContext extends Context {
   readonly namespace: string;
-  /** How many releases have users at a time. */
+  /** Limits how many releases run under load at the same time. */
   readonly gate: Gate;
 }
 
-/** Its row in the table. */
+/** A case's row in the suite's results table. */
 export interface Outcome {
-  /** As in `refuses before the first write`. */
+  /** The action's behaviour, such as `refuses before the first write`. */
   readonly does: string;
-  /** As in "refused `policy-mismatch`", `promoted, 0 of 5210 lost`. */
+  /** The result of the run, such as "refused `policy-mismatch`" or `promoted, 0 of 5210 lost`. */
   readonly outcome: string;
-  /** What was tried to get by all the same, and what came of it; empty: nothing. */
+  /** The override that the case tried, such as an `allow` entry, and its result. Empty if it tried none. */
   readonly override: string;
 }
 
 export interface CheckCase {
-  /** The name of the check in the code's list. */
+  /** The name of the cluster check in `src/` that the case covers. */
   readonly check: string;
-  /** kebab-case, not longer than 40, one of its kind in the suite: for `--only`, and its namespace is `clusters-NAME`. */
+  /**
+   * A kebab-case name of at most 40 characters that is unique in the suite. `--only` selects by it, and the case's
+   * namespace is `clusters-NAME`.
+   */
   readonly name: string;
-  /** What is in the cluster, for the table. */
+  /** A description of the objects in the cluster, for the results table. */
   readonly what: string;
-  /** Whether the short form has it too: what only a real API server or its controllers can show. */
+  /**
+   * True if the short form runs the case too, because only a real API server or its controllers can show the behaviour.
+   */
   readonly isShort?: boolean;
   readonly run: (context: CheckContext) => Promise<Outcome>;
 }
 
-/** A shop and what stands beside it. */
+/** The shop and the other objects that a case creates next to it. */
 export interface Setting extends ShopOptions {
-  /** Instead of `shopObjects(context.namespace)`. */
+  /** The shop's objects. Defaults to those of the standard shop. */
   readonly objects?: readonly KubeObject[];
-  /** Made first. Kinds: those of test/e2e/harness/kinds.ts. */
+  /** Objects of other owners, which are created first. Their kinds must be listed in test/e2e/harness/kinds.ts. */
   readonly foreign?: readonly KubeObject[];
-  /** Added to the inputs of a short release, which is of the image `checkout:2.0`; an empty text takes one away. */
+  /** Inputs added to those of a short release of the image `checkout:2.0`. An empty string removes an input. */
   readonly inputs?: Inputs;
-  /** Files of the workspace, by name. */
+  /** The files to write to the workspace, by name. */
   readonly files?: Readonly<Record<string, string>>;
 }
 
 export interface Refusal extends Setting {
   readonly reasonCode: string;
-  /** Each of them is said. */
+  /** Texts that must all appear in the action's output. */
   readonly text: string | readonly string[];
-  /** Stands nowhere. */
+  /** A text that must not appear in the action's output. */
   readonly unsaid?: string;
-  /** For the table; `refuses before the first write` otherwise. */
+  /** The action's behaviour, for the results table. Defaults to `refuses before the first write`. */
   readonly does?: string;
-  /** An entry of `allow`: with it, the plan is tried next, and must be fine, with a warning of the same texts. */
+  /** An `allow` entry. If set, `plan` then runs with it, and must succeed with a warning that has the same texts. */
   readonly allow?: string;
 }
 
 export interface Release extends Setting {
-  /** Tag of the new image; one with `bad` answers half of the requests with 500. */
+  /** The tag of the new image. A tag that contains `bad` answers half of the requests with 500. */
   readonly version: string;
   readonly expect: 'promoted' | 'rolled-back';
-  /** For the table: what is done about the check. */
+  /** How the action handles the check's subject, for the results table. */
   readonly does: string;
-  /** `completed` and `metric-failed` otherwise. */
+  /** Defaults to `completed` for a promotion, and to `metric-failed` for a rollback. */
   readonly reasonCode?: string;
-  /** Each of them is said, as a warning or in the report. */
+  /** Texts that must all appear in a warning or in the report. */
   readonly text?: string | readonly string[];
-  /** Objects (`Kind/name`) that may differ afterwards, beside a promoted `Deployment/checkout`. */
+  /** Objects (`Kind/name`) that may differ afterwards, in addition to a promoted `Deployment/checkout`. */
   readonly except?: readonly string[];
-  /** Whether a promoted stable is its old template with the new image; true otherwise. */
+  /** Whether a promoted stable must differ from its old spec only in the image. Defaults to true. */
   readonly onlyImage?: boolean;
-  /** Users, where they do not come by the shop's host. */
+  /** Creates the request sender, if users do not reach the shop through its host. */
   readonly sender?: (shop: Shop) => Sender;
-  /** Runs beside the release, such as somebody who changes an object; it is waited for. */
+  /** Runs concurrently with the release, for example to change an object. The case waits for it to finish. */
   readonly meanwhile?: (opened: Case, action: RunningAction) => Promise<void>;
 }
 
@@ -96,10 +103,10 @@ export interface Released {
   readonly opened: Case;
 }
 
-const listOf = (text: string | readonly string[] | undefined): readonly string[] =>
+const toTextList = (text: string | readonly string[] | undefined): readonly string[] =>
   text === undefined ? [] : typeof text === 'string' ? [text] : text;
 
-/** The inputs of a short release in this suite. */
+/** Builds the inputs of a short release for the `clusters` suite. */
 export const inputsOf = (shop: Shop, { inputs = {} }: Setting): Inputs => ({
   ...releaseInputs(shop, imageOf('checkout', '2.0'), 'checkout'),
   weights: '50',
@@ -108,76 +115,85 @@ export const inputsOf = (shop: Shop, { inputs = {} }: Setting): Inputs => ({
   ...inputs,
 });
 
-const run = (context: Context, inputs: Inputs, { files = {} }: Setting): RunningAction =>
+const startActionWithFiles = (context: Context, inputs: Inputs, { files = {} }: Setting): RunningAction =>
   startAction(inputs, context.github.url, null, {}, files);
 
-/** Makes the namespace with everything in it; no users yet. */
-export const openSetting = (context: CheckContext, setting: Setting): Promise<Shop> => {
-  const objects = setting.objects ?? shopObjects(context.namespace);
-  return openShop(context, context.namespace, [...(setting.foreign ?? []), ...objects], setting);
+/** Creates the namespace and all of the case's objects, without starting any traffic. */
+export const openSetting = (context: CheckContext, setup: Setting): Promise<Shop> => {
+  const objects = setup.objects ?? shopObjects(context.namespace);
+  return openShop(context, context.namespace, [...(setup.foreign ?? []), ...objects], setup);
 };
 
-/** Where a reader looks: the reason, the report and the log. */
-const saidBy = (done: ActionRun): string => [done.outputs['reason'] ?? '', done.summary, done.log].join('\n');
+/** Joins the `reason` output, the report and the log, which are the places where a user looks. */
+const collectOutputText = (actionRun: ActionRun): string =>
+  [actionRun.outputs['reason'] ?? '', actionRun.summary, actionRun.log].join('\n');
 
-const claimSaid = ({ claims }: Context, done: ActionRun, texts: readonly string[]): void => {
-  const said = saidBy(done);
-  const missing = texts.filter((text) => !said.includes(text));
+const expectOutputContains = ({ claims }: Context, actionRun: ActionRun, texts: readonly string[]): void => {
+  const output = collectOutputText(actionRun);
+  const missing = texts.filter((text) => !output.includes(text));
   if (texts.length === 0) return;
   claims.claim(
     `it says ${texts.map((text) => JSON.stringify(text)).join(', ')}`,
     missing.length === 0,
-    missing.length === 0 ? 'it does' : { missing, tail: tailOf(done) },
+    missing.length === 0 ? 'it does' : { missing, tail: tailOf(actionRun) },
   );
 };
 
-const claimNothingWritten = ({ claims, stack }: Context, shop: Shop, what: string): void => {
+const expectNoApiWrites = ({ claims, stack }: Context, shop: Shop, label: string): void => {
   const writes = writesOf(auditOf(stack.auditLog, shop.user)).map(({ verb, uri }) => `${verb} ${uri}`);
   claims.claim(
-    `${what}: nothing is written`,
+    `${label}: nothing is written`,
     writes.length === 0,
     writes.length === 0 ? 'no write in the audit log' : writes,
   );
 };
 
-/** Refused before the first write, with the reason; then, where it may be allowed, planned with a warning. */
-export const refused = async (context: CheckContext, refusal: Refusal): Promise<Outcome> => {
-  const shop = await openSetting(context, refusal);
+/**
+ * Asserts that the release is rejected with the given reason before any write. If the case has an `allow` entry, also
+ * asserts that `plan` then succeeds with a warning.
+ */
+export const refused = async (context: CheckContext, rejection: Refusal): Promise<Outcome> => {
+  const shop = await openSetting(context, rejection);
   const before = await everything(context, shop);
-  // No users: without metrics nobody is asked how stable does.
-  const inputs: Inputs = { ...inputsOf(shop, refusal), metrics: '', prometheus: '', ...refusal.inputs };
-  const done = await run(context, inputs, refusal).done;
-  claimStatus(context, done, 'rejected', refusal.reasonCode, 1);
-  claimSaid(context, done, listOf(refusal.text));
-  if (refusal.unsaid !== undefined) {
-    const isSaid = saidBy(done).includes(refusal.unsaid);
-    context.claims.claim(`it does not say "${refusal.unsaid}"`, !isSaid, isSaid ? tailOf(done) : 'it does not');
+  // The case sends no traffic. Without metrics, pre-flight does not query stable's health.
+  const inputs: Inputs = { ...inputsOf(shop, rejection), metrics: '', prometheus: '', ...rejection.inputs };
+  const actionRun = await startActionWithFiles(context, inputs, rejection).done;
+  claimStatus(context, actionRun, 'rejected', rejection.reasonCode, 1);
+  expectOutputContains(context, actionRun, toTextList(rejection.text));
+  if (rejection.unsaid !== undefined) {
+    const isInOutput = collectOutputText(actionRun).includes(rejection.unsaid);
+    context.claims.claim(
+      `it does not say "${rejection.unsaid}"`,
+      !isInOutput,
+      isInOutput ? tailOf(actionRun) : 'it does not',
+    );
   }
-  claimNothingWritten(context, shop, 'refused');
-  const override = refusal.allow === undefined ? '' : await planned(context, shop, inputs, refusal, refusal.allow);
+  expectNoApiWrites(context, shop, 'refused');
+  const override =
+    rejection.allow === undefined ? '' : await runPlanWithAllow(context, shop, inputs, rejection, rejection.allow);
   claimAllEqual(context.claims, before, await everything(context, shop), []);
-  const does = refusal.does ?? 'refuses before the first write';
-  return { does, outcome: `refused \`${done.outputs['reason-code']}\``, override };
+  const does = rejection.does ?? 'refuses before the first write';
+  return { does, outcome: `refused \`${actionRun.outputs['reason-code']}\``, override };
 };
 
-const planned = async (
+const runPlanWithAllow = async (
   context: CheckContext,
   shop: Shop,
   inputs: Inputs,
-  refusal: Refusal,
+  rejection: Refusal,
   allow: string,
 ): Promise<string> => {
-  const done = await run(context, { ...inputs, allow, command: 'plan' }, refusal).done;
-  claimStatus(context, done, 'planned', 'planned', 0);
-  claimSaid(context, done, [...listOf(refusal.text), `allowed by`]);
-  claimNothingWritten(context, shop, 'planned');
-  return `\`allow: ${allow}\`: ${done.outputs['status']}, with a warning`;
+  const actionRun = await startActionWithFiles(context, { ...inputs, allow, command: 'plan' }, rejection).done;
+  claimStatus(context, actionRun, 'planned', 'planned', 0);
+  expectOutputContains(context, actionRun, [...toTextList(rejection.text), `allowed by`]);
+  expectNoApiWrites(context, shop, 'planned');
+  return `\`allow: ${allow}\`: ${actionRun.outputs['status']}, with a warning`;
 };
 
-/** With users from before the release until everything is checked. */
-const underLoad = async (context: CheckContext, setting: Release): Promise<Case> => {
-  const shop = await openSetting(context, setting);
-  const sender = setting.sender?.(shop) ?? httpSender(shop.host);
+/** Creates the case's objects, and starts the traffic that runs from before the release until it has ended. */
+const createSetupUnderLoad = async (context: CheckContext, setup: Release): Promise<Case> => {
+  const shop = await openSetting(context, setup);
+  const sender = setup.sender?.(shop) ?? httpSender(shop.host);
   await untilServed(sender);
   const rps = context.full ? 200 : 50;
   const traffic = startTraffic({ sender, rps, seed: `${context.seed} ${shop.namespace}` });
@@ -185,50 +201,61 @@ const underLoad = async (context: CheckContext, setting: Release): Promise<Case>
   return { shop, before: await everything(context, shop), traffic };
 };
 
-/** Whoever failed: the rollout itself, or what stands beside it. What a bad version fails is no loss of theirs. */
-const claimLosses = async (context: CheckContext, { traffic }: Case, { version }: Release): Promise<string> => {
+/**
+ * Asserts that no request failed, whether the rollout or a neighbouring object is to blame. A bad version's own
+ * failures do not count.
+ */
+const expectNoLossOutsideBadVersion = async (
+  context: CheckContext,
+  { traffic }: Case,
+  { version }: Release,
+): Promise<string> => {
   const report = await traffic.end();
-  const except = version.includes('bad') ? version : '';
-  const harmed = lostSince(traffic.answers, 0, except);
-  const count = harmed.length + report.notSent;
-  context.claims.figure({ kind: 'requests', sent: report.sent, lost: count });
+  const badVersion = version.includes('bad') ? version : '';
+  const lostRequests = lostSince(traffic.answers, 0, badVersion);
+  const lostCount = lostRequests.length + report.notSent;
+  context.claims.figure({ kind: 'requests', sent: report.sent, lost: lostCount });
   const measured =
-    except === '' ? lostText(report) : `${count} of ${report.sent} ${JSON.stringify(harmed.slice(0, 3))}`;
-  context.claims.claim('no request is lost', count === 0 && report.sent > 0, measured);
-  return `${count} of ${report.sent} lost`;
+    badVersion === '' ? lostText(report) : `${lostCount} of ${report.sent} ${JSON.stringify(lostRequests.slice(0, 3))}`;
+  context.claims.claim('no request is lost', lostCount === 0 && report.sent > 0, measured);
+  return `${lostCount} of ${report.sent} lost`;
 };
 
-/** A release under load with users and neighbours unharmed: nothing lost, every foreign object as it was, nothing left. */
-export const release = async (context: CheckContext, wanted: Release): Promise<Released> => {
-  const leave = await context.gate.enter();
+/**
+ * Runs a release under load. Asserts that no request is lost, that other owners' objects are unchanged, and that
+ * nothing is left behind.
+ */
+export const release = async (context: CheckContext, setup: Release): Promise<Released> => {
+  const leaveGate = await context.gate.enter();
   try {
-    const opened = await underLoad(context, wanted);
+    const opened = await createSetupUnderLoad(context, setup);
     const { shop, before } = opened;
-    const image = imageOf('checkout', wanted.version);
-    const inputs: Inputs = { ...inputsOf(shop, wanted), image, ...wanted.inputs };
-    const action = run(context, inputs, wanted);
-    const [done] = await Promise.all([action.done, wanted.meanwhile?.(opened, action)]);
-    const lossText = await claimLosses(context, opened, wanted);
-    const isPromoted = wanted.expect === 'promoted';
-    const reasonCode = wanted.reasonCode ?? (isPromoted ? 'completed' : 'metric-failed');
-    claimStatus(context, done, wanted.expect, reasonCode, isPromoted ? 0 : 1);
-    claimSaid(context, done, listOf(wanted.text));
+    const image = imageOf('checkout', setup.version);
+    const inputs: Inputs = { ...inputsOf(shop, setup), image, ...setup.inputs };
+    const action = startActionWithFiles(context, inputs, setup);
+    const [actionRun] = await Promise.all([action.done, setup.meanwhile?.(opened, action)]);
+    const lossText = await expectNoLossOutsideBadVersion(context, opened, setup);
+    const isPromoted = setup.expect === 'promoted';
+    const reasonCode = setup.reasonCode ?? (isPromoted ? 'completed' : 'metric-failed');
+    claimStatus(context, actionRun, setup.expect, reasonCode, isPromoted ? 0 : 1);
+    expectOutputContains(context, actionRun, toTextList(setup.text));
     await claimNothingLeft(context, shop, before, shop.namespace, ALL_KINDS);
-    const except = [...(isPromoted ? ['Deployment/checkout'] : []), ...(wanted.except ?? [])];
+    const except = [...(isPromoted ? ['Deployment/checkout'] : []), ...(setup.except ?? [])];
     claimAllEqual(context.claims, before, await everything(context, shop), except);
-    if (isPromoted && wanted.onlyImage !== false) await claimPromoted(context, opened, 'checkout', image);
-    const ended = done.outputs['status'] === 'rolled-back' ? 'rolled back' : (done.outputs['status'] ?? 'no status');
+    if (isPromoted && setup.onlyImage !== false) await claimPromoted(context, opened, 'checkout', image);
+    const statusText =
+      actionRun.outputs['status'] === 'rolled-back' ? 'rolled back' : (actionRun.outputs['status'] ?? 'no status');
     const override = inputs['allow'] ? `\`allow: ${inputs['allow'].replaceAll('\n', ', ')}\`` : '';
-    return { outcome: { does: wanted.does, outcome: `${ended}, ${lossText}`, override }, run: done, opened };
+    return { outcome: { does: setup.does, outcome: `${statusText}, ${lossText}`, override }, run: actionRun, opened };
   } finally {
-    leave();
+    leaveGate();
   }
 };
 
-/** `release`, for a case that claims nothing beside it. */
-export const released = async (context: CheckContext, wanted: Release): Promise<Outcome> =>
-  (await release(context, wanted)).outcome;
+/** Runs a release under load and returns only its outcome, for a case that has no further assertions. */
+export const released = async (context: CheckContext, setup: Release): Promise<Outcome> =>
+  (await release(context, setup)).outcome;
 
-/** `released` with an entry of `allow`, for what is refused without. */
-export const allowed = (context: CheckContext, allow: string, wanted: Release): Promise<Outcome> =>
-  released(context, { ...wanted, inputs: { ...wanted.inputs, allow } });
+/** Runs a release with an `allow` entry, for a setup that is rejected without it. */
+export const allowed = (context: CheckContext, allow: string, setup: Release): Promise<Outcome> =>
+  released(context, { ...setup, inputs: { ...setup.inputs, allow } });

@@ -5,18 +5,22 @@ import { type CheckCase, type CheckContext, type Outcome, refused, released } fr
 import { behind, checkout, shop } from './stable-shape.ts';
 import { foreignObject } from './surroundings.ts';
 
-const GATE = 'target-health.elbv2.k8s.aws/k8s-shop-checkout-0123456789';
+const TARGET_GROUP_READINESS_GATE = 'target-health.elbv2.k8s.aws/k8s-shop-checkout-0123456789';
 
-/** The stack's pods pass every gate, as stable's do in their target group. */
-const readinessGate = (context: CheckContext): Promise<Outcome> =>
+/** The stack's pods pass every readiness gate, as stable's pods would in their target group. */
+const runReadinessGateCase = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
-    objects: shop(context.namespace, { podSpec: { readinessGates: [{ conditionType: GATE }] } }),
+    objects: shop(context.namespace, { podSpec: { readinessGates: [{ conditionType: TARGET_GROUP_READINESS_GATE }] } }),
     reasonCode: 'unsafe-strategy',
     text: ['in its readinessGates', 'would never become ready'],
     allow: 'readinessGates',
   });
 
-const ingress = (namespace: string, host: string, annotations: Readonly<Record<string, string>>): KubeObject => {
+const buildNginxIngress = (
+  namespace: string,
+  host: string,
+  annotations: Readonly<Record<string, string>>,
+): KubeObject => {
   const path = { path: '/', pathType: 'Prefix', backend: { service: { name: 'checkout', port: { number: 80 } } } };
   return foreignObject(
     'networking.k8s.io/v1',
@@ -26,20 +30,22 @@ const ingress = (namespace: string, host: string, annotations: Readonly<Record<s
   );
 };
 
-const canaryElsewhere = async (context: CheckContext): Promise<Outcome> => {
+const runCanaryIngressElsewhereCase = async (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
-  const [other, host] = [`${namespace}-next`, `${namespace}.example`];
-  await openShop(context, other, [ingress(other, host, { 'nginx.ingress.kubernetes.io/canary': 'true' })]);
+  const [otherNamespace, host] = [`${namespace}-next`, `${namespace}.example`];
+  await openShop(context, otherNamespace, [
+    buildNginxIngress(otherNamespace, host, { 'nginx.ingress.kubernetes.io/canary': 'true' }),
+  ]);
   return refused(context, {
-    objects: [checkout(namespace, {}), service(namespace, 'checkout'), ingress(namespace, host, {})],
+    objects: [checkout(namespace, {}), service(namespace, 'checkout'), buildNginxIngress(namespace, host, {})],
     inputs: { route: 'nginx/checkout' },
     reasonCode: 'route-unsupported',
-    text: `Ingress ${other}/checkout is already a canary for`,
+    text: `Ingress ${otherNamespace}/checkout is already a canary for`,
     allow: 'canary-elsewhere',
   });
 };
 
-const keel = (context: CheckContext): Promise<Outcome> => {
+const runKeelPolicyCase = (context: CheckContext): Promise<Outcome> => {
   const stable = checkout(context.namespace, {});
   const metadata = { ...stable.metadata, annotations: { 'keel.sh/policy': 'minor' } };
   return released(context, {
@@ -51,19 +57,19 @@ const keel = (context: CheckContext): Promise<Outcome> => {
   });
 };
 
-/** What is written for a controller that the stack has not. */
+/** These cases cover configuration for controllers that do not run on the stack. */
 export const cases: readonly CheckCase[] = [
   {
     check: 'strategy',
     name: 'readiness-gate',
     what: "a readiness gate for a target group of AWS in stable's template",
-    run: readinessGate,
+    run: runReadinessGateCase,
   },
   {
     check: 'other-paths',
     name: 'canary-elsewhere',
     what: 'a canary Ingress of nginx for the same host and path in another namespace',
-    run: canaryElsewhere,
+    run: runCanaryIngressElsewhereCase,
   },
-  { check: 'gitops', name: 'keel', what: 'a policy of Keel on stable', run: keel },
+  { check: 'gitops', name: 'keel', what: 'a policy of Keel on stable', run: runKeelPolicyCase },
 ];

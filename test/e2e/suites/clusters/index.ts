@@ -38,56 +38,67 @@ const CASES: readonly CheckCase[] = [
   ...unread,
 ];
 
-/** Releases under load at a time. */
-const LOADED = 2;
-/** Cases beside them: a refusal has no users, and is one short process. */
-const UNLOADED = 2;
+/** The number of releases that run under load at the same time. */
+const MAX_RELEASES_UNDER_LOAD = 2;
+/**
+ * The number of cases that may run in addition to those under load. A rejection needs no traffic, and is one short
+ * process.
+ */
+const EXTRA_WORKERS = 2;
 
-const HEAD = ['check', 'what was in the cluster', 'what we do', 'outcome', 'override tried'];
+const TABLE_HEADER = ['check', 'what was in the cluster', 'what we do', 'outcome', 'override tried'];
 
-/** Claims under the name of a case, and how many of them do not hold. */
-const claimsOf = (claims: Claims, name: string): { readonly own: Claims; readonly failed: () => number } => {
+/** Prefixes each assertion with the case's name, and counts those that fail. */
+const createCaseAssertions = (
+  claims: Claims,
+  name: string,
+): { readonly own: Claims; readonly failed: () => number } => {
   let failed = 0;
-  const own: Claims = {
+  const caseClaims: Claims = {
     ...claims,
-    claim: (what, holds, measured) => {
+    claim: (label, holds, measured) => {
       if (!holds) failed += 1;
-      claims.claim(`${name}: ${what}`, holds, measured);
+      claims.claim(`${name}: ${label}`, holds, measured);
     },
-    note: (what, measured) => claims.note(`${name}: ${what}`, measured),
+    note: (label, measured) => claims.note(`${name}: ${label}`, measured),
   };
-  return { own, failed: () => failed };
+  return { own: caseClaims, failed: () => failed };
 };
 
-const NONE: Outcome = { does: '', outcome: 'did not end', override: '' };
+const UNFINISHED_OUTCOME: Outcome = { does: '', outcome: 'did not end', override: '' };
 
-const runCase = async (
+const runClusterCase = async (
   context: Omit<CheckContext, 'namespace'>,
   { check, name, what, run }: CheckCase,
 ): Promise<readonly string[]> => {
-  const { own, failed } = claimsOf(context.claims, name);
+  const { own: caseClaims, failed } = createCaseAssertions(context.claims, name);
   const namespace = `clusters-${name}`;
-  const outcome = await run({ ...context, claims: own, namespace }).catch((error: unknown) => {
-    own.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
-    return NONE;
+  const outcome = await run({ ...context, claims: caseClaims, namespace }).catch((error: unknown) => {
+    caseClaims.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
+    return UNFINISHED_OUTCOME;
   });
   await abandon(context, namespace);
   const failures = failed() === 0 ? '' : `, ${failed()} CLAIMS FAILED`;
   return [check, what, outcome.does, `${outcome.outcome}${failures}`, outcome.override];
 };
 
-const chosen = ({ full, only }: Context): readonly CheckCase[] =>
-  CASES.filter((one) => (only.length > 0 ? only.includes(one.name) : full || one.isShort === true));
+const selectCases = ({ full, only }: Context): readonly CheckCase[] =>
+  CASES.filter((clusterCase) =>
+    only.length > 0 ? only.includes(clusterCase.name) : full || clusterCase.isShort === true,
+  );
 
-const runAll = async (context: Context, cases: readonly CheckCase[]): Promise<readonly (readonly string[])[]> => {
-  const gate = createGate(LOADED);
-  const waiting = cases.map((one, turn) => ({ one, turn }));
+const runCasesConcurrently = async (
+  context: Context,
+  cases: readonly CheckCase[],
+): Promise<readonly (readonly string[])[]> => {
+  const gate = createGate(MAX_RELEASES_UNDER_LOAD);
+  const waiting = cases.map((clusterCase, index) => ({ one: clusterCase, turn: index }));
   const rows: (readonly string[])[] = [];
-  const lane = async (): Promise<void> => {
+  const runWorker = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift())
-      rows[next.turn] = await runCase({ ...context, gate }, next.one);
+      rows[next.turn] = await runClusterCase({ ...context, gate }, next.one);
   };
-  await Promise.all(Array.from({ length: LOADED + UNLOADED }, lane));
+  await Promise.all(Array.from({ length: MAX_RELEASES_UNDER_LOAD + EXTRA_WORKERS }, runWorker));
   return rows;
 };
 
@@ -95,16 +106,20 @@ export const clusters: Suite = {
   name: 'clusters',
   title: 'what is usually in a cluster: each check refused before the first write, or handled without harm',
   alone: 'full',
-  releases: LOADED,
+  releases: MAX_RELEASES_UNDER_LOAD,
   components: ['meshes'],
   run: async (context) => {
     const { claims, only } = context;
-    const unknown = only.filter((name) => !CASES.some((one) => one.name === name));
-    claims.claim('every case asked for is known', unknown.length === 0, unknown.length === 0 ? 'yes' : unknown);
+    const unknownNames = only.filter((name) => !CASES.some((clusterCase) => clusterCase.name === name));
+    claims.claim(
+      'every case asked for is known',
+      unknownNames.length === 0,
+      unknownNames.length === 0 ? 'yes' : unknownNames,
+    );
     const names = CASES.map(({ name }) => name);
     claims.claim('every case has a name of its own', new Set(names).size === names.length, `${names.length} cases`);
     await defineKinds(context);
-    const rows = await runAll(context, chosen(context));
-    claims.print(`\n${aligned([HEAD, ...rows])}\n\n${DEFINED_HERE}\n`);
+    const rows = await runCasesConcurrently(context, selectCases(context));
+    claims.print(`\n${aligned([TABLE_HEADER, ...rows])}\n\n${DEFINED_HERE}\n`);
   },
 };

@@ -9,20 +9,23 @@ import { openShop, releaseInputs } from '../../harness/shop.ts';
 import { type CheckCase, type CheckContext, type Outcome, refused, release, released } from './case.ts';
 import { checkout, type Shape } from './stable-shape.ts';
 
-const FILE = 'checkout.yaml';
-const CONFIG = 'checkout-config-7g2k';
+const MANIFEST_FILE = 'checkout.yaml';
+const CONFIG_MAP_NAME = 'checkout-config-7g2k';
 
-const configMap = (namespace: string, name = CONFIG, level = 'info'): KubeObject =>
+const buildLevelConfigMap = (namespace: string, name = CONFIG_MAP_NAME, level = 'info'): KubeObject =>
   ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace }, data: { LEVEL: level } }) as KubeObject;
 
-/** As people write it, with what the API server fills in left out, and more in it than another image. */
-const written = (namespace: string, version: string): object => {
+/**
+ * Builds a Deployment manifest as people write it, without the API server's defaults. It changes `env` and `resources`
+ * as well as the image.
+ */
+const buildDeploymentManifest = (namespace: string, version: string): object => {
   const { spec, ...rest } = deployment({ namespace, name: 'checkout', version });
   const podSpec = at(spec, 'template', 'spec') as Readonly<Record<string, unknown>>;
   const [container] = podSpec['containers'] as readonly Readonly<Record<string, unknown>>[];
   const env = [
     { name: 'REGION', value: 'eu' },
-    { name: 'LEVEL', valueFrom: { configMapKeyRef: { name: CONFIG, key: 'LEVEL' } } },
+    { name: 'LEVEL', valueFrom: { configMapKeyRef: { name: CONFIG_MAP_NAME, key: 'LEVEL' } } },
   ];
   const resources = { requests: { cpu: '10m', memory: '16Mi' } };
   const template = {
@@ -32,66 +35,76 @@ const written = (namespace: string, version: string): object => {
   return { ...rest, spec: { ...(spec as object), template } };
 };
 
-const yamlOf = (...documents: readonly object[]): string =>
+const toYamlDocuments = (...documents: readonly object[]): string =>
   documents.map((document) => JSON.stringify(document, null, 2)).join('\n---\n');
 
-const filesOf = (namespace: string, version: string): Readonly<Record<string, string>> => ({
-  [FILE]: yamlOf(configMap(namespace), service(namespace, 'checkout'), written(namespace, version)),
+const buildManifestFiles = (namespace: string, version: string): Readonly<Record<string, string>> => ({
+  [MANIFEST_FILE]: toYamlDocuments(
+    buildLevelConfigMap(namespace),
+    service(namespace, 'checkout'),
+    buildDeploymentManifest(namespace, version),
+  ),
 });
 
-const good = async (context: CheckContext): Promise<Outcome> => {
+const runManifestPromotion = async (context: CheckContext): Promise<Outcome> => {
   const { outcome, opened } = await release(context, {
     version: '2.0',
     expect: 'promoted',
     does: 'releases the whole pod template',
-    foreign: [configMap(context.namespace)],
-    files: filesOf(context.namespace, '2.0'),
-    inputs: { image: '', manifest: FILE },
+    foreign: [buildLevelConfigMap(context.namespace)],
+    files: buildManifestFiles(context.namespace, '2.0'),
+    inputs: { image: '', manifest: MANIFEST_FILE },
     onlyImage: false,
   });
   const { namespace } = opened.shop;
   const [stable] = await context.kube.list(collectionOf('Deployment', namespace));
   const container = at(stable, 'spec', 'template', 'spec', 'containers', 0);
-  const wanted = at(written(namespace, '2.0'), 'spec', 'template', 'spec', 'containers', 0);
-  const members = ['image', 'env', 'resources'] as const;
-  const same = members.filter((member) => isDeepStrictEqual(at(container, member), at(wanted, member)));
-  context.claims.claim('stable has what the file says of its container', same.length === members.length, same);
+  const expectedContainer = at(buildDeploymentManifest(namespace, '2.0'), 'spec', 'template', 'spec', 'containers', 0);
+  const fields = ['image', 'env', 'resources'] as const;
+  const matchingFields = fields.filter((field) =>
+    isDeepStrictEqual(at(container, field), at(expectedContainer, field)),
+  );
+  context.claims.claim(
+    'stable has what the file says of its container',
+    matchingFields.length === fields.length,
+    matchingFields,
+  );
   return outcome;
 };
 
-/** With `image` beside the file, which has a placeholder in its place. */
-const bad = (context: CheckContext): Promise<Outcome> =>
+/** The manifest has a placeholder for the image tag, and the `image` input supplies the real image. */
+const runManifestRollback = (context: CheckContext): Promise<Outcome> =>
   released(context, {
     version: '2.0-bad50',
     expect: 'rolled-back',
     does: 'releases the whole pod template, with `image` put in',
-    foreign: [configMap(context.namespace)],
-    files: filesOf(context.namespace, 'IMAGE_TAG'),
-    inputs: { manifest: FILE, interval: '20s' },
+    foreign: [buildLevelConfigMap(context.namespace)],
+    files: buildManifestFiles(context.namespace, 'IMAGE_TAG'),
+    inputs: { manifest: MANIFEST_FILE, interval: '20s' },
   });
 
-const missing = (context: CheckContext): Promise<Outcome> =>
+const runMissingConfigMapCase = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
     reasonCode: 'invalid-config',
-    text: [`ConfigMap ${context.namespace}/${CONFIG} does not exist`, 'Did you mean checkout-config-9x4m?'],
-    foreign: [configMap(context.namespace, 'checkout-config-9x4m')],
-    files: { [FILE]: yamlOf(written(context.namespace, '2.0')) },
-    inputs: { image: '', manifest: FILE },
+    text: [`ConfigMap ${context.namespace}/${CONFIG_MAP_NAME} does not exist`, 'Did you mean checkout-config-9x4m?'],
+    foreign: [buildLevelConfigMap(context.namespace, 'checkout-config-9x4m')],
+    files: { [MANIFEST_FILE]: toYamlDocuments(buildDeploymentManifest(context.namespace, '2.0')) },
+    inputs: { image: '', manifest: MANIFEST_FILE },
   });
 
-const selector = (context: CheckContext): Promise<Outcome> => {
+const runChangedSelectorCase = (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
   const labels = { app: 'checkout', tier: 'web' };
   return refused(context, {
     reasonCode: 'invalid-config',
     text: 'selectors are immutable',
-    files: { [FILE]: yamlOf(deployment({ namespace, name: 'checkout', version: '2.0', labels })) },
-    inputs: { image: '', manifest: FILE },
+    files: { [MANIFEST_FILE]: toYamlDocuments(deployment({ namespace, name: 'checkout', version: '2.0', labels })) },
+    inputs: { image: '', manifest: MANIFEST_FILE },
   });
 };
 
-/** Slips that only a real API server knows of: the sandbox takes any pod. */
-const SLIPS: readonly (readonly [name: string, what: string, shape: Shape, text: string])[] = [
+/** Mistakes that only a real API server detects. The sandbox accepts any pod spec. */
+const MANIFEST_MISTAKES: readonly (readonly [name: string, what: string, shape: Shape, text: string])[] = [
   ['unit', '`memory: 128MiB`', { container: { resources: { limits: { memory: '128MiB' } } } }, 'quantities must match'],
   [
     'requests',
@@ -108,50 +121,56 @@ const SLIPS: readonly (readonly [name: string, what: string, shape: Shape, text:
   ],
 ];
 
-const slips: readonly CheckCase[] = SLIPS.map(([name, what, shape, text]) => ({
+const manifestMistakeCases: readonly CheckCase[] = MANIFEST_MISTAKES.map(([name, mistake, shape, text]) => ({
   check: 'manifest',
   name: `manifest-slip-${name}`,
-  what: `a manifest with ${what}`,
+  what: `a manifest with ${mistake}`,
   run: (context) =>
     refused(context, {
       reasonCode: 'refused-by-cluster',
-      text: [text, FILE],
-      // A variable of the pods.
+      text: [text, MANIFEST_FILE],
+      // The output must not mention the pods' environment variable.
       unsaid: 'REGION',
-      files: { [FILE]: yamlOf(checkout(context.namespace, { ...shape, version: '2.0' })) },
-      inputs: { image: '', manifest: FILE },
+      files: { [MANIFEST_FILE]: toYamlDocuments(checkout(context.namespace, { ...shape, version: '2.0' })) },
+      inputs: { image: '', manifest: MANIFEST_FILE },
     }),
 }));
 
-/** A Deployment that is not there yet. */
-const first =
+/** Creates the runner for a first deployment, where the Deployment does not exist yet. */
+const createFirstDeployRunner =
   (version: string, status: 'promoted' | 'rolled-back') =>
   async (context: CheckContext): Promise<Outcome> => {
     const { claims, kube, namespace, github, stack } = context;
     const objects = [
-      configMap(namespace),
+      buildLevelConfigMap(namespace),
       service(namespace, 'checkout'),
       httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
     ];
     const shop = await openShop(context, namespace, objects);
-    const inputs = { ...releaseInputs(shop, '', 'checkout'), manifest: FILE, 'ready-timeout': '20s' };
-    const done = await startAction(inputs, github.url, null, {}, filesOf(namespace, version)).done;
+    const inputs = { ...releaseInputs(shop, '', 'checkout'), manifest: MANIFEST_FILE, 'ready-timeout': '20s' };
+    const actionRun = await startAction(inputs, github.url, null, {}, buildManifestFiles(namespace, version)).done;
     const isGood = status === 'promoted';
-    claimStatus(context, done, status, isGood ? 'completed' : 'canary-not-ready', isGood ? 0 : 1);
-    const reason = done.outputs['reason'] ?? '';
-    const said = isGood ? 'there was no canary analysis' : 'was deleted';
-    claims.claim(`it says ${JSON.stringify(said)}`, reason.includes(said), reason);
-    const listed = await kube.list(collectionOf('Deployment', namespace));
-    const found = listed.map(({ metadata }) => metadata.name);
+    claimStatus(context, actionRun, status, isGood ? 'completed' : 'canary-not-ready', isGood ? 0 : 1);
+    const reason = actionRun.outputs['reason'] ?? '';
+    const expectedText = isGood ? 'there was no canary analysis' : 'was deleted';
+    claims.claim(`it says ${JSON.stringify(expectedText)}`, reason.includes(expectedText), reason);
+    const deployments = await kube.list(collectionOf('Deployment', namespace));
+    const names = deployments.map(({ metadata }) => metadata.name);
     claims.claim(
       'the Deployment is there if it is ready, and only then',
-      found.join() === (isGood ? 'checkout' : ''),
-      found,
+      names.join() === (isGood ? 'checkout' : ''),
+      names,
     );
-    const marks = listed.flatMap(({ metadata }) => Object.keys({ ...metadata.labels, ...metadata.annotations }));
-    claims.claim('it carries no mark of ours', !marks.some((mark) => mark.includes('canary-rollout')), marks);
+    const metadataKeys = deployments.flatMap(({ metadata }) =>
+      Object.keys({ ...metadata.labels, ...metadata.annotations }),
+    );
+    claims.claim(
+      'it carries no mark of ours',
+      !metadataKeys.some((key) => key.includes('canary-rollout')),
+      metadataKeys,
+    );
     if (isGood) {
-      const image = textAt(listed[0], 'spec', 'template', 'spec', 'containers', 0, 'image');
+      const image = textAt(deployments[0], 'spec', 'template', 'spec', 'containers', 0, 'image');
       claims.claim('it runs the image of the file', image === imageOf('checkout', version), image);
     }
     const writes = writesOf(auditOf(stack.auditLog, shop.user)).map(({ verb, uri }) => `${verb} ${uri}`);
@@ -161,41 +180,41 @@ const first =
   };
 
 export const cases: readonly CheckCase[] = [
-  ...slips,
+  ...manifestMistakeCases,
   {
     check: 'manifest',
     name: 'manifest-good',
     what: 'a manifest with environment from a ConfigMap, and a Service and that ConfigMap beside it',
-    run: good,
+    run: runManifestPromotion,
   },
   {
     check: 'manifest',
     name: 'manifest-bad',
     what: 'the same, with a version that fails half of its requests',
-    run: bad,
+    run: runManifestRollback,
   },
   {
     check: 'manifest',
     name: 'manifest-no-config',
     what: 'a manifest that names a ConfigMap that is not there',
-    run: missing,
+    run: runMissingConfigMapCase,
   },
   {
     check: 'manifest',
     name: 'manifest-selector',
     what: 'a manifest with another selector than stable has',
-    run: selector,
+    run: runChangedSelectorCase,
   },
   {
     check: 'manifest',
     name: 'manifest-first',
     what: 'no Deployment yet, and a manifest of it',
-    run: first('2.0', 'promoted'),
+    run: createFirstDeployRunner('2.0', 'promoted'),
   },
   {
     check: 'manifest',
     name: 'manifest-first-crash',
     what: 'no Deployment yet, and a manifest of it whose pods never become ready',
-    run: first('2.0-crash', 'rolled-back'),
+    run: createFirstDeployRunner('2.0-crash', 'rolled-back'),
   },
 ];

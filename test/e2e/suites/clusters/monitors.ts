@@ -4,15 +4,15 @@ import { paths } from '../../harness/kube.ts';
 import { type CheckCase, type CheckContext, type Outcome, released } from './case.ts';
 import { foreignObject, shopObjects } from './surroundings.ts';
 
-const COPY = 'checkout-metrics-canary';
-const LABELS = { app: 'checkout', component: 'metrics' };
+const COPIED_SERVICE_NAME = 'checkout-metrics-canary';
+const METRICS_SERVICE_LABELS = { app: 'checkout', component: 'metrics' };
 
-/** With all that the API server would refuse a second time, or hand out anew. */
-const forMetrics = (namespace: string): readonly KubeObject[] => [
+/** The Service is a NodePort, so it has fields that the API server would reject in a copy, or would allocate again. */
+const buildMetricsServiceAndMonitor = (namespace: string): readonly KubeObject[] => [
   foreignObject(
     'v1',
     'Service',
-    { name: 'checkout-metrics', namespace, labels: LABELS },
+    { name: 'checkout-metrics', namespace, labels: METRICS_SERVICE_LABELS },
     {
       spec: {
         type: 'NodePort',
@@ -26,38 +26,41 @@ const forMetrics = (namespace: string): readonly KubeObject[] => [
     'monitoring.coreos.com/v1',
     'ServiceMonitor',
     { name: 'checkout', namespace },
-    { spec: { selector: { matchLabels: LABELS }, endpoints: [{ port: 'metrics' }] } },
+    { spec: { selector: { matchLabels: METRICS_SERVICE_LABELS }, endpoints: [{ port: 'metrics' }] } },
   ),
 ];
 
-/** The stack's Prometheus does not read monitors: what one would find is told by the endpoints. */
-const claimCopy = async ({ kube, namespace, claims }: CheckContext, action: RunningAction): Promise<void> => {
+/** The stack's Prometheus does not read ServiceMonitors, so the EndpointSlices show which pods a monitor would find. */
+const expectCopiedServiceSelectsCanary = async (
+  { kube, namespace, claims }: CheckContext,
+  action: RunningAction,
+): Promise<void> => {
   const [types, pods] = [new Set<unknown>(), new Set<string>()];
   const stops = await Promise.all([
-    kube.watch(paths.services(namespace), COPY, (copy) => types.add(at(copy, 'spec', 'type'))),
+    kube.watch(paths.services(namespace), COPIED_SERVICE_NAME, (copy) => types.add(at(copy, 'spec', 'type'))),
     kube.watch(paths.endpointSlices(namespace), null, (slice) => {
-      if (slice.metadata.labels?.['kubernetes.io/service-name'] !== COPY) return;
+      if (slice.metadata.labels?.['kubernetes.io/service-name'] !== COPIED_SERVICE_NAME) return;
       for (const endpoint of listAt(slice, 'endpoints')) pods.add(textAt(endpoint, 'targetRef', 'name'));
     }),
   ]);
   await action.done;
   for (const stop of stops) stop();
   claims.claim('the copy is of the type ClusterIP', [...types].join() === 'ClusterIP', [...types].join());
-  const isCanarys = pods.size > 0 && [...pods].every((name) => name.startsWith('checkout-canary-'));
-  claims.claim("its endpoints are the canary's pods, and no others", isCanarys, [...pods].join(', '));
+  const hasOnlyCanaryPods = pods.size > 0 && [...pods].every((name) => name.startsWith('checkout-canary-'));
+  claims.claim("its endpoints are the canary's pods, and no others", hasOnlyCanaryPods, [...pods].join(', '));
 };
 
-const copied = (context: CheckContext): Promise<Outcome> =>
+const runCopiedMetricsServiceCase = (context: CheckContext): Promise<Outcome> =>
   released(context, {
-    foreign: forMetrics(context.namespace),
+    foreign: buildMetricsServiceAndMonitor(context.namespace),
     version: '2.0',
     expect: 'promoted',
     does: 'copies the Service for the canary, removed at the end',
-    text: `Service ${context.namespace}/${COPY} so that the canary is scraped`,
-    meanwhile: (_opened, action) => claimCopy(context, action),
+    text: `Service ${context.namespace}/${COPIED_SERVICE_NAME} so that the canary is scraped`,
+    meanwhile: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
   });
 
-const withoutRoom = (context: CheckContext): Promise<Outcome> => {
+const runServiceQuotaCase = (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
   const quota = foreignObject(
     'v1',
@@ -66,8 +69,9 @@ const withoutRoom = (context: CheckContext): Promise<Outcome> => {
     { spec: { hard: { services: '3' } } },
   );
   return released(context, {
-    foreign: forMetrics(namespace),
-    // Last: until a new quota has been counted, the API server refuses all that it limits.
+    foreign: buildMetricsServiceAndMonitor(namespace),
+    // The quota is created last. Until a new quota's usage has been computed, the API server rejects everything that it
+    // limits.
     objects: [...shopObjects(namespace), quota],
     version: '2.0',
     expect: 'promoted',
@@ -81,12 +85,12 @@ export const cases: readonly CheckCase[] = [
     check: 'monitors',
     name: 'scraped-service-copied',
     what: 'a second Service of the type NodePort, and a ServiceMonitor of that alone',
-    run: copied,
+    run: runCopiedMetricsServiceCase,
   },
   {
     check: 'monitors',
     name: 'scraped-service-no-room',
     what: "a second Service that is scraped, and a quota with room for the canary's Service alone",
-    run: withoutRoom,
+    run: runServiceQuotaCase,
   },
 ];

@@ -8,35 +8,38 @@ import type { Sender } from '../../stack/senders.ts';
 import { type CheckCase, type CheckContext, type Outcome, type Release, refused, release } from './case.ts';
 import { foreignObject, shopObjects } from './surroundings.ts';
 
-/** A second route to the same Service, with a host of its own. */
-const adminHost = (namespace: string): string => `admin.${namespace}.example`;
+/** Returns the host of a second route to the same Service. */
+const getAdminHost = (namespace: string): string => `admin.${namespace}.example`;
 
-const adminRoute = (namespace: string): KubeObject => {
+const buildAdminRoute = (namespace: string): KubeObject => {
   const route = httpRoute(namespace, 'admin', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-  return { ...route, spec: { ...(route.spec as object), hostnames: [adminHost(namespace)] } } as KubeObject;
+  return { ...route, spec: { ...(route.spec as object), hostnames: [getAdminHost(namespace)] } } as KubeObject;
 };
 
-const withAdmin = (namespace: string): readonly KubeObject[] => [...shopObjects(namespace), adminRoute(namespace)];
+const buildShopWithAdminRoute = (namespace: string): readonly KubeObject[] => [
+  ...shopObjects(namespace),
+  buildAdminRoute(namespace),
+];
 
-/** Every other request by each of both hosts. */
-const bothHosts = ({ host, namespace }: Shop): Sender => {
-  const senders = [httpSender(host), httpSender(adminHost(namespace))] as const;
-  let turn = 0;
+/** Creates a sender that alternates between the shop's host and the admin host. */
+const createTwoHostSender = ({ host, namespace }: Shop): Sender => {
+  const senders = [httpSender(host), httpSender(getAdminHost(namespace))] as const;
+  let requestCount = 0;
   return {
-    send: () => senders[turn++ % 2 === 0 ? 0 : 1].send(),
+    send: () => senders[requestCount++ % 2 === 0 ? 0 : 1].send(),
     close: () => {
       for (const sender of senders) sender.close();
     },
   };
 };
 
-const outcomeOf = async (context: CheckContext, wanted: Release): Promise<Outcome> =>
-  (await release(context, wanted)).outcome;
+const runReleaseForOutcome = async (context: CheckContext, setup: Release): Promise<Outcome> =>
+  (await release(context, setup)).outcome;
 
-/** Users who come by the route that is not named lose nothing either, and are counted. */
-const unnamed = (context: CheckContext): Promise<Outcome> =>
-  outcomeOf(context, {
-    objects: withAdmin(context.namespace),
+/** Requests through a route that `route` does not name are counted in the report, and none of them is lost. */
+const runUnnamedRouteCase = (context: CheckContext): Promise<Outcome> =>
+  runReleaseForOutcome(context, {
+    objects: buildShopWithAdminRoute(context.namespace),
     version: '2.0',
     expect: 'promoted',
     does: 'warns with the block to paste, measures what comes that way, says "all traffic on the route"',
@@ -47,17 +50,19 @@ const unnamed = (context: CheckContext): Promise<Outcome> =>
       'The new version serves all traffic on the route',
     ],
     meanwhile: async (_, action) => {
-      const sender = httpSender(adminHost(context.namespace));
+      const sender = httpSender(getAdminHost(context.namespace));
       await untilServed(sender);
-      const others = startTraffic({ sender, rps: 100, seed: `${context.seed} admin` });
+      const adminTraffic = startTraffic({ sender, rps: 100, seed: `${context.seed} admin` });
       await action.done;
-      const report = await others.end();
+      const report = await adminTraffic.end();
       context.claims.claim('no request of the other route is lost', lost(report) === 0, lostText(report));
     },
   });
 
-/** The same host by a kind of another router. */
-const ingressRoute = (namespace: string): KubeObject =>
+/**
+ * Builds a Traefik IngressRoute for the admin host. The kind belongs to a different router than the shop's HTTPRoute.
+ */
+const buildAdminIngressRoute = (namespace: string): KubeObject =>
   foreignObject(
     'traefik.io/v1alpha1',
     'IngressRoute',
@@ -68,7 +73,7 @@ const ingressRoute = (namespace: string): KubeObject =>
         routes: [
           {
             kind: 'Rule',
-            match: `Host(\`${adminHost(namespace)}\`)`,
+            match: `Host(\`${getAdminHost(namespace)}\`)`,
             services: [{ name: 'checkout', port: 80 }],
           },
         ],
@@ -76,70 +81,78 @@ const ingressRoute = (namespace: string): KubeObject =>
     },
   );
 
-/** When stable gets the new version, epoch ms; null: the action ended before. */
-const updatedAt = async ({ kube, namespace }: CheckContext, done: Promise<unknown>): Promise<number | null> => {
+/** Returns the epoch ms at which stable got the new version, or null if the action ended first. */
+const waitForStableUpdate = async (
+  { kube, namespace }: CheckContext,
+  done: Promise<unknown>,
+): Promise<number | null> => {
   let isOver = false;
   void done.finally(() => {
     isOver = true;
   });
   while (!isOver) {
-    const asked = Date.now();
+    const polledAt = Date.now();
     const stable = await kube.get(`${paths.deployments(namespace)}/checkout`);
     const [container] = listAt(stable, 'spec', 'template', 'spec', 'containers');
-    if (textAt(container, 'image').endsWith(':2.0')) return asked;
+    if (textAt(container, 'image').endsWith(':2.0')) return polledAt;
     await sleep(50);
   }
   return null;
 };
 
-/** Users who come by a kind of another router are told of, and have stable until it is updated. */
-const otherKind = (context: CheckContext): Promise<Outcome> =>
-  outcomeOf(context, {
-    foreign: [ingressRoute(context.namespace)],
+/**
+ * The action warns about traffic through another router's kind. That traffic gets the old version until stable is
+ * updated.
+ */
+const runIngressRouteBypassCase = (context: CheckContext): Promise<Outcome> =>
+  runReleaseForOutcome(context, {
+    foreign: [buildAdminIngressRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
     does: 'warns, and says "all traffic on the route"',
     inputs: { route: 'httproute/checkout' },
     text: ["IngressRoute admin also sends traffic to stable's pods", 'The new version serves all traffic on the route'],
     meanwhile: async (_, action) => {
-      const sender = httpSender(adminHost(context.namespace));
+      const sender = httpSender(getAdminHost(context.namespace));
       await untilServed(sender);
-      const others = startTraffic({ sender, rps: 50, seed: `${context.seed} admin` });
-      const updated = await updatedAt(context, action.done);
+      const adminTraffic = startTraffic({ sender, rps: 50, seed: `${context.seed} admin` });
+      const stableUpdatedAt = await waitForStableUpdate(context, action.done);
       await action.done;
-      const report = await others.end();
-      const before = others.answers.filter(({ endedAt }) => updated !== null && endedAt < updated);
-      const early = before.filter(({ version }) => version === '2.0').length;
-      const isOld = before.length > 0 && early === 0;
+      const report = await adminTraffic.end();
+      const responsesBeforeUpdate = adminTraffic.answers.filter(
+        ({ endedAt }) => stableUpdatedAt !== null && endedAt < stableUpdatedAt,
+      );
+      const newVersionCount = responsesBeforeUpdate.filter(({ version }) => version === '2.0').length;
+      const isOnlyOldVersion = responsesBeforeUpdate.length > 0 && newVersionCount === 0;
       context.claims.claim(
         'who comes by the IngressRoute has the old version until stable is updated',
-        isOld,
-        `${early} of ${before.length} answers were of the new version`,
+        isOnlyOldVersion,
+        `${newVersionCount} of ${responsesBeforeUpdate.length} answers were of the new version`,
       );
       context.claims.claim('no request of the IngressRoute is lost', lost(report) === 0, lostText(report));
     },
   });
 
-const ambiguous = (context: CheckContext): Promise<Outcome> =>
+const runAmbiguousRouteCase = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
-    objects: withAdmin(context.namespace),
+    objects: buildShopWithAdminRoute(context.namespace),
     reasonCode: 'ambiguous-route',
     text: ['httproute/admin', 'httproute/checkout', 'route: |'],
   });
 
-const BOTH = 'httproute/checkout\nhttproute/admin';
+const BOTH_ROUTES = 'httproute/checkout\nhttproute/admin';
 
-const named = (version: string, expect: Release['expect']) => (context: CheckContext) =>
-  outcomeOf(context, {
-    objects: withAdmin(context.namespace),
+const createBothRoutesRunner = (version: string, expect: Release['expect']) => (context: CheckContext) =>
+  runReleaseForOutcome(context, {
+    objects: buildShopWithAdminRoute(context.namespace),
     version,
     expect,
     does: 'both forward in order, and back at once',
-    inputs: { route: BOTH, weights: '20, 50' },
-    sender: bothHosts,
+    inputs: { route: BOTH_ROUTES, weights: '20, 50' },
+    sender: createTwoHostSender,
   });
 
-const beside = (namespace: string): readonly KubeObject[] => [
+const buildInternalServiceAndIngress = (namespace: string): readonly KubeObject[] => [
   { ...service(namespace, 'checkout-internal', { app: 'checkout' }) },
   foreignObject(
     'networking.k8s.io/v1',
@@ -151,9 +164,9 @@ const beside = (namespace: string): readonly KubeObject[] => [
   ),
 ];
 
-const otherWays = (context: CheckContext): Promise<Outcome> =>
-  outcomeOf(context, {
-    foreign: beside(context.namespace),
+const runServiceAndIngressBypassCase = (context: CheckContext): Promise<Outcome> =>
+  runReleaseForOutcome(context, {
+    foreign: buildInternalServiceAndIngress(context.namespace),
     version: '2.0',
     expect: 'promoted',
     does: 'warns; "all traffic" is not said',
@@ -167,42 +180,46 @@ const otherWays = (context: CheckContext): Promise<Outcome> =>
 
 // --- promote-at: last-step ------------------------------------------------------
 
-interface Pods {
-  /** Fewest ready pods of stable, most pods of both arms together, and most of the canary's. */
+interface PodCountExtremes {
+  /**
+   * The fewest ready stable pods. The next two fields are the most pods of both versions together, and the most canary
+   * pods.
+   */
   leastStable: number;
   mostPods: number;
   mostCanary: number;
 }
 
-const isOf = (pod: KubeObject, owner: string): boolean => textAt(pod, 'metadata', 'name').startsWith(`${owner}-`);
+const isPodOwnedBy = (pod: KubeObject, owner: string): boolean =>
+  textAt(pod, 'metadata', 'name').startsWith(`${owner}-`);
 
-const isReady = (pod: KubeObject): boolean =>
+const isPodReady = (pod: KubeObject): boolean =>
   listAt(pod, 'status', 'conditions').some(
     (condition) => textAt(condition, 'type') === 'Ready' && textAt(condition, 'status') === 'True',
   );
 
-const count = async ({ kube, namespace }: CheckContext, most: Pods): Promise<void> => {
+const recordPodCounts = async ({ kube, namespace }: CheckContext, extremes: PodCountExtremes): Promise<void> => {
   const pods = (await kube.list(paths.pods(namespace))).filter(
     ({ metadata }) => !('deletionTimestamp' in metadata) && metadata.name.startsWith('checkout-'),
   );
-  const canary = pods.filter((pod) => isOf(pod, 'checkout-canary'));
-  const stable = pods.filter((pod) => !canary.includes(pod) && isReady(pod));
-  most.leastStable = Math.min(most.leastStable, stable.length);
-  most.mostPods = Math.max(most.mostPods, pods.length);
-  most.mostCanary = Math.max(most.mostCanary, canary.length);
+  const canary = pods.filter((pod) => isPodOwnedBy(pod, 'checkout-canary'));
+  const stable = pods.filter((pod) => !canary.includes(pod) && isPodReady(pod));
+  extremes.leastStable = Math.min(extremes.leastStable, stable.length);
+  extremes.mostPods = Math.max(extremes.mostPods, pods.length);
+  extremes.mostCanary = Math.max(extremes.mostCanary, canary.length);
 };
 
 const REPLICAS = 4;
 
-const inPlace = (version: string, expect: Release['expect']) => async (context: CheckContext) => {
+const createLastStepPromotionRunner = (version: string, expect: Release['expect']) => async (context: CheckContext) => {
   const { claims, kube, namespace } = context;
-  const most: Pods = { leastStable: REPLICAS, mostPods: 0, mostCanary: 0 };
+  const extremes: PodCountExtremes = { leastStable: REPLICAS, mostPods: 0, mostCanary: 0 };
   const objects = shopObjects(namespace).map((object) =>
     object.kind === 'Deployment'
       ? ({ ...object, spec: { ...(object.spec as object), replicas: REPLICAS } } as KubeObject)
       : object,
   );
-  let unavailable = 0;
+  let maxUnavailable = 0;
   const { outcome, run } = await release(context, {
     objects,
     version,
@@ -211,22 +228,27 @@ const inPlace = (version: string, expect: Release['expect']) => async (context: 
     inputs: { 'promote-at': 'last-step', weights: '25, 50' },
     meanwhile: async (_, action) => {
       const stable = await kube.get(`${paths.deployments(namespace)}/checkout`);
-      // 25 % of four, the default: https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
-      unavailable = Math.floor(numberAt(stable, 'spec', 'replicas') / 4);
+      // `maxUnavailable` defaults to 25% of the four replicas:
+      // https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
+      maxUnavailable = Math.floor(numberAt(stable, 'spec', 'replicas') / 4);
       let isOver = false;
       void action.done.finally(() => {
         isOver = true;
       });
       while (!isOver) {
-        await count(context, most);
+        await recordPodCounts(context, extremes);
         await sleep(100);
       }
     },
   });
-  const least = REPLICAS - unavailable;
-  claims.claim(`stable has at least ${least} ready pods throughout`, most.leastStable >= least, most);
-  claims.claim('the canary has no more pods than its last weight needs', most.mostCanary <= REPLICAS / 2, most);
-  const peak = `at most ${most.mostPods} pods, stable never below ${most.leastStable} of ${REPLICAS}`;
+  const minReadyPods = REPLICAS - maxUnavailable;
+  claims.claim(
+    `stable has at least ${minReadyPods} ready pods throughout`,
+    extremes.leastStable >= minReadyPods,
+    extremes,
+  );
+  claims.claim('the canary has no more pods than its last weight needs', extremes.mostCanary <= REPLICAS / 2, extremes);
+  const peak = `at most ${extremes.mostPods} pods, stable never below ${extremes.leastStable} of ${REPLICAS}`;
   claims.note('peak pods', peak);
   claims.claim('it is told', expect === 'rolled-back' || run.log.includes('in place, with the canary at 50%'), peak);
   return { ...outcome, outcome: `${outcome.outcome}; ${peak}` };
@@ -237,48 +259,48 @@ export const cases: readonly CheckCase[] = [
     check: 'other-paths',
     name: 'route-not-named',
     what: 'a second HTTPRoute to the Service, not named, with 100 requests/s',
-    run: unnamed,
+    run: runUnnamedRouteCase,
   },
   {
     check: 'other-paths',
     name: 'other-kind',
     what: 'an IngressRoute to the Service, beside its HTTPRoute, with 50 requests/s',
-    run: otherKind,
+    run: runIngressRouteBypassCase,
   },
   {
     check: 'other-paths',
     name: 'routes-none-named',
     what: 'two HTTPRoutes to the Service, none named',
-    run: ambiguous,
+    run: runAmbiguousRouteCase,
   },
   {
     check: 'other-paths',
     name: 'routes-named-good',
     what: 'two HTTPRoutes to the Service, both named, users on both',
-    run: named('2.0', 'promoted'),
+    run: createBothRoutesRunner('2.0', 'promoted'),
   },
   {
     check: 'other-paths',
     name: 'routes-named-bad',
     what: 'the same with a bad version',
-    run: named('2.0-bad50', 'rolled-back'),
+    run: createBothRoutesRunner('2.0-bad50', 'rolled-back'),
   },
   {
     check: 'other-paths',
     name: 'service-and-ingress',
     what: "a second Service of stable's pods, and an Ingress to it",
-    run: otherWays,
+    run: runServiceAndIngressBypassCase,
   },
   {
     check: 'capacity',
     name: 'last-step-good',
     what: 'no room for a second full set of pods: `promote-at: last-step`',
-    run: inPlace('2.0', 'promoted'),
+    run: createLastStepPromotionRunner('2.0', 'promoted'),
   },
   {
     check: 'capacity',
     name: 'last-step-bad',
     what: 'the same with a bad version',
-    run: inPlace('2.0-bad50', 'rolled-back'),
+    run: createLastStepPromotionRunner('2.0-bad50', 'rolled-back'),
   },
 ];

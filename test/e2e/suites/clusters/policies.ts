@@ -13,10 +13,10 @@ import {
 } from './case.ts';
 import { foreignObject, shopObjects } from './surroundings.ts';
 
-const CHECKOUT = { matchLabels: { app: 'checkout' } };
-const MISMATCH = 'policy-mismatch';
+const CHECKOUT_SELECTOR = { matchLabels: { app: 'checkout' } };
+const POLICY_MISMATCH = 'policy-mismatch';
 
-const policy = (
+const buildPolicyObject = (
   namespace: string,
   apiVersion: string,
   kind: string,
@@ -24,74 +24,75 @@ const policy = (
   name = 'checkout',
 ): KubeObject => foreignObject(apiVersion, kind, { name, namespace }, { spec });
 
-type Make = (namespace: string) => KubeObject;
+type PolicyBuilder = (namespace: string) => KubeObject;
 
-const NETWORKING = 'networking.k8s.io/v1';
-const networkPolicy: Make = (namespace) =>
-  policy(namespace, NETWORKING, 'NetworkPolicy', {
-    podSelector: CHECKOUT,
+const NETWORKING_API_VERSION = 'networking.k8s.io/v1';
+const buildStableNetworkPolicy: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, NETWORKING_API_VERSION, 'NetworkPolicy', {
+    podSelector: CHECKOUT_SELECTOR,
     policyTypes: ['Ingress', 'Egress'],
     ingress: [{ from: [{ namespaceSelector: {} }], ports: [{ port: 8080, protocol: 'TCP' }] }],
     egress: [{ to: [{ podSelector: { matchLabels: { app: 'database' } } }] }],
   });
-const database: Make = (namespace) =>
-  policy(
+const buildDatabaseNetworkPolicy: PolicyBuilder = (namespace) =>
+  buildPolicyObject(
     namespace,
-    NETWORKING,
+    NETWORKING_API_VERSION,
     'NetworkPolicy',
     {
       podSelector: { matchLabels: { app: 'database' } },
       policyTypes: ['Ingress'],
-      ingress: [{ from: [{ podSelector: CHECKOUT }], ports: [{ port: 5432, protocol: 'TCP' }] }],
+      ingress: [{ from: [{ podSelector: CHECKOUT_SELECTOR }], ports: [{ port: 5432, protocol: 'TCP' }] }],
     },
     'database',
   );
-const budget: Make = (namespace) =>
-  policy(namespace, 'policy/v1', 'PodDisruptionBudget', { selector: CHECKOUT, minAvailable: 2 });
-const podMonitor: Make = (namespace) =>
-  policy(namespace, 'monitoring.coreos.com/v1', 'PodMonitor', {
-    selector: CHECKOUT,
+const buildDisruptionBudget: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'policy/v1', 'PodDisruptionBudget', { selector: CHECKOUT_SELECTOR, minAvailable: 2 });
+const buildPodMonitor: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'monitoring.coreos.com/v1', 'PodMonitor', {
+    selector: CHECKOUT_SELECTOR,
     podMetricsEndpoints: [{ port: 'http' }],
   });
-const serviceMonitor: Make = (namespace) =>
-  policy(namespace, 'monitoring.coreos.com/v1', 'ServiceMonitor', {
+const buildServiceMonitor: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'monitoring.coreos.com/v1', 'ServiceMonitor', {
     selector: { matchLabels: { 'app.kubernetes.io/managed-by': 'Helm' } },
     endpoints: [{ port: 'http' }],
   });
-const backendTls: Make = (namespace) =>
-  policy(namespace, 'gateway.networking.k8s.io/v1', 'BackendTLSPolicy', {
+const buildBackendTlsPolicy: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'gateway.networking.k8s.io/v1', 'BackendTLSPolicy', {
     targetRefs: [{ group: '', kind: 'Service', name: 'checkout' }],
     validation: { hostname: 'checkout.example', wellKnownCACertificates: 'System' },
   });
-/** For the route: Envoy Gateway does not read weights beside it. */
-const hashed: Make = (namespace) =>
-  policy(namespace, 'gateway.envoyproxy.io/v1alpha1', 'BackendTrafficPolicy', {
+/** Builds a consistent-hash policy for the route. With it, Envoy Gateway ignores the route's weights. */
+const buildConsistentHashPolicy: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'gateway.envoyproxy.io/v1alpha1', 'BackendTrafficPolicy', {
     targetRefs: [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', name: 'checkout' }],
     loadBalancer: { type: 'ConsistentHash', consistentHash: { type: 'SourceIP' } },
   });
-const login: Make = (namespace) =>
-  policy(namespace, 'gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', {
+const buildBasicAuthPolicy: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', {
     targetRefs: [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', name: 'checkout' }],
     basicAuth: { users: { name: 'staff' } },
   });
-const destinationRule: Make = (namespace) =>
-  policy(namespace, 'networking.istio.io/v1', 'DestinationRule', {
+const buildMutualTlsDestinationRule: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'networking.istio.io/v1', 'DestinationRule', {
     host: 'checkout',
-    // Istio's gateway on the stack has no certificates, and would wait for them.
+    // The rule is not exported, because the stack's Istio gateway has no certificates and would wait for them.
     exportTo: ['.'],
     trafficPolicy: { tls: { mode: 'ISTIO_MUTUAL' } },
   });
-const ofIstio =
-  (kind: string, spec: KubeObject['spec'], group = 'security'): Make =>
+const createIstioPolicyBuilder =
+  (kind: string, spec: KubeObject['spec'], group = 'security'): PolicyBuilder =>
   (namespace) =>
-    policy(namespace, `${group}.istio.io/v1`, kind, spec);
-const PROXIES = { workloadSelector: { labels: { app: 'checkout' } } };
-const envoyFilter: Make = (namespace) => policy(namespace, 'networking.istio.io/v1alpha3', 'EnvoyFilter', PROXIES);
-const linkerdServer: Make = (namespace) =>
-  policy(namespace, 'policy.linkerd.io/v1beta3', 'Server', { podSelector: CHECKOUT, port: 8080 });
+    buildPolicyObject(namespace, `${group}.istio.io/v1`, kind, spec);
+const CHECKOUT_WORKLOAD_SELECTOR = { workloadSelector: { labels: { app: 'checkout' } } };
+const buildEnvoyFilter: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'networking.istio.io/v1alpha3', 'EnvoyFilter', CHECKOUT_WORKLOAD_SELECTOR);
+const buildLinkerdServer: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'policy.linkerd.io/v1beta3', 'Server', { podSelector: CHECKOUT_SELECTOR, port: 8080 });
 
-/** Kinds of one shape: each names the Service that it is for. */
-const ON_SERVICES: readonly (readonly [kind: string, apiVersion: string, field: string])[] = [
+/** Policy kinds that share one shape: each names its target Service in the given field. */
+const SERVICE_POLICY_KINDS: readonly (readonly [kind: string, apiVersion: string, field: string])[] = [
   ['XBackendTrafficPolicy', 'gateway.networking.x-k8s.io/v1alpha1', 'targetRefs'],
   ['BackendTrafficPolicy', 'gateway.envoyproxy.io/v1alpha1', 'targetRefs'],
   ['BackendConfigPolicy', 'gateway.kgateway.dev/v1alpha1', 'targetRefs'],
@@ -102,100 +103,126 @@ const ON_SERVICES: readonly (readonly [kind: string, apiVersion: string, field: 
   ['TargetGroupConfiguration', 'gateway.k8s.aws/v1beta1', 'targetReference'],
 ];
 
-const onService =
-  (kind: string, apiVersion: string, field: string): Make =>
+const createServicePolicyBuilder =
+  (kind: string, apiVersion: string, field: string): PolicyBuilder =>
   (namespace) => {
     const ref = { group: '', kind: 'Service', name: 'checkout' };
-    return policy(namespace, apiVersion, kind, { [field]: field === 'targetRefs' ? [ref] : ref });
+    return buildPolicyObject(namespace, apiVersion, kind, { [field]: field === 'targetRefs' ? [ref] : ref });
   };
 
-const cilium: Make = (namespace) =>
-  policy(namespace, 'cilium.io/v2', 'CiliumNetworkPolicy', { endpointSelector: CHECKOUT, ingress: [{}] });
+const buildCiliumNetworkPolicy: PolicyBuilder = (namespace) =>
+  buildPolicyObject(namespace, 'cilium.io/v2', 'CiliumNetworkPolicy', {
+    endpointSelector: CHECKOUT_SELECTOR,
+    ingress: [{}],
+  });
 
-/** A Service with a label that says who made it, and which is never copied. */
-const fromHelm = (namespace: string): readonly KubeObject[] => {
-  const made = service(namespace, 'checkout');
+/** Builds a shop whose Service has Helm's `managed-by` label, which is never copied to the canary Service. */
+const buildShopWithHelmService = (namespace: string): readonly KubeObject[] => {
+  const checkoutService = service(namespace, 'checkout');
   const labels = { app: 'checkout', 'app.kubernetes.io/managed-by': 'Helm' };
   return [
     deployment({ namespace, name: 'checkout', version: '1.0' }),
-    { ...made, metadata: { ...made.metadata, labels } },
+    { ...checkoutService, metadata: { ...checkoutService.metadata, labels } },
     httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
   ];
 };
 
-const SELECTS = 'selects the pods of Deployment checkout but not the canary';
+const CANARY_NOT_SELECTED_TEXT = 'selects the pods of Deployment checkout but not the canary';
 
-const refusal =
-  (make: Make, text: string, more: Partial<Refusal> = {}) =>
+const createPolicyRejectionRunner =
+  (buildPolicy: PolicyBuilder, text: string, overrides: Partial<Refusal> = {}) =>
   (context: CheckContext) => {
-    const object = make(context.namespace);
+    const object = buildPolicy(context.namespace);
     const allow = `${object.kind}/${object.metadata.name}`;
-    return refused(context, { foreign: [object], reasonCode: MISMATCH, text: [allow, text], allow, ...more });
+    return refused(context, {
+      foreign: [object],
+      reasonCode: POLICY_MISMATCH,
+      text: [allow, text],
+      allow,
+      ...overrides,
+    });
   };
 
-/** Of those that are never copied, which stand for the rest in one refusal. */
+/** A sample of the policies that are never copied. It represents all of them in the case with several rejections. */
 export const ONE_OF_EACH = [
-  onService('XBackendTrafficPolicy', 'gateway.networking.x-k8s.io/v1alpha1', 'targetRefs'),
-  linkerdServer,
+  createServicePolicyBuilder('XBackendTrafficPolicy', 'gateway.networking.x-k8s.io/v1alpha1', 'targetRefs'),
+  buildLinkerdServer,
 ];
 
-/** What would be made of it for the canary is taken by the API server as a dry run. */
-const plannedCopy = (make: Make) => async (context: CheckContext) => {
-  const object = make(context.namespace);
+/**
+ * Creates a runner that asserts that `plan` lists the canary's copy of the policy. The API server validates that copy
+ * in a dry run.
+ */
+const createPlannedCopyRunner = (buildPolicy: PolicyBuilder) => async (context: CheckContext) => {
+  const object = buildPolicy(context.namespace);
   const shop = await openSetting(context, { foreign: [object] });
-  const done = await runAction(context, { ...inputsOf(shop, {}), metrics: '', prometheus: '', command: 'plan' });
-  claimStatus(context, done, 'planned', 'planned', 0);
+  const planRun = await runAction(context, { ...inputsOf(shop, {}), metrics: '', prometheus: '', command: 'plan' });
+  claimStatus(context, planRun, 'planned', 'planned', 0);
   const copy = `${object.kind} ${context.namespace}/${object.metadata.name}-canary`;
-  context.claims.claim(`the plan makes ${copy}`, done.log.includes(copy), copy);
+  context.claims.claim(`the plan makes ${copy}`, planRun.log.includes(copy), copy);
   return { does: 'copies it for the canary, removed at the end', outcome: 'planned', override: '' };
 };
 
-const COPIED = [networkPolicy, database, budget, podMonitor, destinationRule];
-const COPIES =
+const COPIED_POLICY_BUILDERS = [
+  buildStableNetworkPolicy,
+  buildDatabaseNetworkPolicy,
+  buildDisruptionBudget,
+  buildPodMonitor,
+  buildMutualTlsDestinationRule,
+];
+const COPIED_POLICIES_DESCRIPTION =
   'NetworkPolicy of stable, NetworkPolicy of its database, PodDisruptionBudget, PodMonitor, DestinationRule';
 
-const copied = (version: string, expect: 'promoted' | 'rolled-back') => (context: CheckContext) =>
+const createCopiedPoliciesRunner = (version: string, expect: 'promoted' | 'rolled-back') => (context: CheckContext) =>
   released(context, {
-    foreign: COPIED.map((make) => make(context.namespace)),
+    foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
     version,
     expect,
     does: 'copies them for the canary, removed at the end',
     text: ['Copying ', 'NetworkPolicy'],
   });
 
-const copiedMonitor = (context: CheckContext) =>
+const runCopiedServiceMonitorCase = (context: CheckContext) =>
   released(context, {
-    objects: fromHelm(context.namespace),
-    foreign: [serviceMonitor(context.namespace)],
+    objects: buildShopWithHelmService(context.namespace),
+    foreign: [buildServiceMonitor(context.namespace)],
     version: '2.0',
     expect: 'promoted',
     does: 'copies it for the canary Service, removed at the end',
   });
 
-const ALLOWED =
+const ALLOWED_POLICIES =
   'NetworkPolicy/checkout\nNetworkPolicy/database\nPodDisruptionBudget/checkout\nPodMonitor/checkout\nDestinationRule/checkout';
 
-const goesOn = (context: CheckContext) =>
-  allowed(context, ALLOWED, {
-    foreign: COPIED.map((make) => make(context.namespace)),
+const runAllowedPoliciesCase = (context: CheckContext) =>
+  allowed(context, ALLOWED_POLICIES, {
+    foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
     version: '2.0',
     expect: 'promoted',
     does: 'goes on with a warning for each',
-    text: SELECTS,
+    text: CANARY_NOT_SELECTED_TEXT,
   });
 
-/** The same rules for both arms, in one object or in two: nothing to say. */
-const covered = (context: CheckContext) => {
+/**
+ * Both versions are already covered by policies, in one object or in two, so the action has nothing to copy or report.
+ */
+const runCanaryAlreadyCoveredCase = (context: CheckContext) => {
   const { namespace } = context;
-  const forBoth = { podSelector: {}, policyTypes: ['Ingress' as const], ingress: [{}] };
-  const canary = { matchLabels: { app: 'checkout-canary' } };
+  const allPodsSpec = { podSelector: {}, policyTypes: ['Ingress' as const], ingress: [{}] };
+  const canarySelector = { matchLabels: { app: 'checkout-canary' } };
   return released(context, {
     objects: shopObjects(namespace),
     foreign: [
-      policy(namespace, NETWORKING, 'NetworkPolicy', forBoth, 'everybody'),
-      budget(namespace),
-      policy(namespace, 'policy/v1', 'PodDisruptionBudget', { selector: canary, maxUnavailable: 1 }, 'canary'),
-      policy(namespace, 'networking.istio.io/v1', 'DestinationRule', { host: '*.svc.cluster.local' }, 'all'),
+      buildPolicyObject(namespace, NETWORKING_API_VERSION, 'NetworkPolicy', allPodsSpec, 'everybody'),
+      buildDisruptionBudget(namespace),
+      buildPolicyObject(
+        namespace,
+        'policy/v1',
+        'PodDisruptionBudget',
+        { selector: canarySelector, maxUnavailable: 1 },
+        'canary',
+      ),
+      buildPolicyObject(namespace, 'networking.istio.io/v1', 'DestinationRule', { host: '*.svc.cluster.local' }, 'all'),
     ],
     version: '2.0',
     expect: 'promoted',
@@ -203,7 +230,7 @@ const covered = (context: CheckContext) => {
   });
 };
 
-const of = (check: string, name: string, what: string, run: CheckCase['run']): CheckCase => ({
+const buildPolicyCase = (check: string, name: string, what: string, run: CheckCase['run']): CheckCase => ({
   check,
   name,
   what,
@@ -211,59 +238,110 @@ const of = (check: string, name: string, what: string, run: CheckCase['run']): C
 });
 
 export const cases: readonly CheckCase[] = [
-  of('gateway-policies', 'backend-tls-policy', "a BackendTLSPolicy on stable's Service", plannedCopy(backendTls)),
-  ...ON_SERVICES.map(([kind, apiVersion, field]) =>
-    of(
+  buildPolicyCase(
+    'gateway-policies',
+    'backend-tls-policy',
+    "a BackendTLSPolicy on stable's Service",
+    createPlannedCopyRunner(buildBackendTlsPolicy),
+  ),
+  ...SERVICE_POLICY_KINDS.map(([kind, apiVersion, field]) =>
+    buildPolicyCase(
       'gateway-policies',
       kind.toLowerCase(),
       `a ${kind} on stable's Service`,
       kind.endsWith('TrafficPolicy')
-        ? refusal(onService(kind, apiVersion, field), 'is attached to Service checkout')
-        : plannedCopy(onService(kind, apiVersion, field)),
+        ? createPolicyRejectionRunner(
+            createServicePolicyBuilder(kind, apiVersion, field),
+            'is attached to Service checkout',
+          )
+        : createPlannedCopyRunner(createServicePolicyBuilder(kind, apiVersion, field)),
     ),
   ),
-  of(
+  buildPolicyCase(
     'gateway-policies',
     'hashed-weights',
     'a BackendTrafficPolicy that hashes clients',
-    refusal(hashed, 'ignore weights'),
+    createPolicyRejectionRunner(buildConsistentHashPolicy, 'ignore weights'),
   ),
-  of(
+  buildPolicyCase(
     'mesh-policies',
     'authorization-policy',
     "an Istio AuthorizationPolicy for stable's pods",
-    plannedCopy(ofIstio('AuthorizationPolicy', { selector: CHECKOUT, rules: [{}] })),
+    createPlannedCopyRunner(
+      createIstioPolicyBuilder('AuthorizationPolicy', { selector: CHECKOUT_SELECTOR, rules: [{}] }),
+    ),
   ),
-  of(
+  buildPolicyCase(
     'mesh-policies',
     'peer-authentication',
     "an Istio PeerAuthentication for stable's pods",
-    plannedCopy(ofIstio('PeerAuthentication', { selector: CHECKOUT, mtls: { mode: 'STRICT' } })),
+    createPlannedCopyRunner(
+      createIstioPolicyBuilder('PeerAuthentication', { selector: CHECKOUT_SELECTOR, mtls: { mode: 'STRICT' } }),
+    ),
   ),
-  of(
+  buildPolicyCase(
     'mesh-policies',
     'istio-sidecar',
     "an Istio Sidecar for stable's pods",
-    plannedCopy(ofIstio('Sidecar', { workloadSelector: { labels: { app: 'checkout' } } }, 'networking')),
+    createPlannedCopyRunner(
+      createIstioPolicyBuilder('Sidecar', { workloadSelector: { labels: { app: 'checkout' } } }, 'networking'),
+    ),
   ),
-  of(
+  buildPolicyCase(
     'mesh-policies',
     'request-authentication',
     "an Istio RequestAuthentication for stable's pods",
-    plannedCopy(ofIstio('RequestAuthentication', { selector: CHECKOUT })),
+    createPlannedCopyRunner(createIstioPolicyBuilder('RequestAuthentication', { selector: CHECKOUT_SELECTOR })),
   ),
-  of('mesh-policies', 'envoy-filter', "an Istio EnvoyFilter for stable's proxies", plannedCopy(envoyFilter)),
-  of('mesh-policies', 'linkerd-server', "a Linkerd Server for stable's pods", refusal(linkerdServer, SELECTS)),
-  of(
+  buildPolicyCase(
+    'mesh-policies',
+    'envoy-filter',
+    "an Istio EnvoyFilter for stable's proxies",
+    createPlannedCopyRunner(buildEnvoyFilter),
+  ),
+  buildPolicyCase(
+    'mesh-policies',
+    'linkerd-server',
+    "a Linkerd Server for stable's pods",
+    createPolicyRejectionRunner(buildLinkerdServer, CANARY_NOT_SELECTED_TEXT),
+  ),
+  buildPolicyCase(
     'preview-policies',
     'login-of-the-route',
     'a SecurityPolicy for the route, and `preview`',
-    refusal(login, 'would bypass it', { inputs: { preview: 'header x-canary=always' } }),
+    createPolicyRejectionRunner(buildBasicAuthPolicy, 'would bypass it', {
+      inputs: { preview: 'header x-canary=always' },
+    }),
   ),
-  of('network-plugins', 'cilium-policy', "a CiliumNetworkPolicy for stable's pods", plannedCopy(cilium)),
-  of('network-policies', 'policies-copied-good', COPIES, copied('2.0', 'promoted')),
-  of('network-policies', 'policies-copied-bad', COPIES, copied('2.0-bad', 'rolled-back')),
-  of('monitors', 'service-monitor-copied', 'a ServiceMonitor by a label that is never copied', copiedMonitor),
-  of('network-policies', 'policies-allowed', COPIES, goesOn),
-  of('disruption-budgets', 'policies-covered', "policies for everybody, and the canary's own budget", covered),
+  buildPolicyCase(
+    'network-plugins',
+    'cilium-policy',
+    "a CiliumNetworkPolicy for stable's pods",
+    createPlannedCopyRunner(buildCiliumNetworkPolicy),
+  ),
+  buildPolicyCase(
+    'network-policies',
+    'policies-copied-good',
+    COPIED_POLICIES_DESCRIPTION,
+    createCopiedPoliciesRunner('2.0', 'promoted'),
+  ),
+  buildPolicyCase(
+    'network-policies',
+    'policies-copied-bad',
+    COPIED_POLICIES_DESCRIPTION,
+    createCopiedPoliciesRunner('2.0-bad', 'rolled-back'),
+  ),
+  buildPolicyCase(
+    'monitors',
+    'service-monitor-copied',
+    'a ServiceMonitor by a label that is never copied',
+    runCopiedServiceMonitorCase,
+  ),
+  buildPolicyCase('network-policies', 'policies-allowed', COPIED_POLICIES_DESCRIPTION, runAllowedPoliciesCase),
+  buildPolicyCase(
+    'disruption-budgets',
+    'policies-covered',
+    "policies for everybody, and the canary's own budget",
+    runCanaryAlreadyCoveredCase,
+  ),
 ];

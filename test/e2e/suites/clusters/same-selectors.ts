@@ -7,12 +7,13 @@ import { type CheckCase, type CheckContext, type Outcome, type Release, release 
 import { claimGivenBack, PAIR } from './pair.ts';
 import { foreignObject, shopObjects } from './surroundings.ts';
 
-// `kubectl expose` and `helm create` give Service and Deployment one selector, so stable's finds the canary's pods too.
+// `kubectl expose` and `helm create` give the Service and the Deployment the same selector, so stable's selector
+// matches the canary's pods too.
 
-const PODS = 3;
+const STABLE_REPLICAS = 3;
 const SELECTOR = { matchLabels: { app: 'checkout' } };
 
-const neighbours = (namespace: string): readonly KubeObject[] => {
+const buildHpaAndDisruptionBudget = (namespace: string): readonly KubeObject[] => {
   const metadata = { name: 'checkout', namespace };
   const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
   return [
@@ -23,83 +24,125 @@ const neighbours = (namespace: string): readonly KubeObject[] => {
   ];
 };
 
-const pairOf = (namespace: string): KubeObject => {
-  const other = deployment({ namespace, name: 'checkout', version: '1.0', replicas: 1, podLabels: { track: 'b' } });
-  return { ...other, metadata: { ...other.metadata, name: PAIR } };
+const buildPairDeployment = (namespace: string): KubeObject => {
+  const pairDeployment = deployment({
+    namespace,
+    name: 'checkout',
+    version: '1.0',
+    replicas: 1,
+    podLabels: { track: 'b' },
+  });
+  return { ...pairDeployment, metadata: { ...pairDeployment.metadata, name: PAIR } };
 };
 
-/** What the controllers made of it while the rollout ran, from watches. */
-interface Followed {
-  /** Of each ReplicaSet and pod. */
+/** The changes by Kubernetes controllers that watches saw during the rollout. */
+interface ControllerHistory {
+  /** The owners that each ReplicaSet and pod has had, by object name. */
   readonly owners: Map<string, Set<string>>;
   readonly sizes: Set<number>;
   readonly bounds: Set<string>;
   readonly budgeted: Set<number>;
 }
 
-const follow = async ({ kube, namespace }: CheckContext, seen: Followed, action: RunningAction): Promise<void> => {
-  const owned = (object: KubeObject): void => {
+const recordControllerHistory = async (
+  { kube, namespace }: CheckContext,
+  history: ControllerHistory,
+  action: RunningAction,
+): Promise<void> => {
+  const recordOwner = (object: KubeObject): void => {
     const { name } = object.metadata;
     const owner = textAt(listAt(object, 'metadata', 'ownerReferences')[0], 'name');
-    seen.owners.set(name, new Set([...(seen.owners.get(name) ?? []), owner]));
+    history.owners.set(name, new Set([...(history.owners.get(name) ?? []), owner]));
   };
   const stops = await Promise.all([
-    kube.watch(paths.replicaSets(namespace), null, owned),
-    kube.watch(paths.pods(namespace), null, owned),
-    kube.watch(paths.deployments(namespace), 'checkout', (one) => seen.sizes.add(numberAt(one, 'spec', 'replicas'))),
-    kube.watch(collectionOf('HorizontalPodAutoscaler', namespace), 'checkout', (one) =>
-      seen.bounds.add(`${numberAt(one, 'spec', 'minReplicas')} to ${numberAt(one, 'spec', 'maxReplicas')}`),
+    kube.watch(paths.replicaSets(namespace), null, recordOwner),
+    kube.watch(paths.pods(namespace), null, recordOwner),
+    kube.watch(paths.deployments(namespace), 'checkout', (stable) =>
+      history.sizes.add(numberAt(stable, 'spec', 'replicas')),
     ),
-    kube.watch(collectionOf('PodDisruptionBudget', namespace), 'checkout', (one) =>
-      seen.budgeted.add(numberAt(one, 'status', 'expectedPods')),
+    kube.watch(collectionOf('HorizontalPodAutoscaler', namespace), 'checkout', (hpa) =>
+      history.bounds.add(`${numberAt(hpa, 'spec', 'minReplicas')} to ${numberAt(hpa, 'spec', 'maxReplicas')}`),
+    ),
+    kube.watch(collectionOf('PodDisruptionBudget', namespace), 'checkout', (budget) =>
+      history.budgeted.add(numberAt(budget, 'status', 'expectedPods')),
     ),
   ]);
   await action.done;
   for (const stop of stops) stop();
 };
 
-const claimSideBySide = ({ claims }: CheckContext, { owners, sizes, bounds, budgeted }: Followed): void => {
-  const moved = [...owners].filter(([, all]) => all.size > 1).map(([name, all]) => `${name}: ${[...all].join(', ')}`);
+const expectControllersUndisturbed = (
+  { claims }: CheckContext,
+  { owners, sizes, bounds, budgeted }: ControllerHistory,
+): void => {
+  const reownedObjects = [...owners]
+    .filter(([, ownerNames]) => ownerNames.size > 1)
+    .map(([name, ownerNames]) => `${name}: ${[...ownerNames].join(', ')}`);
   claims.claim(
     'no ReplicaSet and no pod changes its owner',
-    owners.size > PODS && moved.length === 0,
-    moved.length === 0 ? `${owners.size} objects` : moved,
+    owners.size > STABLE_REPLICAS && reownedObjects.length === 0,
+    reownedObjects.length === 0 ? `${owners.size} objects` : reownedObjects,
   );
-  claims.claim("stable keeps its number of pods beside the canary's", [...sizes].join() === `${PODS}`, [...sizes]);
-  claims.claim('both bounds of the autoscaler are held', bounds.has(`${PODS} to ${PODS}`), [...bounds]);
-  claims.claim('the budget counts the pods of both sides', Math.max(...budgeted) > PODS, [...budgeted]);
+  claims.claim("stable keeps its number of pods beside the canary's", [...sizes].join() === `${STABLE_REPLICAS}`, [
+    ...sizes,
+  ]);
+  claims.claim('both bounds of the autoscaler are held', bounds.has(`${STABLE_REPLICAS} to ${STABLE_REPLICAS}`), [
+    ...bounds,
+  ]);
+  claims.claim('the budget counts the pods of both sides', Math.max(...budgeted) > STABLE_REPLICAS, [...budgeted]);
 };
 
-type End = Pick<Release, 'version' | 'expect'>;
+type ExpectedRelease = Pick<Release, 'version' | 'expect'>;
 
-const sideBySide =
-  (end: End, isPair: boolean) =>
+const createSameSelectorRunner =
+  (expected: ExpectedRelease, isPair: boolean) =>
   async (context: CheckContext): Promise<Outcome> => {
     const { namespace } = context;
-    const seen: Followed = { owners: new Map(), sizes: new Set(), bounds: new Set(), budgeted: new Set() };
+    const history: ControllerHistory = { owners: new Map(), sizes: new Set(), bounds: new Set(), budgeted: new Set() };
     const { outcome, opened } = await release(context, {
-      ...end,
-      foreign: neighbours(namespace),
-      objects: [...shopObjects(namespace), ...(isPair ? [pairOf(namespace)] : [])],
+      ...expected,
+      foreign: buildHpaAndDisruptionBudget(namespace),
+      objects: [...shopObjects(namespace), ...(isPair ? [buildPairDeployment(namespace)] : [])],
       does: 'runs both side by side, and holds the autoscaler',
       inputs: { route: 'replicas', weights: '25, 50', ...(isPair && { 'canary-deployment': PAIR }) },
       except: isPair ? [`Deployment/${PAIR}`] : [],
-      meanwhile: (_opened, action) => follow(context, seen, action),
+      meanwhile: (_opened, action) => recordControllerHistory(context, history, action),
     });
-    claimSideBySide(context, seen);
-    const kept = end.expect === 'promoted' ? end.version : '1.0';
-    if (isPair) await claimGivenBack(context, opened.before.get(`Deployment/${PAIR}`), kept);
+    expectControllersUndisturbed(context, history);
+    const finalVersion = expected.expect === 'promoted' ? expected.version : '1.0';
+    if (isPair) await claimGivenBack(context, opened.before.get(`Deployment/${PAIR}`), finalVersion);
     return outcome;
   };
 
-const GOOD: End = { version: '2.0', expect: 'promoted' };
-const BAD: End = { version: '2.0-bad', expect: 'rolled-back' };
-const ONE = 'Service and Deployment with one selector, an HPA and a PodDisruptionBudget, with route: replicas';
-const TWO = `${ONE}; a second Deployment of that selector is kept by hand`;
+const GOOD_RELEASE: ExpectedRelease = { version: '2.0', expect: 'promoted' };
+const BAD_RELEASE: ExpectedRelease = { version: '2.0-bad', expect: 'rolled-back' };
+const SHARED_SELECTOR_DESCRIPTION =
+  'Service and Deployment with one selector, an HPA and a PodDisruptionBudget, with route: replicas';
+const PAIR_DESCRIPTION = `${SHARED_SELECTOR_DESCRIPTION}; a second Deployment of that selector is kept by hand`;
 
 export const cases: readonly CheckCase[] = [
-  { check: 'autoscaling', name: 'same-selectors-good', what: ONE, run: sideBySide(GOOD, false) },
-  { check: 'autoscaling', name: 'same-selectors-bad', what: ONE, run: sideBySide(BAD, false) },
-  { check: 'pair', name: 'same-selectors-pair-good', what: TWO, run: sideBySide(GOOD, true) },
-  { check: 'pair', name: 'same-selectors-pair-bad', what: TWO, run: sideBySide(BAD, true) },
+  {
+    check: 'autoscaling',
+    name: 'same-selectors-good',
+    what: SHARED_SELECTOR_DESCRIPTION,
+    run: createSameSelectorRunner(GOOD_RELEASE, false),
+  },
+  {
+    check: 'autoscaling',
+    name: 'same-selectors-bad',
+    what: SHARED_SELECTOR_DESCRIPTION,
+    run: createSameSelectorRunner(BAD_RELEASE, false),
+  },
+  {
+    check: 'pair',
+    name: 'same-selectors-pair-good',
+    what: PAIR_DESCRIPTION,
+    run: createSameSelectorRunner(GOOD_RELEASE, true),
+  },
+  {
+    check: 'pair',
+    name: 'same-selectors-pair-bad',
+    what: PAIR_DESCRIPTION,
+    run: createSameSelectorRunner(BAD_RELEASE, true),
+  },
 ];

@@ -6,30 +6,30 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface Shape {
   readonly replicas?: number;
   readonly version?: string;
-  /** Beside replicas, selector and template. */
+  /** Fields of the Deployment's spec other than `replicas`, `selector` and `template`. */
   readonly spec?: Fields;
   readonly podSpec?: Fields;
   readonly container?: Fields;
 }
 
-/** `checkout` as the suite has it, changed in what a case is about. */
-export const checkout = (namespace: string, { replicas = 3, version = '1.0', ...change }: Shape): KubeObject => {
+/** Builds the suite's `checkout` Deployment, with the overrides that a case needs. */
+export const checkout = (namespace: string, { replicas = 3, version = '1.0', ...overrides }: Shape): KubeObject => {
   const { spec, ...rest } = deployment({ namespace, name: 'checkout', version, replicas });
   const podSpec = at(spec, 'template', 'spec') as Fields;
   const [container] = podSpec['containers'] as readonly Fields[];
-  const containers = [{ ...container, ...change.container }];
-  const template = { ...(at(spec, 'template') as Fields), spec: { ...podSpec, ...change.podSpec, containers } };
-  return { ...rest, spec: { ...(spec as Fields), ...change.spec, template } as unknown as Json };
+  const containers = [{ ...container, ...overrides.container }];
+  const template = { ...(at(spec, 'template') as Fields), spec: { ...podSpec, ...overrides.podSpec, containers } };
+  return { ...rest, spec: { ...(spec as Fields), ...overrides.spec, template } as unknown as Json };
 };
 
-/** Its Service and its route. */
+/** Builds the Service and the HTTPRoute of `checkout`. */
 export const behind = (namespace: string): readonly KubeObject[] => [
   service(namespace, 'checkout'),
   httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
 ];
 
-/** All three. */
-export const shop = (namespace: string, shape: Shape): readonly KubeObject[] => [
-  checkout(namespace, shape),
+/** Builds the Deployment, the Service and the HTTPRoute of `checkout`. */
+export const shop = (namespace: string, overrides: Shape): readonly KubeObject[] => [
+  checkout(namespace, overrides),
   ...behind(namespace),
 ];

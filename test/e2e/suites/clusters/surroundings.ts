@@ -7,7 +7,7 @@ import { deployment, httpRoute, service } from '../../harness/objects.ts';
 import { KINDS, type Snapshot, snapshot } from '../../harness/remains.ts';
 import type { Context, Shop } from '../../harness/shop.ts';
 
-/** What a release may touch, and what stands beside it. */
+/** The kinds that a release may change, and the kinds of the objects around it. */
 export const ALL_KINDS: Readonly<Record<string, (namespace: string) => Path>> = {
   ...KINDS,
   ...Object.fromEntries(
@@ -15,17 +15,20 @@ export const ALL_KINDS: Readonly<Record<string, (namespace: string) => Path>> = 
   ),
 };
 
-/** They come and go with what owns them. */
-const PASSING = ['ReplicaSet', 'Pod', 'EndpointSlice', 'Lease', 'Job'];
+/** Objects of these kinds are created and deleted with their owners, so they are not compared. */
+const TRANSIENT_KINDS = ['ReplicaSet', 'Pod', 'EndpointSlice', 'Lease', 'Job'];
 
-/** The shop of every case, unless it brings its own: `checkout` three times, its Service and its route. */
+/** Builds the default shop of a case: the `checkout` Deployment with three replicas, its Service and its route. */
 export const shopObjects = (namespace: string): readonly KubeObject[] => [
   deployment({ namespace, name: 'checkout', version: '1.0' }),
   service(namespace, 'checkout'),
   httpRoute(namespace, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]),
 ];
 
-/** An object of a kind that `collectionOf` knows, such as a foreign policy. `fields`: `spec` and whatever else it has. */
+/**
+ * Builds another owner's object, such as a policy. Its kind must be in the harness's list of kinds. `fields` holds
+ * `spec` and any other top-level fields.
+ */
 export const foreignObject = (
   apiVersion: string,
   kind: string,
@@ -33,22 +36,22 @@ export const foreignObject = (
   fields: object,
 ): KubeObject => ({ apiVersion, kind, metadata, ...fields });
 
-const SERVER_OWNED = new Set(['managedFields', 'resourceVersion', 'generation']);
+const SERVER_OWNED_METADATA = new Set(['managedFields', 'resourceVersion', 'generation']);
 
-/** Everything that somebody wrote: no status, and nothing of the server's bookkeeping. */
-const contentOf = (object: KubeObject): unknown => {
+/** Returns the fields that clients wrote, without the status and the API server's bookkeeping. */
+const withoutServerFields = (object: KubeObject): unknown => {
   const { status: _status, metadata, ...rest } = object;
   return {
     ...rest,
-    metadata: Object.fromEntries(Object.entries(metadata).filter(([key]) => !SERVER_OWNED.has(key))),
+    metadata: Object.fromEntries(Object.entries(metadata).filter(([key]) => !SERVER_OWNED_METADATA.has(key))),
   };
 };
 
-const changedFields = (was: KubeObject, is: KubeObject): readonly string[] => {
-  const [before, after] = [contentOf(was), contentOf(is)];
-  const keysOf = (value: unknown, key: string): readonly string[] => Object.keys((at(value, key) as object) ?? {});
+const describeChangedFields = (original: KubeObject, current: KubeObject): readonly string[] => {
+  const [before, after] = [withoutServerFields(original), withoutServerFields(current)];
+  const listKeys = (value: unknown, key: string): readonly string[] => Object.keys((at(value, key) as object) ?? {});
   return ['metadata', 'spec', 'data', 'value'].flatMap((section) =>
-    [...new Set([...keysOf(before, section), ...keysOf(after, section)])]
+    [...new Set([...listKeys(before, section), ...listKeys(after, section)])]
       .filter((key) => !isDeepStrictEqual(at(before, section, key), at(after, section, key)))
       .map(
         (key) =>
@@ -57,16 +60,19 @@ const changedFields = (was: KubeObject, is: KubeObject): readonly string[] => {
   );
 };
 
-/** Every object of the namespace that was there before, but for `except` (`Kind/name`), is deep-equal to what it was. */
+/**
+ * Asserts that every object that existed in the namespace before is unchanged, apart from those in `except`
+ * (`Kind/name`).
+ */
 export const claimAllEqual = (claims: Claims, before: Snapshot, after: Snapshot, except: readonly string[]): void => {
   const compared = [...before].filter(
-    ([name]) => !PASSING.includes(name.split('/')[0] ?? '') && !except.includes(name),
+    ([name]) => !TRANSIENT_KINDS.includes(name.split('/')[0] ?? '') && !except.includes(name),
   );
-  const changed = compared.flatMap(([name, was]) => {
-    const is = after.get(name);
-    if (is === undefined) return [`${name} is gone`];
-    if (isDeepStrictEqual(contentOf(was), contentOf(is))) return [];
-    return [`${name}: ${changedFields(was, is).join('; ')}`];
+  const changed = compared.flatMap(([name, original]) => {
+    const current = after.get(name);
+    if (current === undefined) return [`${name} is gone`];
+    if (isDeepStrictEqual(withoutServerFields(original), withoutServerFields(current))) return [];
+    return [`${name}: ${describeChangedFields(original, current).join('; ')}`];
   });
   const names = compared
     .map(([name]) => name)

@@ -4,11 +4,13 @@ import { ONE_OF_EACH } from './policies.ts';
 import { behind, checkout } from './stable-shape.ts';
 import { foreignObject } from './surroundings.ts';
 
-/** What a careful team has, all of it in the way: two processes tell what twenty did. */
-const everythingAtOnce = (context: CheckContext): Promise<Outcome> => {
+/**
+ * Combines several causes of rejection that a careful team's cluster has. One release and one plan then cover them all.
+ */
+const runMultipleRejectionsCase = (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
   const stable = checkout(namespace, { spec: { strategy: { type: 'Recreate' } } });
-  const policies = ONE_OF_EACH.map((make) => make(namespace));
+  const policies = ONE_OF_EACH.map((buildPolicy) => buildPolicy(namespace));
   const names = policies.map(({ kind, metadata }) => `${kind}/${metadata.name}`);
   return refused(context, {
     managers: { 'Deployment/checkout': 'argocd-controller' },
@@ -34,6 +36,6 @@ export const cases: readonly CheckCase[] = [
     name: 'together',
     what: 'two policies of stable alone, a quota, an owner in git and the strategy Recreate, all at once',
     isShort: true,
-    run: everythingAtOnce,
+    run: runMultipleRejectionsCase,
   },
 ];

@@ -4,44 +4,47 @@ import { cases as room } from './room.ts';
 import { behind, checkout, type Fields, type Shape, shop } from './stable-shape.ts';
 import { foreignObject } from './surroundings.ts';
 
-const RECREATE: Shape = { spec: { strategy: { type: 'Recreate' } } };
-const ALL_AT_ONCE: Shape = {
+const RECREATE_STRATEGY: Shape = { spec: { strategy: { type: 'Recreate' } } };
+const ALL_PODS_UNAVAILABLE: Shape = {
   spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } } },
 };
 
-const ONLY_POD: Shape = { replicas: 1, spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } };
+const ONLY_POD_UNAVAILABLE: Shape = { replicas: 1, spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } } };
 
-const unsafe =
-  (shape: Shape, text: string, allow?: string) =>
+const createUnsafeStrategyRunner =
+  (overrides: Shape, text: string, allow?: string) =>
   (context: CheckContext): Promise<Outcome> =>
     refused(context, {
-      objects: shop(context.namespace, shape),
+      objects: shop(context.namespace, overrides),
       reasonCode: 'unsafe-strategy',
       text,
       ...(allow === undefined ? {} : { allow }),
     });
 
-/** Allowed, with users: stable is taken down while the canary serves them all. */
-const aside =
-  (shape: Shape, allow: string) =>
+/**
+ * Creates a runner that allows the unsafe strategy and releases under load. Stable goes down while the canary serves
+ * all traffic.
+ */
+const createAllowedStrategyRunner =
+  (overrides: Shape, allow: string) =>
   (context: CheckContext): Promise<Outcome> =>
     allowed(context, allow, {
-      objects: shop(context.namespace, shape),
+      objects: shop(context.namespace, overrides),
       version: '2.0',
       expect: 'promoted',
       does: 'updates stable while the canary has all traffic',
       text: `(allowed by \`allow: ${allow}\`)`,
     });
 
-const inPlace = (context: CheckContext): Promise<Outcome> =>
+const runRecreateAtLastStepCase = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
-    objects: shop(context.namespace, RECREATE),
+    objects: shop(context.namespace, RECREATE_STRATEGY),
     reasonCode: 'unsafe-strategy',
     text: 'uses the Recreate strategy',
     inputs: { 'promote-at': 'last-step', allow: 'Recreate' },
   });
 
-const minReady =
+const createMinReadySecondsRunner =
   (version: string, expect: 'promoted' | 'rolled-back') =>
   (context: CheckContext): Promise<Outcome> =>
     released(context, {
@@ -52,7 +55,7 @@ const minReady =
       inputs: expect === 'promoted' ? {} : { interval: '20s' },
     });
 
-const minReadyTooLong = (context: CheckContext): Promise<Outcome> =>
+const runMinReadySecondsTooLongCase = (context: CheckContext): Promise<Outcome> =>
   refused(context, {
     objects: shop(context.namespace, { spec: { minReadySeconds: 5 } }),
     reasonCode: 'unsafe-strategy',
@@ -60,9 +63,9 @@ const minReadyTooLong = (context: CheckContext): Promise<Outcome> =>
     inputs: { 'ready-timeout': '5s' },
   });
 
-const volume = (namespace: string, mode: string): readonly KubeObject[] => {
+const buildVolumeAndClaim = (namespace: string, accessMode: string): readonly KubeObject[] => {
   const resources = { storage: '1Gi' };
-  const spec = { accessModes: [mode], storageClassName: '' };
+  const spec = { accessModes: [accessMode], storageClassName: '' };
   return [
     foreignObject(
       'v1',
@@ -86,26 +89,26 @@ const volume = (namespace: string, mode: string): readonly KubeObject[] => {
   ];
 };
 
-const mounting =
-  (mode: string, allow?: string) =>
+const createVolumeRejectionRunner =
+  (accessMode: string, allow?: string) =>
   (context: CheckContext): Promise<Outcome> =>
     refused(context, {
-      foreign: volume(context.namespace, mode),
+      foreign: buildVolumeAndClaim(context.namespace, accessMode),
       objects: shop(context.namespace, {
         replicas: 1,
         podSpec: { volumes: [{ name: 'cache', persistentVolumeClaim: { claimName: 'data' } }] },
       }),
       reasonCode: 'unsafe-strategy',
-      text: `PersistentVolumeClaim ${context.namespace}/data is ${mode}`,
+      text: `PersistentVolumeClaim ${context.namespace}/data is ${accessMode}`,
       ...(allow === undefined ? {} : { allow }),
     });
 
-const HOST_PORT: Shape = {
+const HOST_PORT_OVERRIDES: Shape = {
   replicas: 2,
   container: { ports: [{ name: 'http', containerPort: 8080, hostPort: 18_080 }] },
 };
 
-const noProbe = (context: CheckContext): Promise<Outcome> =>
+const runNoReadinessProbeCase = (context: CheckContext): Promise<Outcome> =>
   released(context, {
     objects: shop(context.namespace, { container: { readinessProbe: undefined } }),
     version: '2.0',
@@ -114,12 +117,12 @@ const noProbe = (context: CheckContext): Promise<Outcome> =>
     text: 'has no readinessProbe',
   });
 
-const statefulSet = (context: CheckContext): Promise<Outcome> => {
+const runStatefulSetCase = (context: CheckContext): Promise<Outcome> => {
   const { namespace } = context;
   const { spec, metadata } = checkout(namespace, { replicas: 1 });
-  const named = { ...(spec as Fields), serviceName: 'checkout' };
+  const statefulSetSpec = { ...(spec as Fields), serviceName: 'checkout' };
   return refused(context, {
-    objects: [foreignObject('apps/v1', 'StatefulSet', metadata, { spec: named }), ...behind(namespace)],
+    objects: [foreignObject('apps/v1', 'StatefulSet', metadata, { spec: statefulSetSpec }), ...behind(namespace)],
     reasonCode: 'deployment-not-found',
     text: 'checkout is a StatefulSet; only Deployments can be rolled out',
     does: 'refuses, and says what it is',
@@ -131,31 +134,35 @@ export const cases: readonly CheckCase[] = [
     check: 'strategy',
     name: 'recreate',
     what: 'stable with the strategy Recreate',
-    run: unsafe(RECREATE, 'uses the Recreate strategy', 'Recreate'),
+    run: createUnsafeStrategyRunner(RECREATE_STRATEGY, 'uses the Recreate strategy', 'Recreate'),
   },
   {
     check: 'strategy',
     name: 'recreate-allowed',
     what: 'stable with the strategy Recreate',
-    run: aside(RECREATE, 'Recreate'),
+    run: createAllowedStrategyRunner(RECREATE_STRATEGY, 'Recreate'),
   },
   {
     check: 'strategy',
     name: 'recreate-in-place',
     what: 'stable with the strategy Recreate, and `promote-at: last-step`',
-    run: inPlace,
+    run: runRecreateAtLastStepCase,
   },
   {
     check: 'strategy',
     name: 'max-unavailable',
     what: 'maxUnavailable: 100%',
-    run: unsafe(ALL_AT_ONCE, 'allows all 3 pods to be unavailable during an update', 'maxUnavailable'),
+    run: createUnsafeStrategyRunner(
+      ALL_PODS_UNAVAILABLE,
+      'allows all 3 pods to be unavailable during an update',
+      'maxUnavailable',
+    ),
   },
   {
     check: 'strategy',
     name: 'max-unavailable-allowed',
     what: 'maxUnavailable: 100%',
-    run: aside(ALL_AT_ONCE, 'maxUnavailable'),
+    run: createAllowedStrategyRunner(ALL_PODS_UNAVAILABLE, 'maxUnavailable'),
   },
   {
     check: 'strategy',
@@ -163,7 +170,7 @@ export const cases: readonly CheckCase[] = [
     what: 'one pod, maxUnavailable: 1, with route: replicas',
     run: (context) =>
       released(context, {
-        objects: shop(context.namespace, ONLY_POD),
+        objects: shop(context.namespace, ONLY_POD_UNAVAILABLE),
         version: '2.0',
         expect: 'promoted',
         does: "warns, and updates stable while the canary's pod serves",
@@ -175,49 +182,49 @@ export const cases: readonly CheckCase[] = [
     check: 'strategy',
     name: 'min-ready-good',
     what: 'minReadySeconds: 4',
-    run: minReady('2.0', 'promoted'),
+    run: createMinReadySecondsRunner('2.0', 'promoted'),
   },
   {
     check: 'strategy',
     name: 'min-ready-bad',
     what: 'minReadySeconds: 4, and a bad version',
-    run: minReady('2.0-bad50', 'rolled-back'),
+    run: createMinReadySecondsRunner('2.0-bad50', 'rolled-back'),
   },
   {
     check: 'strategy',
     name: 'min-ready-too-long',
     what: 'minReadySeconds as long as `ready-timeout`',
-    run: minReadyTooLong,
+    run: runMinReadySecondsTooLongCase,
   },
   {
     check: 'strategy',
     name: 'stateful-set',
     what: 'a StatefulSet of the name, and no Deployment',
-    run: statefulSet,
+    run: runStatefulSetCase,
   },
   {
     check: 'volumes',
     name: 'volume-rwo',
     what: 'stable mounts a ReadWriteOnce claim',
-    run: mounting('ReadWriteOnce', 'PersistentVolumeClaim/data'),
+    run: createVolumeRejectionRunner('ReadWriteOnce', 'PersistentVolumeClaim/data'),
   },
   {
     check: 'volumes',
     name: 'volume-rwop',
     what: 'stable mounts a ReadWriteOncePod claim',
-    run: mounting('ReadWriteOncePod'),
+    run: createVolumeRejectionRunner('ReadWriteOncePod'),
   },
   {
     check: 'host-ports',
     name: 'host-port',
     what: 'two pods with a hostPort, on two nodes',
-    run: unsafe(HOST_PORT, 'needs 5 nodes, and the cluster has 2 eligible', 'hostPort'),
+    run: createUnsafeStrategyRunner(HOST_PORT_OVERRIDES, 'needs 5 nodes, and the cluster has 2 eligible', 'hostPort'),
   },
   {
     check: 'readiness-probe',
     name: 'no-readiness-probe',
     what: 'a container without a readiness probe',
-    run: noProbe,
+    run: runNoReadinessProbeCase,
   },
   ...room,
 ];

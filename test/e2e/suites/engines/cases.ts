@@ -12,67 +12,78 @@ import type { Lane } from './lane.ts';
 export interface Case {
   readonly key: string;
   readonly what: string;
-  /** `status reason-code exit` of each job. */
+  /** The expected `status reason-code exit-code` of each job. */
   readonly ends: readonly string[];
-  /** The version that all users have afterwards; null: the one before. */
+  /** The version that serves all users afterwards, or null if that is still the previous version. */
   readonly serves: string | null;
   readonly comment: RegExp;
   play(lane: Lane): Promise<readonly ActionRun[]>;
 }
 
-const release = (lane: Lane, version: string, more: Inputs = {}): RunningAction =>
-  lane.act({ image: imageOf(APP, version), ...more });
-const give = (lane: Lane, command: string): Promise<ActionRun> => lane.act({ command }).done;
-const until = (lane: Lane, what: string, holds: () => boolean | Promise<boolean>): Promise<void> =>
-  lane.context.kube.until(`${lane.namespace}: ${what}`, async () => holds(), 150_000);
-const claim = ({ context, shape }: Lane, what: string, holds: boolean, measured: unknown): void =>
-  context.claims.claim(`${shape.title}: ${what}`, holds, measured);
+const startControllerRelease = (lane: Lane, version: string, extraInputs: Inputs = {}): RunningAction =>
+  lane.act({ image: imageOf(APP, version), ...extraInputs });
+const runCommandJob = (lane: Lane, command: string): Promise<ActionRun> => lane.act({ command }).done;
+const waitInLane = (lane: Lane, label: string, condition: () => boolean | Promise<boolean>): Promise<void> =>
+  lane.context.kube.until(`${lane.namespace}: ${label}`, async () => condition(), 150_000);
+const expectInLane = ({ context, shape }: Lane, label: string, holds: boolean, measured: unknown): void =>
+  context.claims.claim(`${shape.title}: ${label}`, holds, measured);
 
-/** Once it has its first user. */
-const underWay = async (lane: Lane, version: string): Promise<RunningAction> => {
-  const running = release(lane, version);
-  await until(lane, `users on ${version}`, () => lane.users.answers.slice(-100).some((one) => one.version === version));
+/** Starts a release, and resolves once the new version has answered its first request. */
+const startReleaseAndAwaitTraffic = async (lane: Lane, version: string): Promise<RunningAction> => {
+  const running = startControllerRelease(lane, version);
+  await waitInLane(lane, `users on ${version}`, () =>
+    lane.users.answers.slice(-100).some((response) => response.version === version),
+  );
   return running;
 };
 
-const [PROMOTED, HANDED] = ['promoted completed 0', 'accepted handed-over 0'];
-const [SUPERSEDED, FAILED] = ['rolled-back superseded 1', 'rolled-back metric-failed 1'];
-const DONE = /🟢.* promoted by/;
+const [PROMOTED, HANDED_OVER] = ['promoted completed 0', 'accepted handed-over 0'];
+const [SUPERSEDED, METRIC_FAILED] = ['rolled-back superseded 1', 'rolled-back metric-failed 1'];
+const PROMOTED_COMMENT_PATTERN = /🟢.* promoted by/;
 
 export const good: Case = {
   ...{ key: 'good', what: 'good, then the same again', serves: 'good', comment: /nothing to do/ },
   ends: [PROMOTED, 'unchanged already-running 0'],
-  play: async (lane) => [await release(lane, 'good').done, await release(lane, 'good').done],
+  play: async (lane) => [
+    await startControllerRelease(lane, 'good').done,
+    await startControllerRelease(lane, 'good').done,
+  ],
 };
 
 export const bad: Case = {
-  ...{ key: 'bad', what: 'bad', ends: [FAILED], serves: null },
+  ...{ key: 'bad', what: 'bad', ends: [METRIC_FAILED], serves: null },
   comment: /🔴.*(success rate [\d.]+|assessed Failed)/,
-  play: async (lane) => [await release(lane, 'a-bad70').done],
+  play: async (lane) => [await startControllerRelease(lane, 'a-bad70').done],
 };
 
-/** Longer than both steps. */
+/** The pause is longer than both steps together. */
 const PAUSE_MS = 32_000;
 
 export const paused: Case = {
-  ...{ key: 'paused', what: 'paused and resumed', ends: [HANDED, HANDED, PROMOTED], serves: 'paused', comment: DONE },
+  ...{
+    key: 'paused',
+    what: 'paused and resumed',
+    ends: [HANDED_OVER, HANDED_OVER, PROMOTED],
+    serves: 'paused',
+    comment: PROMOTED_COMMENT_PATTERN,
+  },
   play: async (lane) => {
-    const running = await underWay(lane, 'paused');
-    const pause = await give(lane, 'pause');
+    const running = await startReleaseAndAwaitTraffic(lane, 'paused');
+    const pause = await runCommandJob(lane, 'pause');
     await sleep(PAUSE_MS);
     const weight = Number(/is at (\d+)%, paused by octocat/.exec(lane.comment())?.[1]) / 100;
     const share = shareOf(lane.users.answers, 'paused', Date.now() - 20_000, Date.now());
-    claim(lane, 'the weight that the comment calls paused stands', fits(share, weight), { weight, ...share });
-    return [pause, await give(lane, 'resume'), await running.done];
+    expectInLane(lane, 'the weight that the comment calls paused stands', fits(share, weight), { weight, ...share });
+    return [pause, await runCommandJob(lane, 'resume'), await running.done];
   },
 };
 
 export const aborted: Case = {
   ...{ key: 'aborted', what: 'aborted', serves: null, comment: /aborted.*octocat asked/ },
-  ends: [HANDED, 'aborted aborted-by-user 1'],
+  ends: [HANDED_OVER, 'aborted aborted-by-user 1'],
   play: async (lane) => {
-    const running = await underWay(lane, 'aborted');
-    return [await give(lane, 'abort'), await running.done];
+    const running = await startReleaseAndAwaitTraffic(lane, 'aborted');
+    return [await runCommandJob(lane, 'abort'), await running.done];
   },
 };
 
@@ -82,15 +93,22 @@ export const second: Case = {
     what: 'a second image in the middle',
     ends: [SUPERSEDED, PROMOTED],
     serves: 'second',
-    comment: DONE,
+    comment: PROMOTED_COMMENT_PATTERN,
   },
-  play: async (lane) => Promise.all([(await underWay(lane, 'first')).done, release(lane, 'second').done]),
+  play: async (lane) =>
+    Promise.all([(await startReleaseAndAwaitTraffic(lane, 'first')).done, startControllerRelease(lane, 'second').done]),
 };
 
 export const killed: Case = {
-  ...{ key: 'killed', what: 'the controller killed and back', ends: [PROMOTED], serves: 'killed', comment: DONE },
+  ...{
+    key: 'killed',
+    what: 'the controller killed and back',
+    ends: [PROMOTED],
+    serves: 'killed',
+    comment: PROMOTED_COMMENT_PATTERN,
+  },
   play: async (lane) => {
-    const running = await underWay(lane, 'killed');
+    const running = await startReleaseAndAwaitTraffic(lane, 'killed');
     await lane.context.stack.processes.kill(lane.shape.controller);
     await sleep(20_000);
     await startRival(lane.context.stack, lane.shape.controller);
@@ -98,24 +116,24 @@ export const killed: Case = {
   },
 };
 
-const hasEnded = async ({ context, object }: Lane): Promise<boolean> =>
+const hasControllerFinished = async ({ context, object }: Lane): Promise<boolean> =>
   ['Succeeded', 'Failed', 'Healthy', 'Degraded'].includes(textAt(await context.kube.get(object), 'status', 'phase'));
 
-/** After a promotion: as `kubectl rollout undo` does it. */
+/** Reverts the pod template during a release, as `kubectl rollout undo` does. This case runs after a promotion. */
 export const setBack: Case = {
   ...{ key: 'back', what: 'the image set back', ends: [SUPERSEDED], serves: null, comment: /which stable runs/ },
   play: async (lane) => {
     const { kube } = lane.context;
-    const value = at(await kube.get(lane.holder), 'spec', 'template');
-    const running = await underWay(lane, 'undone');
+    const stableTemplate = at(await kube.get(lane.holder), 'spec', 'template');
+    const running = await startReleaseAndAwaitTraffic(lane, 'undone');
     await kube.call(
       'PATCH',
       lane.holder,
-      [{ op: 'add', path: '/spec/template', value }],
+      [{ op: 'add', path: '/spec/template', value: stableTemplate }],
       'application/json-patch+json',
     );
     const run = await running.done;
-    await until(lane, 'the end', () => hasEnded(lane));
+    await waitInLane(lane, 'the end', () => hasControllerFinished(lane));
     lane.context.claims.note(
       `${lane.shape.title} calls what was set back`,
       textAt(await kube.get(lane.object), 'status', 'phase'),
@@ -127,7 +145,7 @@ export const setBack: Case = {
 export const hurried: Case = {
   ...{ key: 'promote', what: 'promoted early, by kubectl', ends: [PROMOTED], serves: 'hurried', comment: /skipped/ },
   play: async (lane) => {
-    const running = await underWay(lane, 'hurried');
+    const running = await startReleaseAndAwaitTraffic(lane, 'hurried');
     await lane.context.kube.merge(lane.object, {
       metadata: { annotations: { 'canary-rollout.github.io/command': 'promote' } },
     });
@@ -139,28 +157,36 @@ export const judged: Case = {
   ...{
     key: 'judged',
     what: 'within its limit, worse than stable',
-    ends: [FAILED],
+    ends: [METRIC_FAILED],
     serves: null,
     comment: /Evidence score/,
   },
-  play: async (lane) => [await release(lane, 'b-bad15', { metrics: HTTP_METRICS, prometheus: PROMETHEUS_URL }).done],
+  play: async (lane) => [
+    await startControllerRelease(lane, 'b-bad15', { metrics: HTTP_METRICS, prometheus: PROMETHEUS_URL }).done,
+  ],
 };
 
 export const swept: Case = {
-  ...{ key: 'swept', what: 'left at 20 %, then a sweep', serves: 'swept', comment: DONE },
+  ...{ key: 'swept', what: 'left at 20 %, then a sweep', serves: 'swept', comment: PROMOTED_COMMENT_PATTERN },
   ends: ['paused paused 0', 'accepted swept 0'],
   play: async (lane) => {
-    const left = await release(lane, 'swept', { until: '20' }).done;
-    await until(lane, 'the end', () => hasEnded(lane));
-    return [left, await give(lane, 'sweep')];
+    const firstRun = await startControllerRelease(lane, 'swept', { until: '20' }).done;
+    await waitInLane(lane, 'the end', () => hasControllerFinished(lane));
+    return [firstRun, await runCommandJob(lane, 'sweep')];
   },
 };
 
 export const approved: Case = {
-  ...{ key: 'approved', what: 'approved', ends: [HANDED, PROMOTED], serves: 'approved', comment: DONE },
+  ...{
+    key: 'approved',
+    what: 'approved',
+    ends: [HANDED_OVER, PROMOTED],
+    serves: 'approved',
+    comment: PROMOTED_COMMENT_PATTERN,
+  },
   play: async (lane) => {
-    const running = release(lane, 'approved');
-    await until(lane, 'the wait', () => /^###.*waiting for approval/m.test(lane.comment()));
-    return [await give(lane, 'resume'), await running.done];
+    const running = startControllerRelease(lane, 'approved');
+    await waitInLane(lane, 'the wait', () => /^###.*waiting for approval/m.test(lane.comment()));
+    return [await runCommandJob(lane, 'resume'), await running.done];
   },
 };

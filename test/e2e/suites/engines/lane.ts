@@ -10,11 +10,14 @@ import { type Context, kubeconfigOf, untilMeasured } from '../../harness/shop.ts
 import { httpSender, startTraffic, type Traffic, untilServed } from '../../harness/traffic.ts';
 import type { Rival } from '../../stack/rivals.ts';
 
-/** One way in which an engine has an app. */
+/** One way to configure an app for Flagger or Argo Rollouts. */
 export interface Shape {
   readonly title: string;
   readonly controller: Rival;
-  /** Installs the app of the benchmark with two steps, and limits that its own failures never reach. */
+  /**
+   * Installs the benchmark's app with two steps, and with thresholds that its baseline failures never reach. Returns
+   * the paths of the Canary or Rollout (`object`) and of the object with the pod template (`holder`).
+   */
   install(context: Context, namespace: string): Promise<{ readonly object: string; readonly holder: string }>;
 }
 
@@ -30,59 +33,62 @@ export const FLAGGER: Shape = {
   },
 };
 
-const STEPS = [20, 50].flatMap((setWeight) => [{ setWeight }, { pause: { duration: '15s' } }]);
+const ARGO_STEPS = [20, 50].flatMap((setWeight) => [{ setWeight }, { pause: { duration: '15s' } }]);
 
-/** The API server spells these otherwise than JSON has to, which a guarded patch of the template meets. */
-const ESCAPED = { command: 'a && b < c > d' };
+/**
+ * The API server escapes `&`, `<` and `>` although JSON does not require it. A guarded patch of the pod template has to
+ * cope with that.
+ */
+const ANNOTATIONS_WITH_ESCAPES = { command: 'a && b < c > d' };
 
-const ofArgo = (title: string, spec: object): Shape => ({
+const createArgoSetup = (title: string, spec: object): Shape => ({
   title,
   controller: 'argo-rollouts',
   install: async (context, namespace) => {
     await argo(5).install(context, namespace);
     const group = `/apis/argoproj.io/v1alpha1/namespaces/${namespace}`;
-    const limit = {
+    const successCondition = {
       op: 'add',
       path: '/spec/metrics/0/successCondition',
       value: 'len(result) == 0 || isNaN(result[0]) || result[0] >= 0.7',
     };
-    const twice = { op: 'add', path: '/spec/metrics/0/failureLimit', value: 1 };
+    const failureLimit = { op: 'add', path: '/spec/metrics/0/failureLimit', value: 1 };
     await context.kube.call(
       'PATCH',
       `${group}/analysistemplates/success`,
-      [limit, twice],
+      [successCondition, failureLimit],
       'application/json-patch+json',
     );
-    const [object, app, isReferred] = [
+    const [object, app, usesWorkloadRef] = [
       `${group}/rollouts/${APP}`,
-      deployment({ namespace, name: APP, version: '1.0', podAnnotations: ESCAPED }),
+      deployment({ namespace, name: APP, version: '1.0', podAnnotations: ANNOTATIONS_WITH_ESCAPES }),
       'workloadRef' in spec,
     ];
-    if (isReferred) await applyAll(context, [{ ...app, spec: { ...(app.spec as object), replicas: 0 } }]);
+    if (usesWorkloadRef) await applyAll(context, [{ ...app, spec: { ...(app.spec as object), replicas: 0 } }]);
     const { metadata } = await context.kube.merge(object, { spec });
     const isHealthy = async (): Promise<boolean> => {
-      const now = await context.kube.get(object);
+      const rollout = await context.kube.get(object);
       return (
-        Number(textAt(now, 'status', 'observedGeneration')) >= numberAt(metadata, 'generation') &&
-        textAt(now, 'status', 'phase') === 'Healthy'
+        Number(textAt(rollout, 'status', 'observedGeneration')) >= numberAt(metadata, 'generation') &&
+        textAt(rollout, 'status', 'phase') === 'Healthy'
       );
     };
     await context.kube.until(`${namespace} healthy`, isHealthy, 120_000);
-    return { object, holder: isReferred ? `${paths.deployments(namespace)}/${APP}` : object };
+    return { object, holder: usesWorkloadRef ? `${paths.deployments(namespace)}/${APP}` : object };
   },
 });
 
-export const ARGO = ofArgo('Argo Rollouts', { strategy: { canary: { steps: STEPS } } });
-export const BY_REFERENCE = ofArgo('Argo, workloadRef', {
-  strategy: { canary: { steps: STEPS } },
+export const ARGO = createArgoSetup('Argo Rollouts', { strategy: { canary: { steps: ARGO_STEPS } } });
+export const BY_REFERENCE = createArgoSetup('Argo, workloadRef', {
+  strategy: { canary: { steps: ARGO_STEPS } },
   template: null,
   workloadRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: APP },
 });
-export const BLUE_GREEN = ofArgo('Argo, blue-green', {
+export const BLUE_GREEN = createArgoSetup('Argo, blue-green', {
   strategy: { canary: null, blueGreen: { activeService: APP, autoPromotionEnabled: false } },
 });
 
-/** An app with users, released again and again by an account that has the Role of its plan. */
+/** An app under load that is released repeatedly, by a ServiceAccount with the Role that its plan prints. */
 export interface Lane {
   readonly context: Context;
   readonly shape: Shape;
@@ -91,25 +97,33 @@ export interface Lane {
   readonly holder: string;
   readonly users: Traffic;
   act(inputs: Inputs): RunningAction;
-  /** As it stands in the pull request. */
+  /** Returns the current text of the pull request comment. */
   comment(): string;
 }
 
 export const openLane = async (context: Context, shape: Shape, namespace: string): Promise<Lane> => {
   const installed = await shape.install(context, namespace);
-  const actAs = (kubeconfig: string, inputs: Inputs): RunningAction =>
+  const startActionAs = (kubeconfig: string, inputs: Inputs): RunningAction =>
     startAction({ deployment: APP, namespace, kubeconfig, timeout: '4m', ...inputs }, context.github.url);
-  const admin = await kubeconfigOf(context, namespace, 'release');
-  const plan = await actAs(admin, { command: 'plan', image: imageOf(APP, 'planned') }).done;
+  const adminKubeconfig = await kubeconfigOf(context, namespace, 'release');
+  const plan = await startActionAs(adminKubeconfig, { command: 'plan', image: imageOf(APP, 'planned') }).done;
   if (plan.outputs['status'] !== 'planned') throw new Error(`${namespace} has no plan: ${tailOf(plan)}`);
-  const account = await grant(context, namespace, 'follower', rightsIn(plan.summary));
+  const followerKubeconfig = await grant(context, namespace, 'follower', rightsIn(plan.summary));
   const sender = httpSender(`${namespace}.example`);
   await untilServed(sender);
   const users = startTraffic({ sender, rps: RPS, seed: `${context.seed} ${namespace}` });
   await untilMeasured({ namespace });
-  const comment = (): string => {
-    const last = context.github.requests.findLast(({ body }) => body.includes(`canary-rollout:${namespace}/`));
-    return textAt(JSON.parse(last?.body ?? '{}'), 'body');
+  const readComment = (): string => {
+    const lastRequest = context.github.requests.findLast(({ body }) => body.includes(`canary-rollout:${namespace}/`));
+    return textAt(JSON.parse(lastRequest?.body ?? '{}'), 'body');
   };
-  return { context, shape, namespace, ...installed, users, act: (inputs) => actAs(account, inputs), comment };
+  return {
+    context,
+    shape,
+    namespace,
+    ...installed,
+    users,
+    act: (inputs) => startActionAs(followerKubeconfig, inputs),
+    comment: readComment,
+  };
 };
