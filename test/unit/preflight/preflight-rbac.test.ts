@@ -9,61 +9,71 @@ import { aRoute, aService, router } from '../rollout/reconciler/adapters.ts';
 import { aMade, making } from '../rollout/reconciler/making.ts';
 import { anInput } from './input.ts';
 
-const permission = (group: string, resource: string, verbs: readonly string[]) => ({
+const buildPermission = (group: string, resource: string, verbs: readonly string[]) => ({
   group,
   resource,
   verbs,
   why: 'split',
 });
 
-const splitting: TrafficRouter = {
+const splitRouter: TrafficRouter = {
   ...making,
   permissions: [
-    permission('example.com', 'splits', ['get', 'patch', 'create', 'delete']),
-    permission('example.com', 'splits', ['list']),
+    buildPermission('example.com', 'splits', ['get', 'patch', 'create', 'delete']),
+    buildPermission('example.com', 'splits', ['list']),
   ],
 };
-const other: TrafficRouter = {
+const otherRouter: TrafficRouter = {
   ...router,
   name: 'other',
   kinds: [{ apiVersion: 'other.example/v1', kind: 'Other', plural: 'others', aliases: ['other'], versions: ['v1'] }],
-  permissions: [permission('other.example', 'others', ['get', 'list', 'patch'])],
+  permissions: [buildPermission('other.example', 'others', ['get', 'list', 'patch'])],
   candidates: () => [],
 };
 
-/** A cluster whose identity lacks a verb on routes, as `splits patch`. */
-const checked = async (lacks: string | null, route: RouteChoice | null = null, made = false) => {
-  const asked: AccessReviewRequest[] = [];
+/** Runs the pre-flight checks with credentials that lack one permission, such as `splits patch`. */
+const runPreflightWithRbac = async (
+  deniedPermission: string | null,
+  route: RouteChoice | null = null,
+  hasExistingCopy = false,
+) => {
+  const reviews: AccessReviewRequest[] = [];
   const cluster = fakeCluster({
-    objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...(made ? [aMade(0, {})] : [])],
-    allowed: (question) => {
-      asked.push(question);
-      return `${question.resource} ${question.verb}` !== lacks;
+    objects: [aRoute(0, {}), aService('checkout', 'checkout'), ...(hasExistingCopy ? [aMade(0, {})] : [])],
+    allowed: (review) => {
+      reviews.push(review);
+      return `${review.resource} ${review.verb}` !== deniedPermission;
     },
   });
   const spec = aSpec({ route, steps: [{ weight: 500, intervalMs: 60_000, approval: false }], timeoutMs: 3_600_000 });
-  const routers = [{ ...splitting, candidates: () => [{ ...aRef }] }, other];
+  const routers = [{ ...splitRouter, candidates: () => [{ ...SPLIT_REF }] }, otherRouter];
   const result = await runPreflight(anInput(cluster, { spec, routers }));
-  return { result, asked: asked.map(({ resource, verb }) => `${resource} ${verb}`), cluster };
+  return { result, asked: reviews.map(({ resource, verb }) => `${resource} ${verb}`), cluster };
 };
 
-const aRef = { apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits', namespace: 'shop', name: 'checkout' };
-const NAMED: RouteChoice = { kind: 'objects', routes: [{ kind: 'split', name: 'checkout' }] };
+const SPLIT_REF = {
+  apiVersion: 'example.com/v1',
+  kind: 'Split',
+  plural: 'splits',
+  namespace: 'shop',
+  name: 'checkout',
+};
+const NAMED_ROUTE: RouteChoice = { kind: 'objects', routes: [{ kind: 'split', name: 'checkout' }] };
 
-const errors = ({ result }: Awaited<ReturnType<typeof checked>>) =>
+const listErrorFindings = ({ result }: Awaited<ReturnType<typeof runPreflightWithRbac>>) =>
   result.kind === 'unchanged' ? [] : result.findings.filter(({ severity }) => severity === 'error');
 
-describe('the rights on routes', () => {
-  test('that are asked for are those of the router whose route was found, and of no other', async () => {
-    const found = await checked(null);
+describe('RBAC permissions on routes', () => {
+  test('checks only the permissions of the router whose route was detected', async () => {
+    const detected = await runPreflightWithRbac(null);
 
-    expect(found.result.kind).toBe('ready');
-    expect(found.asked).toEqual(expect.arrayContaining(['splits patch', 'splits create', 'splits delete']));
-    expect(found.asked.filter((one) => one.startsWith('others'))).toEqual([]);
+    expect(detected.result.kind).toBe('ready');
+    expect(detected.asked).toEqual(expect.arrayContaining(['splits patch', 'splits create', 'splits delete']));
+    expect(detected.asked.filter((permission) => permission.startsWith('others'))).toEqual([]);
   });
 
-  test('that are missing refuse the release, with a Role that has these alone', async () => {
-    const [finding, ...more] = errors(await checked('splits create'));
+  test('rejects a release that lacks a route permission, and suggests a Role with only that one', async () => {
+    const [finding, ...more] = listErrorFindings(await runPreflightWithRbac('splits create'));
 
     expect(more).toEqual([]);
     expect(finding).toMatchObject({ rule: 'rbac-missing', message: expect.stringContaining('splits: create') });
@@ -71,25 +81,25 @@ describe('the rights on routes', () => {
     expect(finding?.advice).not.toContain('leases');
   });
 
-  test('are asked for before anything is read where the route is named, and nobody has to list then', async () => {
-    const named = await checked('splits patch', NAMED);
+  test('reports a missing permission on a named route, and does not ask for `list`', async () => {
+    const named = await runPreflightWithRbac('splits patch', NAMED_ROUTE);
 
-    expect(errors(named)).toMatchObject([{ code: 'forbidden' }]);
+    expect(listErrorFindings(named)).toMatchObject([{ code: 'forbidden' }]);
     expect(named.asked).not.toContain('splits list');
   });
 
-  test('stand in the Role of a plan', async () => {
-    const { result } = await checked(null);
+  test("includes the route's permissions in the plan's Role", async () => {
+    const { result } = await runPreflightWithRbac(null);
 
     expect(result.kind === 'ready' ? result.permissions.map(({ resource }) => resource) : []).toContain('splits');
   });
 });
 
-test('a plan names what the router makes; a name that is taken refuses the release', async () => {
-  const { result } = await checked(null);
-  const taken = await checked(null, null, true);
+test("lists the router's new objects in the plan, and rejects the release if one already exists", async () => {
+  const { result } = await runPreflightWithRbac(null);
+  const taken = await runPreflightWithRbac(null, null, true);
 
   expect(result.kind === 'ready' ? result.plan.target.made : []).toMatchObject([{ name: 'checkout-canary' }]);
-  expect(errors(taken)).toMatchObject([{ code: 'object-exists', where: 'Split shop/checkout-canary' }]);
+  expect(listErrorFindings(taken)).toMatchObject([{ code: 'object-exists', where: 'Split shop/checkout-canary' }]);
   expect(taken.cluster.writes.filter(({ dryRun }) => !dryRun)).toEqual([]);
 });

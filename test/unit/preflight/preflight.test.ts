@@ -15,25 +15,25 @@ const SPEC = aSpec({
   timeoutMs: 3_600_000,
 });
 
-/** Everything is well but for what the arguments say. */
-const checked = (
+/** Runs the pre-flight checks against a healthy cluster. Only the arguments can introduce a problem. */
+const runPreflightWithSpec = (
   spec: Partial<Spec>,
-  endsAt: number | null,
-  asked: RequestedVersion[] = [],
-  by: TrafficRouter = router,
+  credentialsExpireAt: number | null,
+  requestedVersions: RequestedVersion[] = [],
+  trafficRouter: TrafficRouter = router,
 ) => {
   const cluster = fakeCluster({ objects: [aRoute(0, {}), aService('checkout', 'checkout')] });
   return runPreflight(
     anInput(
-      { ...cluster, credentialsExpireAt: () => endsAt },
+      { ...cluster, credentialsExpireAt: () => credentialsExpireAt },
       {
         spec: { ...SPEC, ...spec },
-        routers: [by],
+        routers: [trafficRouter],
         workload: {
           ...healthy,
-          resolve: (seen, request) => {
-            asked.push(request.version);
-            return healthy.resolve(seen, request);
+          resolve: (cache, request) => {
+            requestedVersions.push(request.version);
+            return healthy.resolve(cache, request);
           },
         },
         now: NOW,
@@ -42,59 +42,74 @@ const checked = (
   );
 };
 
-const codes = (result: Awaited<ReturnType<typeof runPreflight>>) =>
+const listSeveritiesAndCodes = (result: Awaited<ReturnType<typeof runPreflight>>) =>
   result.kind === 'unchanged' ? [] : result.findings.map(({ severity, code }) => `${severity} ${code}`);
 
-const messages = (result: Awaited<ReturnType<typeof runPreflight>>) =>
+const listFindingMessages = (result: Awaited<ReturnType<typeof runPreflight>>) =>
   result.kind === 'unchanged' ? [] : result.findings.map(({ message }) => message);
 
-describe('the checks before the first write', () => {
-  test('refuse credentials that end before the rollout could', async () => {
-    const result = await checked({}, NOW + 60_000);
+describe('runPreflight', () => {
+  test('rejects credentials that expire before the rollout could finish', async () => {
+    const result = await runPreflightWithSpec({}, NOW + 60_000);
 
     expect(result.kind).toBe('rejected');
-    expect(codes(result)).toContain('error credentials-expire');
+    expect(listSeveritiesAndCodes(result)).toContain('error credentials-expire');
   });
 
-  test('warn of credentials that may end before it', async () => {
-    const result = await checked({}, NOW + 1_800_000);
+  test('warns about credentials that may expire before the rollout finishes', async () => {
+    const result = await runPreflightWithSpec({}, NOW + 1_800_000);
 
-    expect(codes(result)).toContain('warning credentials-expire');
-    expect(codes(result).filter((code) => code.startsWith('error cred'))).toEqual([]);
+    expect(listSeveritiesAndCodes(result)).toContain('warning credentials-expire');
+    expect(listSeveritiesAndCodes(result).filter((code) => code.startsWith('error cred'))).toEqual([]);
   });
 
-  test('have nothing to say of credentials that renew themselves', async () => {
-    expect(codes(await checked({}, null)).filter((code) => code.endsWith('credentials-expire'))).toEqual([]);
+  test('reports no expiry for credentials that renew themselves', async () => {
+    expect(
+      listSeveritiesAndCodes(await runPreflightWithSpec({}, null)).filter((code) =>
+        code.endsWith('credentials-expire'),
+      ),
+    ).toEqual([]);
   });
 
-  test('ask for the images of a run, and for the version before of a rollback', async () => {
-    const asked: RequestedVersion[] = [];
+  test('requests the given images for `run`, and the previous version for `rollback`', async () => {
+    const requestedVersions: RequestedVersion[] = [];
 
-    await checked({}, null, asked);
-    await checked({ command: 'rollback', images: [] }, null, asked);
+    await runPreflightWithSpec({}, null, requestedVersions);
+    await runPreflightWithSpec({ command: 'rollback', images: [] }, null, requestedVersions);
 
-    expect(asked).toEqual([{ kind: 'images', images: SPEC.images }, { kind: 'previous' }]);
+    expect(requestedVersions).toEqual([{ kind: 'images', images: SPEC.images }, { kind: 'previous' }]);
   });
 
-  test('plan no finer weights than the controller of the route is known to read, and say so', async () => {
-    const coarser = () => ({ granularity: 100, why: 'old ones read 50%', advice: 'whole ones', allow: 'tenths' });
+  test("rounds weights to the route controller's granularity unless allowed, and reports both cases", async () => {
+    const findWholePercentLimit = () => ({
+      granularity: 100,
+      why: 'old ones read 50%',
+      advice: 'whole ones',
+      allow: 'tenths',
+    });
     const steps = [50, 500].map((weight) => ({ weight, intervalMs: 60_000, approval: false }));
     const surroundings = { ...SPEC.surroundings, allow: ['tenths'] };
-    const weights = (result: Awaited<ReturnType<typeof checked>>) =>
+    const listStepWeights = (result: Awaited<ReturnType<typeof runPreflightWithSpec>>) =>
       result.kind === 'ready' ? result.plan.steps.map(({ asked, weight }) => [asked, weight]) : result.kind;
 
-    const careful = await checked({ steps }, null, [], { ...router, findGranularityLimit: coarser });
-    const allowed = await checked({ steps, surroundings }, null, [], { ...router, findGranularityLimit: coarser });
+    const rounded = await runPreflightWithSpec({ steps }, null, [], {
+      ...router,
+      findGranularityLimit: findWholePercentLimit,
+    });
+    const allowed = await runPreflightWithSpec({ steps, surroundings }, null, [], {
+      ...router,
+      findGranularityLimit: findWholePercentLimit,
+    });
 
-    expect(weights(careful)).toEqual([
+    expect(listStepWeights(rounded)).toEqual([
       [50, 100],
       [500, 500],
     ]);
-    expect(weights(allowed)).toEqual([
+    expect(listStepWeights(allowed)).toEqual([
       [50, 50],
       [500, 500],
     ]);
-    expect(messages(careful)).toContainEqual(naming('0.5%', '1%', 'old ones read 50%'));
-    expect(messages(allowed)).toContainEqual(naming('0.5%', 'old ones read 50%', '`allow: tenths`'));
+    expect(listFindingMessages(rounded)).toContainEqual(naming('0.5%', '1%', 'old ones read 50%'));
+    expect(listFindingMessages(allowed)).toContainEqual(naming('0.5%', 'old ones read 50%', '`allow: tenths`'));
   });
 });

@@ -9,20 +9,20 @@ import { PRESETS } from '../../../src/providers/presets/index.ts';
 import { naming } from '../providers/findings.ts';
 import { aPlan, ERRORS } from '../rollout/plan.ts';
 
-const routeRef = (kind: string, name: string) =>
+const buildRouteRef = (kind: string, name: string) =>
   createObjectRef({ apiVersion: 'gateway.networking.k8s.io/v1', kind, plural: `${kind.toLowerCase()}s` }, 'shop', name);
 
-const routed = (change: Partial<Target> = {}): Target =>
+const buildRoutedTarget = (change: Partial<Target> = {}): Target =>
   ({
     ...aPlan().target,
-    routes: [routeRef('HTTPRoute', 'checkout')],
+    routes: [buildRouteRef('HTTPRoute', 'checkout')],
     ...change,
   }) as Target;
 
-const REPLICAS = routed({ router: 'replicas', routes: [], canaryService: null });
-const GRPC = routed({ routes: [routeRef('GRPCRoute', 'checkout')] });
+const REPLICAS_TARGET = buildRoutedTarget({ router: 'replicas', routes: [], canaryService: null });
+const GRPC_TARGET = buildRoutedTarget({ routes: [buildRouteRef('GRPCRoute', 'checkout')] });
 
-const asked = (change: Partial<PresetSpec> = {}): PresetSpec => ({
+const buildPresetSpec = (change: Partial<PresetSpec> = {}): PresetSpec => ({
   kind: 'preset',
   name: 'users',
   preset: 'traefik',
@@ -36,31 +36,31 @@ const asked = (change: Partial<PresetSpec> = {}): PresetSpec => ({
   ...change,
 });
 
-const textOf = (metric: MetricSpec): string =>
+const getMetricSelector = (metric: MetricSpec): string =>
   metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
 
-/** A store that has these metrics of stable, and remembers what it was asked for. */
-const storeWith = (
+/** Creates a probe that finds data only for selectors which match these patterns, and records the probed metrics. */
+const createMetricProbe = (
   ...present: readonly RegExp[]
 ): { readonly probe: MetricProbe; readonly questions: MetricSpec[] } => {
-  const questions: MetricSpec[] = [];
+  const probedMetrics: MetricSpec[] = [];
   const probe: MetricProbe = async (metric) => {
-    questions.push(metric);
-    return present.some((one) => one.test(textOf(metric)));
+    probedMetrics.push(metric);
+    return present.some((pattern) => pattern.test(getMetricSelector(metric)));
   };
-  return { probe, questions };
+  return { probe, questions: probedMetrics };
 };
 
-const TRAEFIK = /^traefik_service_.*-svc-/;
-const resolve = (spec: PresetSpec, target: Target, ...present: readonly RegExp[]) =>
-  resolvePresets([spec], PRESETS, target, storeWith(...present).probe);
+const TRAEFIK_SELECTOR = /^traefik_service_.*-svc-/;
+const resolveOnePreset = (spec: PresetSpec, target: Target, ...present: readonly RegExp[]) =>
+  resolvePresets([spec], PRESETS, target, createMetricProbe(...present).probe);
 
-const messageOf = ({ findings }: { readonly findings: readonly Finding[] }): string =>
+const formatFindings = ({ findings }: { readonly findings: readonly Finding[] }): string =>
   findings.map(({ severity, rule, message, advice }) => `${severity} ${rule}: ${message} → ${advice}`).join('\n');
 
-describe('a preset', () => {
-  test('becomes a metric of failures and one of latency', async () => {
-    const { metrics, findings } = await resolve(asked(), routed(), TRAEFIK);
+describe('resolving a preset', () => {
+  test('expands a preset into a failure metric and a latency metric', async () => {
+    const { metrics, findings } = await resolveOnePreset(buildPresetSpec(), buildRoutedTarget(), TRAEFIK_SELECTOR);
 
     expect(findings).toEqual([]);
     expect(metrics.map(({ name, kind }) => [name, kind])).toEqual([
@@ -71,10 +71,14 @@ describe('a preset', () => {
   });
 
   test.each([
-    ['traefik', TRAEFIK, 0.25],
+    ['traefik', TRAEFIK_SELECTOR, 0.25],
     ['istio', /^istio_/, 250],
-  ])('has a bound with a unit in that of the histogram of %s', async (preset, present, bound) => {
-    const { metrics } = await resolve(asked({ preset, bound: 0.25, boundUnit: 's' }), routed(), present);
+  ])("converts `bound` to the histogram's unit for the %s preset", async (preset, present, bound) => {
+    const { metrics } = await resolveOnePreset(
+      buildPresetSpec({ preset, bound: 0.25, boundUnit: 's' }),
+      buildRoutedTarget(),
+      present,
+    );
 
     expect(metrics[1]).toMatchObject({ bound });
   });
@@ -82,15 +86,15 @@ describe('a preset', () => {
   test.each([
     ['traefik', /httproute-edge-.*-svc-\{\{namespace\}\}-/],
     ['linkerd', /backend_namespace="\{\{namespace\}\}".*route_namespace="edge"/],
-  ])('%s selects a route in another namespace there', async (preset, selector) => {
-    const target = routed({ routes: [{ ...routeRef('HTTPRoute', 'checkout'), namespace: 'edge' }] });
-    const { metrics } = await resolve(asked({ preset }), target, /"edge"|\Wedge\W/);
+  ])('the %s preset selects a route in another namespace by that namespace', async (preset, selector) => {
+    const target = buildRoutedTarget({ routes: [{ ...buildRouteRef('HTTPRoute', 'checkout'), namespace: 'edge' }] });
+    const { metrics } = await resolveOnePreset(buildPresetSpec({ preset }), target, /"edge"|\Wedge\W/);
 
-    expect(metrics.map(textOf)[0]).toMatch(selector);
+    expect(metrics.map(getMetricSelector)[0]).toMatch(selector);
   });
 
-  test('keeps the selectors of the canary where stable has others', async () => {
-    const { metrics } = await resolve(asked({ preset: 'nginx' }), routed(), /^nginx_/);
+  test('keeps separate canary selectors for the nginx preset', async () => {
+    const { metrics } = await resolveOnePreset(buildPresetSpec({ preset: 'nginx' }), buildRoutedTarget(), /^nginx_/);
 
     expect(metrics).toMatchObject([
       {
@@ -101,257 +105,327 @@ describe('a preset', () => {
     ]);
   });
 
-  test('gives its limits to the failures, its bound to the latency, and the rest to both', async () => {
+  test("applies a preset's limits to failures, its `bound` to latency, and other options to both", async () => {
     const slo = { objective: 0.999, burnRate: 14.4 };
-    const spec = asked({ ceiling: 0.0144, floor: 0.001, slo, bound: 0.3, dryRun: true, onNoData: 'fail' });
-    const { metrics } = await resolve(spec, routed(), TRAEFIK);
+    const spec = buildPresetSpec({ ceiling: 0.0144, floor: 0.001, slo, bound: 0.3, dryRun: true, onNoData: 'fail' });
+    const { metrics } = await resolveOnePreset(spec, buildRoutedTarget(), TRAEFIK_SELECTOR);
 
     expect(metrics[0]).toMatchObject({ ceiling: 0.0144, floor: 0.001, slo, dryRun: true, onNoData: 'fail' });
     expect(metrics[1]).toMatchObject({ ceiling: null, floor: null, slo: null, bound: 0.3, dryRun: true });
     expect(metrics[1]).toMatchObject({ onNoData: 'fail', replicaLabels: ['replica'] });
   });
 
-  test('without a histogram in the store judges failures by its own name, and says so', async () => {
-    const resolved = await resolve(asked(), routed(), /^traefik_service_requests_total/);
+  test("analyses only failures, with a warning, if the preset's histogram has no data", async () => {
+    const resolved = await resolveOnePreset(buildPresetSpec(), buildRoutedTarget(), /^traefik_service_requests_total/);
 
     expect(resolved.metrics.map(({ name }) => name)).toEqual(['users']);
-    expect(messageOf(resolved)).toEqual(
+    expect(formatFindings(resolved)).toEqual(
       naming('warning preset-no-latency', '`traefik_service_request_duration_seconds_bucket`'),
     );
   });
 
-  test('with a bound and no histogram is refused', async () => {
-    const resolved = await resolve(asked({ bound: 0.3 }), routed(), /^traefik_service_requests_total/);
+  test('rejects a preset with `bound` if its histogram has no data', async () => {
+    const resolved = await resolveOnePreset(
+      buildPresetSpec({ bound: 0.3 }),
+      buildRoutedTarget(),
+      /^traefik_service_requests_total/,
+    );
 
-    expect(messageOf(resolved)).toEqual(naming('error preset-no-latency', '`bound`'));
+    expect(formatFindings(resolved)).toEqual(naming('error preset-no-latency', '`bound`'));
   });
 
-  test('tries its spellings in their order and takes the first that the store has', async () => {
-    const store = storeWith(/status!=""/, /_bucket/);
-    const { metrics } = await resolvePresets([asked({ preset: 'http' })], PRESETS, routed(), store.probe);
+  test("tries a preset's label variants in order, and uses the first that has data", async () => {
+    const provider = createMetricProbe(/status!=""/, /_bucket/);
+    const { metrics } = await resolvePresets(
+      [buildPresetSpec({ preset: 'http' })],
+      PRESETS,
+      buildRoutedTarget(),
+      provider.probe,
+    );
 
-    expect(metrics.map(textOf)[0]).toContain('http_requests_total{');
+    expect(metrics.map(getMetricSelector)[0]).toContain('http_requests_total{');
     expect((metrics[0] as CountedSpec).failures).toContain('status=~"5.."');
-    expect(store.questions.map(textOf).map((text) => /(\w+)!=""/.exec(text)?.[1])).toEqual([
+    expect(provider.questions.map(getMetricSelector).map((text) => /(\w+)!=""/.exec(text)?.[1])).toEqual([
       'code',
       'status',
       undefined,
     ]);
   });
 
-  test('that the store has nothing of is refused with what was looked for and what it needs', async () => {
-    const resolved = await resolve(asked(), routed());
+  test('rejects a preset without data, and names the missing metric and the setting that enables it', async () => {
+    const resolved = await resolveOnePreset(buildPresetSpec(), buildRoutedTarget());
 
     expect(resolved.metrics).toEqual([]);
-    expect(messageOf(resolved)).toEqual(
+    expect(formatFindings(resolved)).toEqual(
       naming('error preset-no-data', '`traefik_service_requests_total`', 'addServicesLabels', '`preset: auto`'),
     );
   });
 
-  test.each(['http', 'auto'])('finds pods that the store knows by other labels: %s', async (preset) => {
+  test.each(['http', 'auto'])('finds pods labelled with `kubernetes_pod_name`: preset %s', async (preset) => {
     const present = /^(?:http_requests_total|\{).*kubernetes_pod_name=/;
-    const { metrics } = await resolve(asked({ preset }), routed(), present);
+    const { metrics } = await resolveOnePreset(buildPresetSpec({ preset }), buildRoutedTarget(), present);
 
-    expect(metrics.map(textOf)).toEqual([
+    expect(metrics.map(getMetricSelector)).toEqual([
       'http_requests_total{kubernetes_namespace="{{namespace}}", kubernetes_pod_name=~"{{pods}}", code!=""}',
     ]);
   });
 
-  test('asks one question for all counters by other labels, and no more where there are none', async () => {
-    const { probe, questions } = storeWith();
-    await resolvePresets([asked({ preset: 'http' })], PRESETS, routed(), probe);
+  test('probes each alternative pod label with one query for all counters', async () => {
+    const { probe, questions } = createMetricProbe();
+    await resolvePresets([buildPresetSpec({ preset: 'http' })], PRESETS, buildRoutedTarget(), probe);
 
-    const others = questions.map(textOf).filter((text) => /(?:kubernetes|exported)_pod/.test(text));
+    const others = questions.map(getMetricSelector).filter((text) => /(?:kubernetes|exported)_pod/.test(text));
     expect(others.map((text) => text.slice(0, 10))).toEqual(['{__name__=', '{__name__=']);
   });
 
-  test('of several routes counts them all', async () => {
-    const target = routed({ routes: [routeRef('HTTPRoute', 'checkout'), routeRef('HTTPRoute', 'checkout.mobile')] });
-    const { metrics } = await resolve(asked(), target, TRAEFIK);
+  test("selects all of the rollout's routes in a preset's queries", async () => {
+    const target = buildRoutedTarget({
+      routes: [buildRouteRef('HTTPRoute', 'checkout'), buildRouteRef('HTTPRoute', 'checkout.mobile')],
+    });
+    const { metrics } = await resolveOnePreset(buildPresetSpec(), target, TRAEFIK_SELECTOR);
 
-    for (const metric of metrics) expect(textOf(metric)).toContain('-(checkout|checkout.mobile)-gw-');
+    for (const metric of metrics) expect(getMetricSelector(metric)).toContain('-(checkout|checkout.mobile)-gw-');
   });
 
-  test('that nobody knows is refused with those there are', async () => {
-    expect(messageOf(await resolve(asked({ preset: 'trafik' }), routed()))).toEqual(
+  test('rejects an unknown preset, and lists the known ones', async () => {
+    expect(formatFindings(await resolveOnePreset(buildPresetSpec({ preset: 'trafik' }), buildRoutedTarget()))).toEqual(
       naming('error preset-unknown', '`trafik`', '`auto` `traefik` `istio`'),
     );
   });
 });
 
-describe('a preset that cannot tell the arms apart', () => {
+describe('a preset that cannot separate stable from the canary', () => {
   test.each(['traefik', 'envoy-gateway', 'contour', 'consul'])(
-    'is refused without a question: %s by replicas',
+    'rejects the %s preset with `route: replicas`, without querying the provider',
     async (preset) => {
-      const store = storeWith(/./);
-      const resolved = await resolvePresets([asked({ preset })], PRESETS, REPLICAS, store.probe);
+      const provider = createMetricProbe(/./);
+      const resolved = await resolvePresets([buildPresetSpec({ preset })], PRESETS, REPLICAS_TARGET, provider.probe);
 
-      expect(store.questions).toEqual([]);
+      expect(provider.questions).toEqual([]);
       expect(resolved.metrics).toEqual([]);
-      expect(messageOf(resolved)).toEqual(naming('error preset-cannot-separate', 'Service checkout'));
+      expect(formatFindings(resolved)).toEqual(naming('error preset-cannot-separate', 'Service checkout'));
     },
   );
 
-  test('counts by Service where there is none', async () => {
-    const worker = routed({ router: 'replicas', routes: [], service: null, canaryService: null });
-    expect(messageOf(await resolve(asked(), worker))).toEqual(naming('error preset-cannot-separate', 'Service'));
+  test('rejects a preset that counts by Service for a workload without a Service', async () => {
+    const worker = buildRoutedTarget({ router: 'replicas', routes: [], service: null, canaryService: null });
+    expect(formatFindings(await resolveOnePreset(buildPresetSpec(), worker))).toEqual(
+      naming('error preset-cannot-separate', 'Service'),
+    );
   });
 
-  test.each(['istio', 'linkerd', 'http', 'otel'])('is not %s, which counts by workload or pod', (name) => {
-    const preset = PRESETS.find((one) => one.name === name) as Preset;
-    expect(explainInseparablePreset(preset, REPLICAS)).toBeNull();
+  test.each(['istio', 'linkerd', 'http', 'otel'])(
+    'accepts the %s preset with `route: replicas`, because it counts by workload or pod',
+    (name) => {
+      const preset = PRESETS.find((candidate) => candidate.name === name) as Preset;
+      expect(explainInseparablePreset(preset, REPLICAS_TARGET)).toBeNull();
+    },
+  );
+
+  test("selects Istio's series by workload with `route: replicas`", async () => {
+    const { metrics } = await resolveOnePreset(
+      buildPresetSpec({ preset: 'istio' }),
+      REPLICAS_TARGET,
+      /destination_workload=/,
+    );
+    expect(metrics.map(getMetricSelector)[0]).toContain('reporter="source", destination_workload_namespace=');
   });
 
-  test('by replicas leaves a mesh its series by workload', async () => {
-    const { metrics } = await resolve(asked({ preset: 'istio' }), REPLICAS, /destination_workload=/);
-    expect(metrics.map(textOf)[0]).toContain('reporter="source", destination_workload_namespace=');
-  });
+  test.each(['traefik', 'contour'])(
+    'rejects the %s preset for a GRPCRoute, because it cannot see failed gRPC calls',
+    async (preset) => {
+      const resolved = await resolveOnePreset(buildPresetSpec({ preset }), GRPC_TARGET, /./);
+      expect(formatFindings(resolved)).toEqual(naming('error preset-cannot-separate', 'gRPC'));
+    },
+  );
 
-  test.each(['traefik', 'contour'])('is refused where it would have to know failed gRPC calls: %s', async (preset) => {
-    const resolved = await resolve(asked({ preset }), GRPC, /./);
-    expect(messageOf(resolved)).toEqual(naming('error preset-cannot-separate', 'gRPC'));
-  });
-
-  test('of gRPC calls is judged by their own status', async () => {
-    const { metrics } = await resolve(asked({ preset: 'istio' }), GRPC, /./);
+  test('counts failures by gRPC status for a GRPCRoute with the istio preset', async () => {
+    const { metrics } = await resolveOnePreset(buildPresetSpec({ preset: 'istio' }), GRPC_TARGET, /./);
     expect((metrics[0] as CountedSpec).failures).toContain('grpc_response_status=~');
   });
 
-  test('says which half of the requests it judges where routes of both kinds are split', async () => {
-    const target = routed({ routes: [routeRef('HTTPRoute', 'checkout'), routeRef('GRPCRoute', 'checkout')] });
+  test('warns if a preset covers only one protocol while HTTP and gRPC routes are split', async () => {
+    const target = buildRoutedTarget({
+      routes: [buildRouteRef('HTTPRoute', 'checkout'), buildRouteRef('GRPCRoute', 'checkout')],
+    });
 
-    expect(messageOf(await resolve(asked({ preset: 'contour' }), target, /./))).toEqual(
+    expect(formatFindings(await resolveOnePreset(buildPresetSpec({ preset: 'contour' }), target, /./))).toEqual(
       naming('warning preset-one-protocol', '`contour`', 'HTTP', '→', 'gRPC'),
     );
-    expect(messageOf(await resolve(asked({ preset: 'linkerd' }), target, /^response_/))).toBe('');
+    expect(formatFindings(await resolveOnePreset(buildPresetSpec({ preset: 'linkerd' }), target, /^response_/))).toBe(
+      '',
+    );
   });
 
-  test('is ingress-nginx before 1.1.2, whose series do not tell', async () => {
-    const resolved = await resolve(asked({ preset: 'nginx' }), routed(), /method=""/);
+  test('rejects ingress-nginx before 1.1.2, whose series do not identify the canary', async () => {
+    const resolved = await resolveOnePreset(buildPresetSpec({ preset: 'nginx' }), buildRoutedTarget(), /method=""/);
 
     expect(resolved.findings[0]?.code).toBe('invalid-config');
-    expect(messageOf(resolved)).toEqual(naming('preset-cannot-separate', '1.1.2'));
+    expect(formatFindings(resolved)).toEqual(naming('preset-cannot-separate', '1.1.2'));
   });
 
-  test('is Envoy Gateway where it has one cluster for both', async () => {
-    const resolved = await resolve(asked({ preset: 'envoy-gateway' }), routed(), /route\/\{\{namespace\}\}/);
+  test('rejects Envoy Gateway if `mergeBackends` puts both versions in one Envoy cluster', async () => {
+    const resolved = await resolveOnePreset(
+      buildPresetSpec({ preset: 'envoy-gateway' }),
+      buildRoutedTarget(),
+      /route\/\{\{namespace\}\}/,
+    );
 
     expect(resolved.findings[0]?.code).toBe('invalid-config');
-    expect(messageOf(resolved)).toEqual(naming('preset-cannot-separate', 'mergeBackends'));
+    expect(formatFindings(resolved)).toEqual(naming('preset-cannot-separate', 'mergeBackends'));
   });
 });
 
-describe('`auto`', () => {
-  const auto = asked({ preset: 'auto' });
+describe('`preset: auto`', () => {
+  const auto = buildPresetSpec({ preset: 'auto' });
 
-  test('takes the first preset that has data, routers before applications, and says which', async () => {
-    const resolved = await resolve(auto, routed(), TRAEFIK, /^http_/);
+  test('`auto` picks the first preset with data, prefers routers to applications, and reports its choice', async () => {
+    const resolved = await resolveOnePreset(auto, buildRoutedTarget(), TRAEFIK_SELECTOR, /^http_/);
 
-    expect(resolved.metrics.map(textOf)[0]).toMatch(TRAEFIK);
-    expect(messageOf(resolved)).toEqual(
+    expect(resolved.metrics.map(getMetricSelector)[0]).toMatch(TRAEFIK_SELECTOR);
+    expect(formatFindings(resolved)).toEqual(
       naming('note preset-auto-selected', '`traefik_service_requests_total`', '`traefik`'),
     );
   });
 
-  test('passes over a preset that has data but counts both arms as one', async () => {
-    const resolved = await resolve(auto, REPLICAS, TRAEFIK, /^http_/);
-    expect(resolved.metrics.map(textOf)[0]).toContain('http_server_request_duration_seconds_count');
+  test('`auto` skips a preset that has data but cannot separate the versions', async () => {
+    const resolved = await resolveOnePreset(auto, REPLICAS_TARGET, TRAEFIK_SELECTOR, /^http_/);
+    expect(resolved.metrics.map(getMetricSelector)[0]).toContain('http_server_request_duration_seconds_count');
   });
 
-  test("takes ingress-nginx's counters only where the pods have none: older releases were judged by those", async () => {
-    const both = await resolve(auto, routed(), /^nginx_/, /^http_/);
-    const alone = await resolve(auto, routed(), /^nginx_/);
+  test("`auto` prefers the pods' counters to ingress-nginx's, as earlier versions did", async () => {
+    const both = await resolveOnePreset(auto, buildRoutedTarget(), /^nginx_/, /^http_/);
+    const alone = await resolveOnePreset(auto, buildRoutedTarget(), /^nginx_/);
 
-    expect(both.metrics.map(textOf)[0]).toMatch(/^http_/);
-    expect(alone.metrics.map(textOf)[0]).toMatch(/^nginx_/);
+    expect(both.metrics.map(getMetricSelector)[0]).toMatch(/^http_/);
+    expect(alone.metrics.map(getMetricSelector)[0]).toMatch(/^nginx_/);
   });
 
-  test('is named after the preset when it was given no name', async () => {
-    const { metrics } = await resolve({ ...auto, name: 'auto' }, routed(), TRAEFIK);
+  test('names the metrics of an unnamed `auto` after the selected preset', async () => {
+    const { metrics } = await resolveOnePreset({ ...auto, name: 'auto' }, buildRoutedTarget(), TRAEFIK_SELECTOR);
     expect(metrics.map(({ name }) => name)).toEqual(['traefik: failures', 'traefik: latency']);
   });
 
-  test('that finds nothing lists what it looked for, and what could not tell the versions apart', async () => {
-    const resolved = await resolve(auto, REPLICAS, /^nginx_/);
+  test('lists the metrics it tried and the presets it skipped if `auto` finds nothing', async () => {
+    const resolved = await resolveOnePreset(auto, REPLICAS_TARGET, /^nginx_/);
 
     expect(resolved.metrics).toEqual([]);
     expect(resolved.findings).toHaveLength(1);
-    expect(messageOf(resolved)).toContain('`istio_requests_total`, `response_total`, `http_server_');
-    expect(messageOf(resolved)).toEqual(
+    expect(formatFindings(resolved)).toContain('`istio_requests_total`, `response_total`, `http_server_');
+    expect(formatFindings(resolved)).toEqual(
       naming('preset-no-data', '`traefik`, `envoy-gateway`, `contour`, `nginx`, `consul`'),
     );
   });
 
-  test('does not speak of an old ingress-nginx where the store has nothing of it', async () => {
-    expect(messageOf(await resolve(auto, routed()))).not.toContain('ingress-nginx');
+  test('does not mention an old ingress-nginx if the provider has none of its metrics', async () => {
+    expect(formatFindings(await resolveOnePreset(auto, buildRoutedTarget()))).not.toContain('ingress-nginx');
   });
 });
 
-describe('several metrics', () => {
-  test('keep their order, and those that are no preset stay as they are', async () => {
-    const { metrics } = await resolvePresets([ERRORS, asked()], PRESETS, routed(), storeWith(TRAEFIK).probe);
+describe('resolving a list of metrics', () => {
+  test('keeps the order of metrics, and leaves those that are not presets unchanged', async () => {
+    const { metrics } = await resolvePresets(
+      [ERRORS, buildPresetSpec()],
+      PRESETS,
+      buildRoutedTarget(),
+      createMetricProbe(TRAEFIK_SELECTOR).probe,
+    );
 
     expect(metrics[0]).toBe(ERRORS);
     expect(metrics.map(({ name }) => name)).toEqual(['errors', 'users: failures', 'users: latency']);
   });
 
-  test('that end up with one name are refused', async () => {
+  test('rejects two metrics that end up with the same name', async () => {
     const clash = { ...ERRORS, name: 'users: failures' };
-    const resolved = await resolvePresets([clash, asked()], PRESETS, routed(), storeWith(TRAEFIK).probe);
+    const resolved = await resolvePresets(
+      [clash, buildPresetSpec()],
+      PRESETS,
+      buildRoutedTarget(),
+      createMetricProbe(TRAEFIK_SELECTOR).probe,
+    );
 
     expect(resolved.findings).toMatchObject([
       { rule: 'metrics-duplicate-name', code: 'invalid-config', where: 'metric "users: failures"' },
     ]);
   });
 
-  test('without a preset ask nothing', async () => {
-    const store = storeWith();
-    expect(await resolvePresets([ERRORS], PRESETS, routed(), store.probe)).toEqual({ metrics: [ERRORS], findings: [] });
-    expect(store.questions).toEqual([]);
+  test('sends no probe if no metric is a preset', async () => {
+    const provider = createMetricProbe();
+    expect(await resolvePresets([ERRORS], PRESETS, buildRoutedTarget(), provider.probe)).toEqual({
+      metrics: [ERRORS],
+      findings: [],
+    });
+    expect(provider.questions).toEqual([]);
   });
 
-  test('take a finding that there is no such metric for a no', async () => {
-    const missing = (metric: MetricSpec): Finding =>
+  test('treats a `query-no-data` finding as a missing metric, and tries the next preset', async () => {
+    const buildNoDataFinding = (metric: MetricSpec): Finding =>
       createFinding('query-no-data', `metric "${metric.name}"`, 'There is no metric.');
-    const probe: MetricProbe = async (metric) => textOf(metric).startsWith('http_server_request') || missing(metric);
-    const { metrics } = await resolvePresets([asked({ preset: 'auto' })], PRESETS, routed(), probe);
+    const probe: MetricProbe = async (metric) =>
+      getMetricSelector(metric).startsWith('http_server_request') || buildNoDataFinding(metric);
+    const { metrics } = await resolvePresets(
+      [buildPresetSpec({ preset: 'auto' })],
+      PRESETS,
+      buildRoutedTarget(),
+      probe,
+    );
 
-    expect(metrics.map(textOf)[0]).toContain('http_server_request_duration_seconds_count');
+    expect(metrics.map(getMetricSelector)[0]).toContain('http_server_request_duration_seconds_count');
   });
 
-  test('are not asked for any more once the store does not answer', async () => {
-    const down = createFinding('metrics-provider-unreachable', 'prometheus', 'no answer');
-    let questions = 0;
+  test('stops probing once the metrics provider is unreachable', async () => {
+    const unreachable = createFinding('metrics-provider-unreachable', 'prometheus', 'no answer');
+    let probeCount = 0;
     const probe: MetricProbe = async () => {
-      questions += 1;
-      return down;
+      probeCount += 1;
+      return unreachable;
     };
-    const { findings } = await resolvePresets([asked(), asked({ preset: 'auto' })], PRESETS, routed(), probe);
+    const { findings } = await resolvePresets(
+      [buildPresetSpec(), buildPresetSpec({ preset: 'auto' })],
+      PRESETS,
+      buildRoutedTarget(),
+      probe,
+    );
 
-    expect(findings).toEqual([down]);
-    expect(questions).toBe(1);
+    expect(findings).toEqual([unreachable]);
+    expect(probeCount).toBe(1);
   });
 
-  const blind = (metric: MetricSpec): Finding =>
+  const buildUnknownLabelFinding = (metric: MetricSpec): Finding =>
     createFinding('selector-unknown-label', `metric "${metric.name}"`, 'no series has the label', null, {
       allow: 'unseen-series',
     });
-  const blindTo =
+  const createProbeWithoutStatusLabel =
     (counter: RegExp, others: RegExp): MetricProbe =>
     async (metric) =>
-      counter.test(textOf(metric)) ? blind(metric) : others.test(textOf(metric));
+      counter.test(getMetricSelector(metric))
+        ? buildUnknownLabelFinding(metric)
+        : others.test(getMetricSelector(metric));
 
-  test('are passed over where their failures could not be seen', async () => {
-    const probe = blindTo(/^(traefik|http_server)/, /^http_requests/);
-    const { metrics } = await resolvePresets([asked({ preset: 'auto' })], PRESETS, routed(), probe);
+  test('`auto` skips a preset whose series lack the status label', async () => {
+    const probe = createProbeWithoutStatusLabel(/^(traefik|http_server)/, /^http_requests/);
+    const { metrics } = await resolvePresets(
+      [buildPresetSpec({ preset: 'auto' })],
+      PRESETS,
+      buildRoutedTarget(),
+      probe,
+    );
 
-    expect(metrics.map(textOf)[0]).toContain('http_requests_total{');
+    expect(metrics.map(getMetricSelector)[0]).toContain('http_requests_total{');
   });
 
-  test.each(['traefik', 'auto'])('that would see no failure are refused with the reason: %s', async (preset) => {
-    const resolved = await resolvePresets([asked({ preset })], PRESETS, routed(), blindTo(/^traefik/, /^nothing/));
+  test.each(['traefik', 'auto'])(
+    'rejects preset %s with `preset-no-status` if its series lack the status label',
+    async (preset) => {
+      const resolved = await resolvePresets(
+        [buildPresetSpec({ preset })],
+        PRESETS,
+        buildRoutedTarget(),
+        createProbeWithoutStatusLabel(/^traefik/, /^nothing/),
+      );
 
-    expect(resolved.metrics).toEqual([]);
-    expect(messageOf(resolved)).toEqual(naming('error preset-no-status', 'no series has the label'));
-  });
+      expect(resolved.metrics).toEqual([]);
+      expect(formatFindings(resolved)).toEqual(naming('error preset-no-status', 'no series has the label'));
+    },
+  );
 });

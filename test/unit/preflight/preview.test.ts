@@ -5,10 +5,14 @@ import { targetOf } from '../routers/routes.ts';
 import { naming } from './input.ts';
 
 const preview = { kind: 'header', name: 'x-canary', value: 'always' } as const;
-const own = { deployment: 'preview-checkout', service: 'preview-checkout', relabel: { app: 'preview-checkout' } };
+const previewPod = {
+  deployment: 'preview-checkout',
+  service: 'preview-checkout',
+  relabel: { app: 'preview-checkout' },
+};
 
-const seenBy = (name: string, target: Parameters<typeof targetOf>[1], mirror?: number) => {
-  const router = routers.find((one) => one.name === name);
+const checkPreviewOrMirror = (name: string, target: Parameters<typeof targetOf>[1], mirror?: number) => {
+  const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const spec = mirror === undefined ? { preview } : { mirror };
   return withPreviewAndMirror(
@@ -24,39 +28,41 @@ const seenBy = (name: string, target: Parameters<typeof targetOf>[1], mirror?: n
   );
 };
 
-describe('a preview', () => {
-  test('has a pod of its own where the router can lead there', () => {
-    const { target, findings } = seenBy('istio', { preview: { cohort: preview, own } });
+describe('pre-flight checks for `preview`', () => {
+  test('gives a preview its own pod if the router supports that', () => {
+    const { target, findings } = checkPreviewOrMirror('istio', { preview: { cohort: preview, own: previewPod } });
 
     expect(findings).toEqual([]);
-    expect(target.preview?.own).toEqual(own);
+    expect(target.preview?.own).toEqual(previewPod);
   });
 
-  test.each(['openshift', 'replicas'])('is refused with %s, and the routers that can are named', (name) => {
-    const [finding] = seenBy(name, { preview: { cohort: preview, own } }).findings;
+  test.each(['openshift', 'replicas'])('rejects a preview with %s, and lists the routers that support it', (name) => {
+    const [finding] = checkPreviewOrMirror(name, { preview: { cohort: preview, own: previewPod } }).findings;
 
     expect(finding).toMatchObject({ rule: 'preview-unsupported', message: naming(name, 'x-canary: always') });
     expect(finding?.advice).toMatch(/: `gateway-api`, `istio`/);
   });
 
-  test('is refused for a Service of Knative, instead of being left out in silence', () => {
-    expect(seenBy('knative', {}).findings).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
+  test('rejects a preview for a Knative Service instead of ignoring it', () => {
+    expect(checkPreviewOrMirror('knative', {}).findings).toMatchObject([
+      { severity: 'error', code: 'route-unsupported' },
+    ]);
   });
 
-  test('has to be allowed where the pods of the canary answer testers', () => {
-    const { target, findings } = seenBy('nginx', { preview: { cohort: preview, own } });
+  test("requires `allow: counted-preview` if the canary's pods serve the preview", () => {
+    const { target, findings } = checkPreviewOrMirror('nginx', { preview: { cohort: preview, own: previewPod } });
 
     expect(findings).toMatchObject([{ severity: 'error', allow: 'counted-preview' }]);
     expect(target.preview).toEqual({ cohort: preview, own: null });
   });
 });
 
-describe('copies of requests', () => {
-  test('have to be allowed, and are refused where the router makes none', () => {
-    expect(seenBy('istio', {}, 2000)).toMatchObject({
+describe('pre-flight checks for `mirror`', () => {
+  test('requires `allow: repeated-requests` for mirroring, and lists the routers that support it', () => {
+    expect(checkPreviewOrMirror('istio', {}, 2000)).toMatchObject({
       target: { mirrors: true },
       findings: [{ severity: 'error', allow: 'repeated-requests' }],
     });
-    expect(seenBy('traefik', {}, 2000).findings[0]?.advice).toMatch(/: `gateway-api`, `istio`\.$/);
+    expect(checkPreviewOrMirror('traefik', {}, 2000).findings[0]?.advice).toMatch(/: `gateway-api`, `istio`\.$/);
   });
 });

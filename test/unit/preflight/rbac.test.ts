@@ -11,53 +11,58 @@ const PERMISSIONS: readonly Permission[] = [
   { group: 'example.com', resource: 'splits', verbs: ['get', 'patch'], why: 'write the weights' },
   { group: '', resource: 'pods', verbs: ['list'], optional: ['watch'], why: 'see the pods' },
 ];
-const signal = (): AbortSignal => new AbortController().signal;
-const SHOP = { apiVersion: 'v1', kind: NAMESPACE.kind, metadata: { name: 'shop' } };
+const createSignal = (): AbortSignal => new AbortController().signal;
+const SHOP_NAMESPACE = { apiVersion: 'v1', kind: NAMESPACE.kind, metadata: { name: 'shop' } };
 
-interface Rights {
+interface RbacSetup {
   readonly allowed: (question: AccessReviewRequest) => boolean;
   readonly namespace?: string;
-  /** The API server's word for it; absent: it does not say. */
+  /** The user name that the API server reports. If unset, the API server refuses to report it. */
   readonly user?: string;
   readonly mayRead?: boolean;
 }
 
-const found = async ({ allowed, namespace = 'shop', user, mayRead = true }: Rights): Promise<readonly Finding[]> => {
-  const cluster: Cluster = { ...fakeCluster({ objects: [SHOP], allowed }), defaultNamespace: 'shop' };
+const runRbacCheck = async ({
+  allowed,
+  namespace = 'shop',
+  user,
+  mayRead = true,
+}: RbacSetup): Promise<readonly Finding[]> => {
+  const cluster: Cluster = { ...fakeCluster({ objects: [SHOP_NAMESPACE], allowed }), defaultNamespace: 'shop' };
   const refused = { kind: 'forbidden', message: 'no' } as const;
-  const answered: Cluster = {
+  const reviewingCluster: Cluster = {
     ...cluster,
-    read: async (ref, ended) => (mayRead ? cluster.read(ref, ended) : refused),
+    read: async (ref, abortSignal) => (mayRead ? cluster.read(ref, abortSignal) : refused),
     send: async () =>
       user === undefined
         ? refused
         : {
             kind: 'ok',
-            value: { ...SHOP, metadata: { name: '' }, status: { userInfo: { username: user } } },
+            value: { ...SHOP_NAMESPACE, metadata: { name: '' }, status: { userInfo: { username: user } } },
           },
   };
-  return checkRbacPermissions(answered, PERMISSIONS, namespace, signal());
+  return checkRbacPermissions(reviewingCluster, PERMISSIONS, namespace, createSignal());
 };
 
-/** What is below the sentence, as it would be pasted. */
-const pasted = (
+/** Parses the YAML documents below the first line of a finding's advice. */
+const parseAdviceYaml = (
   { advice }: Finding | { readonly advice: null } = { advice: null },
 ): readonly Record<string, unknown>[] =>
-  parseAllDocuments((advice ?? '').split('\n').slice(1).join('\n')).map((one) => one.toJS());
+  parseAllDocuments((advice ?? '').split('\n').slice(1).join('\n')).map((document) => document.toJS());
 
-describe('checking rights', () => {
-  test('finds nothing when all are there', async () => {
-    expect(await found({ allowed: () => true })).toEqual([]);
+describe('checkRbacPermissions', () => {
+  test('reports nothing if all RBAC permissions are granted', async () => {
+    expect(await runRbacCheck({ allowed: () => true })).toEqual([]);
   });
 
-  test('names what is missing, with a Role and a RoleBinding that give this alone', async () => {
-    const findings = await found({
+  test('names a missing permission, and suggests a Role and RoleBinding that grant only that', async () => {
+    const findings = await runRbacCheck({
       allowed: ({ verb }) => verb !== 'patch',
       user: 'system:serviceaccount:ci:runner',
     });
 
     expect(findings).toMatchObject([{ rule: 'rbac-missing', message: naming('shop', 'splits: patch') }]);
-    const [role, binding] = pasted(findings[0]);
+    const [role, binding] = parseAdviceYaml(findings[0]);
     expect(role).toMatchObject({ kind: 'Role', rules: [{ resources: ['splits'], verbs: ['patch'] }] });
     expect(role?.['rules']).toHaveLength(1);
     expect(binding).toMatchObject({
@@ -67,38 +72,38 @@ describe('checking rights', () => {
     });
   });
 
-  test('is one finding where nothing is allowed, with what may be left out as well', async () => {
-    const findings = await found({ allowed: () => false, user: 'octocat' });
+  test('reports one finding if everything is denied, and includes optional permissions in its Role', async () => {
+    const findings = await runRbacCheck({ allowed: () => false, user: 'octocat' });
 
     expect(findings).toHaveLength(1);
     expect(findings[0]?.advice).toContain('verbs: [watch] } # optional: see the pods');
-    expect(pasted(findings[0])[1]).toMatchObject({ subjects: [{ kind: 'User', name: 'octocat' }] });
+    expect(parseAdviceYaml(findings[0])[1]).toMatchObject({ subjects: [{ kind: 'User', name: 'octocat' }] });
   });
 
-  test('says what to put in the place of an account that is not known', async () => {
-    const [finding] = await found({ allowed: () => false });
+  test('uses a placeholder subject in the RoleBinding if the user is unknown', async () => {
+    const [finding] = await runRbacCheck({ allowed: () => false });
 
     expect(finding?.advice).toMatch(/# .*kubeconfig/);
-    expect(pasted(finding)[1]).toMatchObject({ subjects: [{ name: 'YOUR-ACCOUNT' }] });
+    expect(parseAdviceYaml(finding)[1]).toMatchObject({ subjects: [{ name: 'YOUR-ACCOUNT' }] });
   });
 
-  test('gives nothing to everybody, when the credentials are nobody’s', async () => {
-    const findings = await found({ allowed: () => false, user: 'system:anonymous' });
+  test('does not suggest a Role for the anonymous user', async () => {
+    const findings = await runRbacCheck({ allowed: () => false, user: 'system:anonymous' });
 
     expect(findings).toMatchObject([{ rule: 'rbac-anonymous', code: 'forbidden' }]);
     expect(findings[0]?.advice).not.toContain('Role');
   });
 
-  test('says in one sentence that there is no such namespace, with the one that is near', async () => {
-    expect(await found({ allowed: () => false, namespace: 'shpo' })).toMatchObject([
+  test('reports a missing namespace, and suggests a similar name', async () => {
+    expect(await runRbacCheck({ allowed: () => false, namespace: 'shpo' })).toMatchObject([
       { rule: 'namespace-missing', where: 'Namespace shpo', advice: naming('"shop"') },
     ]);
   });
 
-  test('knows the namespace that was meant by the rights in it, where none can be read', async () => {
+  test('suggests the namespace in which the user has permissions if namespaces cannot be read', async () => {
     const allowed = ({ namespace }: AccessReviewRequest): boolean => namespace === 'shop';
 
-    expect(await found({ allowed, namespace: 'shpo', mayRead: false })).toMatchObject([
+    expect(await runRbacCheck({ allowed, namespace: 'shpo', mayRead: false })).toMatchObject([
       { rule: 'rbac-wrong-namespace', where: 'Namespace shpo', advice: naming('"shop"') },
     ]);
   });

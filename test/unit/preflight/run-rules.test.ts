@@ -10,70 +10,75 @@ import { signal } from '../rollout/reconciler/adapters.ts';
 import { naming } from './input.ts';
 
 const GROUP = 'example.com';
-const guards = (version: string) => ({ apiVersion: `${GROUP}/${version}`, kind: 'Guard', plural: 'guards' });
-const GUARD = guards('v2');
-const object = (version: string): KubeObject => ({ ...guards(version), metadata: { name: 'one', namespace: 'shop' } });
+const buildGuardKind = (version: string) => ({ apiVersion: `${GROUP}/${version}`, kind: 'Guard', plural: 'guards' });
+const GUARD_KIND = buildGuardKind('v2');
+const buildGuardObject = (version: string): KubeObject => ({
+  ...buildGuardKind(version),
+  metadata: { name: 'one', namespace: 'shop' },
+});
 const FORBIDDEN = { kind: 'forbidden', message: 'no' } as const;
 const PLAN = aPlan();
-const SITUATION: RuleContext = { spec: aSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
+const RULE_CONTEXT: RuleContext = { spec: aSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
 
-/** Tells the names of the guards that it sees. */
-const check: ClusterCheck = {
+/** Reports one finding for each cached Guard, with its API version as the message. */
+const guardCheck: ClusterCheck = {
   name: 'guards',
-  reads: () => [createListRef(GUARD, 'shop')],
+  reads: () => [createListRef(GUARD_KIND, 'shop')],
   permissions: [],
-  find: (_situation, seen) =>
-    getCachedList(seen, createListRef(GUARD, 'shop')).map(({ apiVersion, metadata }) =>
+  find: (_context, cache) =>
+    getCachedList(cache, createListRef(GUARD_KIND, 'shop')).map(({ apiVersion, metadata }) =>
       createFinding('api-rejected', metadata.name, apiVersion),
     ),
 };
 
-const nothing: ObjectCache = { objects: new Map(), lists: new Map() };
-const messages = async (cluster: FakeCluster, discovered: readonly string[] | 'forbidden', seen = nothing) => {
+const emptyCache: ObjectCache = { objects: new Map(), lists: new Map() };
+const runGuardCheck = async (cluster: FakeCluster, discovered: readonly string[] | 'forbidden', cache = emptyCache) => {
   const discover: FakeCluster['discover'] = async () =>
     discovered === 'forbidden' ? FORBIDDEN : { kind: 'ok', value: [discovered] };
-  const findings = await runClusterChecks({ ...cluster, discover }, [check], SITUATION, seen, signal());
+  const findings = await runClusterChecks({ ...cluster, discover }, [guardCheck], RULE_CONTEXT, cache, signal());
   return findings.map(
     ({ rule, severity, message }) => `${severity} ${rule === 'rbac-unreadable' ? rule : 'found'} ${message}`,
   );
 };
-const forbidding = (): FakeCluster => {
-  const cluster = fakeCluster({ objects: [object('v2')] });
+const createListForbiddingCluster = (): FakeCluster => {
+  const cluster = fakeCluster({ objects: [buildGuardObject('v2')] });
   cluster.interfere((verb) => (verb === 'list' ? FORBIDDEN : undefined));
   return cluster;
 };
 const NOT_CHECKED = naming('note rbac-unreadable', 'forbidden', 'Guard');
 
-describe('kinds that are looked into', () => {
-  test('are read where they are served', async () => {
-    expect(await messages(fakeCluster({ objects: [object('v2')] }), [])).toEqual(['error found example.com/v2']);
+describe('kinds that cluster checks read', () => {
+  test("lists a cluster check's kind if the cluster serves it", async () => {
+    expect(await runGuardCheck(fakeCluster({ objects: [buildGuardObject('v2')] }), [])).toEqual([
+      'error found example.com/v2',
+    ]);
   });
 
-  test('are read in the version that is served, where it is another', async () => {
-    const cluster = fakeCluster({ objects: [object('v1')], absent: [GUARD] });
+  test("lists a cluster check's kind in another API version if only that one is served", async () => {
+    const cluster = fakeCluster({ objects: [buildGuardObject('v1')], absent: [GUARD_KIND] });
 
-    expect(await messages(cluster, [`${GROUP}/v1`])).toEqual(['error found example.com/v1']);
+    expect(await runGuardCheck(cluster, [`${GROUP}/v1`])).toEqual(['error found example.com/v1']);
   });
 
-  test('are told as not checked where they are served and may not be read', async () => {
-    expect(await messages(forbidding(), [`${GROUP}/v2`])).toEqual([NOT_CHECKED]);
+  test('reports `rbac-unreadable` for a served kind that may not be listed', async () => {
+    expect(await runGuardCheck(createListForbiddingCluster(), [`${GROUP}/v2`])).toEqual([NOT_CHECKED]);
   });
 
-  test('are nothing to tell of where they are not served, whatever the rights', async () => {
-    expect(await messages(forbidding(), [])).toEqual([]);
-    expect(await messages(fakeCluster({ absent: [GUARD] }), [])).toEqual([]);
+  test('reports nothing for a kind that is not served, even if listing it is forbidden', async () => {
+    expect(await runGuardCheck(createListForbiddingCluster(), [])).toEqual([]);
+    expect(await runGuardCheck(fakeCluster({ absent: [GUARD_KIND] }), [])).toEqual([]);
   });
 
-  test('are told as not checked where nobody says whether they are served', async () => {
-    expect(await messages(forbidding(), 'forbidden')).toEqual([NOT_CHECKED]);
+  test('reports `rbac-unreadable` if both listing and discovery are forbidden', async () => {
+    expect(await runGuardCheck(createListForbiddingCluster(), 'forbidden')).toEqual([NOT_CHECKED]);
   });
 
-  test('are not read again when the survey has them', async () => {
-    const seen: ObjectCache = {
+  test('does not list a kind again if it is already in the cache', async () => {
+    const cache: ObjectCache = {
       objects: new Map(),
-      lists: new Map([[`${GUARD.apiVersion}/Guard/shop?`, [object('v2')]]]),
+      lists: new Map([[`${GUARD_KIND.apiVersion}/Guard/shop?`, [buildGuardObject('v2')]]]),
     };
 
-    expect(await messages(forbidding(), [], seen)).toEqual(['error found example.com/v2']);
+    expect(await runGuardCheck(createListForbiddingCluster(), [], cache)).toEqual(['error found example.com/v2']);
   });
 });

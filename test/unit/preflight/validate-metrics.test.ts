@@ -13,31 +13,37 @@ import { aPlan, ERRORS } from '../rollout/plan.ts';
 import { signal, workload } from '../rollout/reconciler/adapters.ts';
 
 const NOW = 10_000_000;
-const SLOW = { ...LATENCY, name: 'slow' };
+const LATENCY_METRIC = { ...LATENCY, name: 'slow' };
 
-/** One pod's totals: requests that took at most each bound. */
-const buckets = (upTo: Readonly<Record<string, number>>): Sample => ({
+/** Builds one pod's cumulative histogram from the request count at each bound. */
+const buildBucketSample = (countsByBound: Readonly<Record<string, number>>): Sample => ({
   metric: 'slow',
   arm: 'stable',
   kind: 'buckets',
-  buckets: Object.entries(upTo).map(
+  buckets: Object.entries(countsByBound).map(
     ([bound, count]): BucketSeries => ({ id: 'a', pod: 'a', bound: Number(bound), points: [[NOW, count]] }),
   ),
 });
 
-/** One pod's counters of the last 15 minutes. */
-const past = (requests: readonly number[], failures: readonly number[]): Sample => {
-  const series = (values: readonly number[]) => [
+/** Builds one pod's counter history, with a point every 15 seconds. */
+const buildCounterHistory = (requests: readonly number[], failures: readonly number[]): Sample => {
+  const buildSeries = (values: readonly number[]) => [
     {
       id: 'a',
       pod: 'a',
       points: values.map((value, index) => [NOW - (values.length - index) * 15_000, value] as const),
     },
   ];
-  return { metric: 'errors', arm: 'stable', kind: 'counters', requests: series(requests), failures: series(failures) };
+  return {
+    metric: 'errors',
+    arm: 'stable',
+    kind: 'counters',
+    requests: buildSeries(requests),
+    failures: buildSeries(failures),
+  };
 };
 
-interface StateStore {
+interface ProviderSetup {
   readonly found?: readonly Finding[];
   readonly notices?: readonly Finding[];
   readonly now?: Sample;
@@ -45,7 +51,13 @@ interface StateStore {
   readonly asked?: BoundQuery[][];
 }
 
-const source = ({ now, history = [], asked = [], found = [], notices = [] }: StateStore): MetricsProvider => ({
+const createFakeProvider = ({
+  now,
+  history = [],
+  asked = [],
+  found = [],
+  notices = [],
+}: ProviderSetup): MetricsProvider => ({
   check: async () => ({ findings: found, notices, scrapeIntervalMs: 1_000, paceMs: 5_000 }),
   sample: async (queries) => (now === undefined || queries.length === 0 ? [] : [now]),
   history: async (queries, from, to) => {
@@ -55,27 +67,34 @@ const source = ({ now, history = [], asked = [], found = [], notices = [] }: Sta
   },
 });
 
-const checked = (metrics: readonly MetricSpec[], store: StateStore, change: Partial<Spec> = {}) =>
+const runValidateMetrics = (metrics: readonly MetricSpec[], setup: ProviderSetup, change: Partial<Spec> = {}) =>
   validateMetrics(
-    { spec: aSpec({ metrics, ...change }), source: source(store), presets: [], workload, now: NOW, signal: signal() },
+    {
+      spec: aSpec({ metrics, ...change }),
+      source: createFakeProvider(setup),
+      presets: [],
+      workload,
+      now: NOW,
+      signal: signal(),
+    },
     aPlan().target,
     { objects: new Map(), lists: new Map() },
   );
 
-const boundsOf = async (upTo: Readonly<Record<string, number>>) =>
-  (await checked([SLOW], { now: buckets(upTo) })).calibrations['slow']?.bounds;
+const getCalibratedBounds = async (countsByBound: Readonly<Record<string, number>>) =>
+  (await runValidateMetrics([LATENCY_METRIC], { now: buildBucketSample(countsByBound) })).calibrations['slow']?.bounds;
 
-describe('the checks of metrics', () => {
-  test('ask for the history of what is judged on evidence, and of nothing else', async () => {
-    const asked: BoundQuery[][] = [];
+describe('validateMetrics', () => {
+  test("reads only stable's history for a counter metric", async () => {
+    const historyQueries: BoundQuery[][] = [];
 
-    await checked([ERRORS], { asked });
+    await runValidateMetrics([ERRORS], { asked: historyQueries });
 
-    expect(asked.flat().map(({ metric, arm }) => `${metric} ${arm}`)).toEqual(['errors stable']);
+    expect(historyQueries.flat().map(({ metric, arm }) => `${metric} ${arm}`)).toEqual(['errors stable']);
   });
 
-  test('say that failures may come in clumps where there is no history', async () => {
-    const { findings, calibrations } = await checked([ERRORS], {});
+  test('warns and uses the default calibration if a counter has no history', async () => {
+    const { findings, calibrations } = await runValidateMetrics([ERRORS], {});
 
     expect(findings.map(({ severity, where }) => `${severity} ${where}`)).toEqual(['warning metric "errors"']);
     expect(calibrations['errors']).toMatchObject({ phi: 1, tolerance: 1.1, history: null });
@@ -86,82 +105,85 @@ describe('the checks of metrics', () => {
     ['the lowest where stable is faster than all', { 0.1: 1_000, 0.5: 1_000, Infinity: 1_000 }, [0.1]],
     ['the highest where stable is slower than all', { 0.1: 0, 0.5: 100, Infinity: 1_000 }, [0.5]],
     ['the lowest where stable had no request yet', { 0.1: 0, 0.5: 0, Infinity: 0 }, [0.1]],
-  ])('without a history judge a latency by %s', async (_, upTo, bounds) => {
-    expect(await boundsOf(upTo)).toEqual(bounds);
+  ])('without history, chooses as latency bounds %s', async (_, countsByBound, bounds) => {
+    expect(await getCalibratedBounds(countsByBound)).toEqual(bounds);
   });
 
-  test('refuse a histogram without a bound', async () => {
-    const { findings } = await checked([SLOW], { now: buckets({ Infinity: 1_000 }) });
+  test('rejects a histogram that has only the +Inf bucket', async () => {
+    const { findings } = await runValidateMetrics([LATENCY_METRIC], { now: buildBucketSample({ Infinity: 1_000 }) });
 
     expect(findings.filter(({ severity }) => severity === 'error').map(({ rule }) => rule)).toEqual([
       'histogram-missing-buckets',
     ]);
   });
 
-  const allowing = (...allow: string[]): Partial<Spec> => ({ surroundings: { ...aSpec().surroundings, allow } });
-  const told = async (store: StateStore, change: Partial<Spec> = {}) =>
-    (await checked([ERRORS], store, change)).findings.map(
+  const withAllow = (...allow: string[]): Partial<Spec> => ({ surroundings: { ...aSpec().surroundings, allow } });
+  const listFindingLines = async (setup: ProviderSetup, change: Partial<Spec> = {}) =>
+    (await runValidateMetrics([ERRORS], setup, change)).findings.map(
       ({ severity, rule, message }) => `${severity} ${rule}: ${message}`,
     );
-  const ALL_FAIL = past([1_000, 1_500, 2_000], [900, 1_395, 1_890]);
+  const MOSTLY_FAILING_HISTORY = buildCounterHistory([1_000, 1_500, 2_000], [900, 1_395, 1_890]);
 
-  test('refuse selectors by which nearly all of stable fails, with the numbers', async () => {
-    expect(await told({ history: [ALL_FAIL] })).toEqual([
+  test("rejects selectors that count nearly all of stable's requests as failures, and gives the numbers", async () => {
+    expect(await listFindingLines({ history: [MOSTLY_FAILING_HISTORY] })).toEqual([
       naming('error counter-all-failures', '99%', '990', formatCount(1_000)),
     ]);
   });
 
-  test('refuse more failures than requests', async () => {
-    expect(await told({ history: [past([10, 12, 15], [1_000, 1_500, 2_000])] })).toEqual([
+  test('rejects counters with more failures than requests', async () => {
+    expect(await listFindingLines({ history: [buildCounterHistory([10, 12, 15], [1_000, 1_500, 2_000])] })).toEqual([
       naming('error counter-all-failures', formatCount(1_000), '(5)'),
     ]);
   });
 
-  test('refuse the same by what pods without a memory show', async () => {
-    expect(await told({ now: past([5_000], [4_990]) })).toContainEqual(
+  test('rejects mostly failing counters by their current totals if there is no history', async () => {
+    expect(await listFindingLines({ now: buildCounterHistory([5_000], [4_990]) })).toContainEqual(
       naming('error counter-all-failures', formatCount(4_990), formatCount(5_000)),
     );
   });
 
   test.each([
-    ['few requests tell nothing', past([0, 20, 40], [0, 20, 40])],
-    ['a stable that often fails is as it is', past([0, 500, 1_000], [0, 400, 800])],
-    ['a stable without traffic has not failed', past([7, 8, 9], [7, 7, 7])],
-  ])('say nothing where %s', async (_, history) => {
-    expect(await told({ history: [history] })).toEqual([]);
+    ['few requests tell nothing', buildCounterHistory([0, 20, 40], [0, 20, 40])],
+    ['a stable that often fails is as it is', buildCounterHistory([0, 500, 1_000], [0, 400, 800])],
+    ['a stable without traffic has not failed', buildCounterHistory([7, 8, 9], [7, 7, 7])],
+  ])('does not report `counter-all-failures`, because %s', async (_, history) => {
+    expect(await listFindingLines({ history: [history] })).toEqual([]);
   });
 
-  test('only warn of a failing stable that is allowed, or that the version before is to cure', async () => {
-    expect(await told({ history: [ALL_FAIL] }, allowing('failing-stable'))).toEqual([
+  test('only warns about a failing stable with `allow: failing-stable` or `command: rollback`', async () => {
+    expect(await listFindingLines({ history: [MOSTLY_FAILING_HISTORY] }, withAllow('failing-stable'))).toEqual([
       naming('warning counter-all-failures', '`allow: failing-stable`'),
     ]);
-    expect(await told({ history: [ALL_FAIL] }, { command: 'rollback' })).toEqual([
+    expect(await listFindingLines({ history: [MOSTLY_FAILING_HISTORY] }, { command: 'rollback' })).toEqual([
       naming('warning counter-all-failures'),
     ]);
   });
 
-  test('only warn of selectors that mislead a metric which never decides', async () => {
-    const found = [about({ allow: 'unseen-series' }), about({ message: 'The query is wrong.' })];
-    const rates = past(
+  test('only warns about misleading selectors if the metric is in dry-run mode', async () => {
+    const providerFindings = [
+      buildSelectorFinding({ allow: 'unseen-series' }),
+      buildSelectorFinding({ message: 'The query is wrong.' }),
+    ];
+    const rates = buildCounterHistory(
       Array.from({ length: 40 }, (_, index) => 30 + ((index * 7) % 11)),
       [],
     );
-    const inAll = { judgement: { ...aSpec().judgement, mode: 'dry-run' } } as const;
-    const severities = async (store: StateStore, metric: MetricSpec, change: Partial<Spec> = {}) =>
-      (await checked([metric], store, change)).findings.map(({ severity }) => severity);
+    const globalDryRun = { judgement: { ...aSpec().judgement, mode: 'dry-run' } } as const;
+    const listSeverities = async (setup: ProviderSetup, metric: MetricSpec, change: Partial<Spec> = {}) =>
+      (await runValidateMetrics([metric], setup, change)).findings.map(({ severity }) => severity);
 
-    for (const [metric, change] of [[{ ...ERRORS, dryRun: true }, {}] as const, [ERRORS, inAll] as const]) {
-      expect(await severities({ found }, metric, change)).toEqual(['warning', 'error']);
-      expect(await severities({ history: [ALL_FAIL] }, metric, change)).toEqual(['warning']);
-      expect(await severities({ history: [rates] }, metric, change)).toEqual(['warning']);
+    for (const [metric, change] of [[{ ...ERRORS, dryRun: true }, {}] as const, [ERRORS, globalDryRun] as const]) {
+      expect(await listSeverities({ found: providerFindings }, metric, change)).toEqual(['warning', 'error']);
+      expect(await listSeverities({ history: [MOSTLY_FAILING_HISTORY] }, metric, change)).toEqual(['warning']);
+      expect(await listSeverities({ history: [rates] }, metric, change)).toEqual(['warning']);
     }
   });
 
-  test('refuse what falls again and again', async () => {
+  test('rejects a counter that keeps decreasing as a gauge, unless `allow: not-a-counter` is set', async () => {
     const rates = Array.from({ length: 40 }, (_, index) => 30 + ((index * 7) % 11));
-    const history = [past(rates, [])];
+    const history = [buildCounterHistory(rates, [])];
 
-    expect((await checked([ERRORS], { history })).findings).toMatchObject([
+    expect((await runValidateMetrics([ERRORS], { history })).findings).toMatchObject([
       {
         rule: 'counter-is-gauge',
         severity: 'error',
@@ -169,36 +191,39 @@ describe('the checks of metrics', () => {
         advice: naming('`allow: not-a-counter`'),
       },
     ]);
-    expect(await told({ history }, allowing('not-a-counter'))).toEqual([
+    expect(await listFindingLines({ history }, withAllow('not-a-counter'))).toEqual([
       naming('warning counter-is-gauge', '`requests`', 'allow: not-a-counter'),
     ]);
   });
 
-  const about = (change: Partial<Finding>): Finding => ({
+  const buildSelectorFinding = (change: Partial<Finding>): Finding => ({
     ...createFinding('selector-unknown-label', 'metric "errors"', 'Nothing has the label.'),
     ...change,
   });
 
-  test('go on with a warning where series that are not seen are allowed', async () => {
-    const found = [about({ allow: 'unseen-series' })];
+  test('downgrades an unknown selector label to a warning with `allow: unseen-series`', async () => {
+    const providerFindings = [buildSelectorFinding({ allow: 'unseen-series' })];
 
-    expect(await told({ found, history: [past([1, 2, 3], [])] })).toEqual([
+    expect(await listFindingLines({ found: providerFindings, history: [buildCounterHistory([1, 2, 3], [])] })).toEqual([
       'error selector-unknown-label: Nothing has the label.',
     ]);
-    expect(await told({ found, history: [past([1, 2, 3], [])] }, allowing('unseen-series'))).toEqual([
-      naming('warning selector-unknown-label: Nothing has the label', '`allow: unseen-series`'),
-    ]);
+    expect(
+      await listFindingLines(
+        { found: providerFindings, history: [buildCounterHistory([1, 2, 3], [])] },
+        withAllow('unseen-series'),
+      ),
+    ).toEqual([naming('warning selector-unknown-label: Nothing has the label', '`allow: unseen-series`')]);
   });
 
-  test('tell only who reads a plan what is no trouble, and of his own metrics alone', async () => {
+  test("shows the provider's notices only in `plan`, and only for the user's own metrics", async () => {
     const notices = [
-      about({ severity: 'warning', message: 'None yet.' }),
-      about({ severity: 'warning', message: 'Of a preset.', where: 'metric "traefik: failures"' }),
+      buildSelectorFinding({ severity: 'warning', message: 'None yet.' }),
+      buildSelectorFinding({ severity: 'warning', message: 'Of a preset.', where: 'metric "traefik: failures"' }),
     ];
-    const history = [past([1, 2, 3], [])];
+    const history = [buildCounterHistory([1, 2, 3], [])];
 
-    expect(await told({ notices, history })).toEqual([]);
-    expect(await told({ notices, history }, { command: 'plan' })).toEqual([
+    expect(await listFindingLines({ notices, history })).toEqual([]);
+    expect(await listFindingLines({ notices, history }, { command: 'plan' })).toEqual([
       'warning selector-unknown-label: None yet.',
     ]);
   });

@@ -7,12 +7,12 @@ import { aManifest } from '../../fakes/manifest.ts';
 import { signal } from '../rollout/reconciler/adapters.ts';
 import { naming } from './input.ts';
 
-const configMap = (name: string, data: Readonly<Record<string, string>> = {}): KubeObject => ({
+const buildConfigMap = (name: string, data: Readonly<Record<string, string>> = {}): KubeObject => ({
   ...CONFIG_MAP,
   metadata: { name, namespace: 'shop' },
   data,
 });
-const secret = (name: string): KubeObject => ({
+const buildSecret = (name: string): KubeObject => ({
   ...SECRET,
   metadata: { name, namespace: 'shop' },
   data: { KEY: 'c2VzYW1l' },
@@ -30,7 +30,7 @@ const TEMPLATE = {
   },
 };
 
-const check = async (
+const runTemplateCheck = async (
   cluster: FakeCluster,
   others: readonly ManifestObject[] | null = [],
   template: object = TEMPLATE,
@@ -43,7 +43,11 @@ const check = async (
   );
 };
 
-const other = (kind: string, name: string, content: ManifestObject['content'] = null): ManifestObject => ({
+const buildManifestObject = (
+  kind: string,
+  name: string,
+  content: ManifestObject['content'] = null,
+): ManifestObject => ({
   apiVersion: 'v1',
   kind,
   namespace: null,
@@ -52,98 +56,102 @@ const other = (kind: string, name: string, content: ManifestObject['content'] = 
   content,
 });
 
-describe('what a pod template names', () => {
-  test('is fine when it is all there', async () => {
-    const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' }), secret('keys')] });
+describe('ConfigMaps and Secrets that a pod template references', () => {
+  test('reports nothing if every referenced ConfigMap, key and Secret exists', async () => {
+    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' }), buildSecret('keys')] });
 
-    expect(await check(cluster)).toEqual([]);
+    expect(await runTemplateCheck(cluster)).toEqual([]);
   });
 
-  test('is refused when it is missing, with the name or the key that was meant', async () => {
-    const cluster = fakeCluster({ objects: [configMap('config-7g2m'), secret('key')] });
-    const keyless = fakeCluster({ objects: [configMap('config-7g2k', { LEVELS: 'info' }), secret('keys')] });
+  test('rejects a missing ConfigMap, Secret or key, and suggests a similar name', async () => {
+    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2m'), buildSecret('key')] });
+    const withoutKey = fakeCluster({
+      objects: [buildConfigMap('config-7g2k', { LEVELS: 'info' }), buildSecret('keys')],
+    });
 
-    expect(await check(cluster)).toEqual([
+    expect(await runTemplateCheck(cluster)).toEqual([
       naming('error invalid-config: reference-missing', 'ConfigMap shop/config-7g2k', 'config-7g2m'),
       naming('error invalid-config: reference-missing', 'Secret shop/keys', ' key?'),
     ]);
-    expect(await check(keyless)).toEqual([
+    expect(await runTemplateCheck(withoutKey)).toEqual([
       naming('error invalid-config: reference-key-missing', 'shop/config-7g2k', 'LEVEL', 'LEVELS'),
     ]);
   });
 
-  test('is only warned of when it is a Secret that the Secrets Store CSI driver may create', async () => {
+  test('only warns about a missing Secret that the Secrets Store CSI driver may create', async () => {
     const volumes = [{ name: 'vault', csi: { driver: 'secrets-store.csi.k8s.io' } }];
-    const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' })] });
+    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
 
-    expect(await check(cluster, [], { spec: { ...TEMPLATE.spec, volumes } })).toEqual([
+    expect(await runTemplateCheck(cluster, [], { spec: { ...TEMPLATE.spec, volumes } })).toEqual([
       naming('warning invalid-config: reference-csi-secret', 'Secret shop/keys'),
     ]);
   });
 
-  test('is pointed at where the same file has it, and it was not applied', async () => {
-    const found = await check(fakeCluster({ objects: [secret('keys')] }), [
-      other('ConfigMap', 'config-7g2k', { data: {} }),
+  test('points to the manifest line of a referenced ConfigMap that was not applied', async () => {
+    const findings = await runTemplateCheck(fakeCluster({ objects: [buildSecret('keys')] }), [
+      buildManifestObject('ConfigMap', 'config-7g2k', { data: {} }),
     ]);
 
-    expect(found[0]).toEqual(naming('reference-missing', 'k8s/checkout.yaml', '12'));
+    expect(findings[0]).toEqual(naming('reference-missing', 'k8s/checkout.yaml', '12'));
   });
 
-  test('is told as not checked where it may not be read, and nothing is guessed', async () => {
-    const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' })] });
+  test('warns that a Secret reference is unchecked if Secrets may not be read', async () => {
+    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
     cluster.interfere((_verb, { kind }) => (kind === 'Secret' ? { kind: 'forbidden', message: 'no' } : undefined));
 
-    expect(await check(cluster)).toEqual([naming('warning invalid-config: reference-unchecked', 'Secret keys')]);
+    expect(await runTemplateCheck(cluster)).toEqual([
+      naming('warning invalid-config: reference-unchecked', 'Secret keys'),
+    ]);
   });
 
-  test('is asked of Secrets by name only', async () => {
-    const asked: string[] = [];
-    const cluster = fakeCluster({ objects: [configMap('config-7g2k', { LEVEL: 'info' })] });
+  test('reads only the names of Secrets, never their data', async () => {
+    const requests: string[] = [];
+    const cluster = fakeCluster({ objects: [buildConfigMap('config-7g2k', { LEVEL: 'info' })] });
     cluster.interfere((_verb, ref) => {
-      asked.push(`${ref.kind} ${ref.nameOnly === true}`);
+      requests.push(`${ref.kind} ${ref.nameOnly === true}`);
       return undefined;
     });
-    await check(cluster);
+    await runTemplateCheck(cluster);
 
-    expect(asked).toEqual(['ConfigMap false', 'Secret true', 'Secret true']);
+    expect(requests).toEqual(['ConfigMap false', 'Secret true', 'Secret true']);
   });
 
-  test('of the version before is refused as a matter of the cluster, and not warned of', async () => {
+  test('without a manifest, reports a missing ConfigMap as `refused-by-cluster`, and no unchecked Secret', async () => {
     const cluster = fakeCluster({});
     cluster.interfere((_verb, { kind }) => (kind === 'Secret' ? { kind: 'forbidden', message: 'no' } : undefined));
-    const found = await check(cluster, null);
+    const findings = await runTemplateCheck(cluster, null);
 
-    expect(found.map((text) => text.split(':')[0])).toEqual(['error refused-by-cluster']);
+    expect(findings.map((text) => text.split(':')[0])).toEqual(['error refused-by-cluster']);
   });
 });
 
-describe('what else a manifest has', () => {
+describe('other objects in a manifest file', () => {
   const spec = { selector: { app: 'checkout' }, ports: [{ port: 80 }] };
   const live: KubeObject = {
     ...SERVICE,
     metadata: { name: 'checkout', namespace: 'shop' },
     spec: { ...spec, clusterIP: '10.0.0.7', ports: [{ port: 80, protocol: 'TCP' }] },
   };
-  const objects = [live, configMap('config', { LEVEL: 'info', MODE: 'a' })];
-  const plain = { spec: { containers: [] } };
+  const objects = [live, buildConfigMap('config', { LEVEL: 'info', MODE: 'a' })];
+  const emptyTemplate = { spec: { containers: [] } };
 
-  test('is not named where it is as in the cluster', async () => {
+  test('does not mention other manifest objects that match the cluster', async () => {
     const others = [
-      other('Service', 'checkout', { spec }),
-      other('ConfigMap', 'config', { data: { LEVEL: 'info', MODE: 'a' } }),
+      buildManifestObject('Service', 'checkout', { spec }),
+      buildManifestObject('ConfigMap', 'config', { data: { LEVEL: 'info', MODE: 'a' } }),
     ];
 
-    expect(await check(fakeCluster({ objects }), others, plain)).toEqual([]);
+    expect(await runTemplateCheck(fakeCluster({ objects }), others, emptyTemplate)).toEqual([]);
   });
 
-  test('is named, what differs first, and what was not compared after it', async () => {
+  test('warns about unreleased manifest objects, with those that differ before those not compared', async () => {
     const others = [
-      other('Ingress', 'checkout'),
-      other('Service', 'checkout', { spec: { ...spec, ports: [{ port: 8080 }] } }),
-      other('ConfigMap', 'config', { data: { LEVEL: 'info' } }),
-      other('ConfigMap', 'new', { data: {} }),
+      buildManifestObject('Ingress', 'checkout'),
+      buildManifestObject('Service', 'checkout', { spec: { ...spec, ports: [{ port: 8080 }] } }),
+      buildManifestObject('ConfigMap', 'config', { data: { LEVEL: 'info' } }),
+      buildManifestObject('ConfigMap', 'new', { data: {} }),
     ];
-    const [warning, ...more] = await check(fakeCluster({ objects }), others, plain);
+    const [warning, ...more] = await runTemplateCheck(fakeCluster({ objects }), others, emptyTemplate);
 
     expect(more).toEqual([]);
     expect(warning).toEqual(

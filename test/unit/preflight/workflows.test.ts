@@ -8,21 +8,21 @@ import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { validateCheckWorkflows, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
 import { aSpec } from '../../fakes/spec.ts';
 
-const SMOKE = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
+const SMOKE_WORKFLOW = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
 
-const there = (
+const buildFoundWorkflow = (
   file: WorkflowFile | null,
   changes: Partial<WorkflowLookupResult & { kind: 'there' }> = {},
 ): WorkflowLookupResult => ({
   ...{ kind: 'there', ref: 'main', file, isDisabled: false, ...changes },
 });
-const declaring = (...names: readonly string[]): WorkflowFile => ({
+const buildWorkflowWithInputs = (...names: readonly string[]): WorkflowFile => ({
   inputs: names.map((name) => ({ name, isNeeded: false })),
   runName: '',
 });
 
-const github = (found: WorkflowLookupResult, changes: Partial<Workflows> = {}): Workflows => ({
-  find: async () => found,
+const createFakeWorkflows = (lookupResult: WorkflowLookupResult, changes: Partial<Workflows> = {}): Workflows => ({
+  find: async () => lookupResult,
   lack: async () => null,
   needsRunName: false,
   start: async () => ({ kind: 'cancelled' }),
@@ -31,74 +31,100 @@ const github = (found: WorkflowLookupResult, changes: Partial<Workflows> = {}): 
   ...changes,
 });
 
-const spec = (command: Spec['command'] = 'run'): Spec => aSpec({ command, workflows: [SMOKE] });
+const buildSmokeTestSpec = (command: Spec['command'] = 'run'): Spec => aSpec({ command, workflows: [SMOKE_WORKFLOW] });
 
-describe('a workflow that tests the canary is planned', () => {
-  test('with the branch that it runs on', async () => {
-    const checked = await validateCheckWorkflows({ spec: spec(), workflows: github(there(declaring('weight'))) });
+describe('planning a check workflow', () => {
+  test('plans a check workflow with the branch that it runs on', async () => {
+    const result = await validateCheckWorkflows({
+      spec: buildSmokeTestSpec(),
+      workflows: createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('weight'))),
+    });
 
-    expect(checked).toEqual({ planned: [{ ...SMOKE, ref: 'main' }], findings: [] });
+    expect(result).toEqual({ planned: [{ ...SMOKE_WORKFLOW, ref: 'main' }], findings: [] });
   });
 
-  test('although GitHub does not answer now, with a warning', async () => {
-    const away = github({ kind: 'unknown', why: 'GitHub was not reached (ECONNREFUSED)', ref: 'main' });
-    const checked = await validateCheckWorkflows({ spec: spec(), workflows: away });
+  test('plans a check workflow with a warning if GitHub is unreachable', async () => {
+    const unreachableGitHub = createFakeWorkflows({
+      kind: 'unknown',
+      why: 'GitHub was not reached (ECONNREFUSED)',
+      ref: 'main',
+    });
+    const result = await validateCheckWorkflows({ spec: buildSmokeTestSpec(), workflows: unreachableGitHub });
 
-    expect(checked.planned).toHaveLength(1);
-    expect(checked.findings).toMatchObject([{ severity: 'warning', message: expect.stringContaining('ECONNREFUSED') }]);
+    expect(result.planned).toHaveLength(1);
+    expect(result.findings).toMatchObject([{ severity: 'warning', message: expect.stringContaining('ECONNREFUSED') }]);
   });
 
-  test('with a hint where the plan is all that is asked for', async () => {
-    const workflows = github(there(declaring('browser')), { needsRunName: true });
-    const { findings } = await validateCheckWorkflows({ spec: spec('plan'), workflows });
+  test("gives hints about a check workflow's inputs and `run-name` only in `plan`", async () => {
+    const workflows = createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('browser')), {
+      needsRunName: true,
+    });
+    const { findings } = await validateCheckWorkflows({ spec: buildSmokeTestSpec('plan'), workflows });
 
     expect(findings.map(({ advice }) => advice)).toEqual([
       expect.stringContaining('rollout, namespace, deployment, service, weight, preview'),
       expect.stringContaining('`run-name`'),
     ]);
-    expect((await validateCheckWorkflows({ spec: spec(), workflows })).findings).toEqual([]);
+    expect((await validateCheckWorkflows({ spec: buildSmokeTestSpec(), workflows })).findings).toEqual([]);
   });
 });
 
-describe('a release is refused', () => {
+describe('an unusable check workflow', () => {
   const refusals: readonly (readonly [rule: RuleId, workflows: Workflows | null, data: string])[] = [
     ['workflow-no-token', null, '`github-token`'],
-    ['workflow-permission', github(there(declaring()), { lack: async () => 'GitHub answered 403' }), '403'],
-    ['workflow-missing', github({ kind: 'missing', others: ['smoke-tests.yml'] }), '`smoke-tests.yml`'],
-    ['workflow-disabled', github(there(declaring(), { isDisabled: true })), ''],
-    ['workflow-no-dispatch', github(there({ inputs: null, runName: '' })), '`workflow_dispatch`'],
+    [
+      'workflow-permission',
+      createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs()), { lack: async () => 'GitHub answered 403' }),
+      '403',
+    ],
+    ['workflow-missing', createFakeWorkflows({ kind: 'missing', others: ['smoke-tests.yml'] }), '`smoke-tests.yml`'],
+    ['workflow-disabled', createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs(), { isDisabled: true })), ''],
+    [
+      'workflow-no-dispatch',
+      createFakeWorkflows(buildFoundWorkflow({ inputs: null, runName: '' })),
+      '`workflow_dispatch`',
+    ],
     [
       'workflow-required-inputs',
-      github(there({ inputs: [{ name: 'region', isNeeded: true }], runName: '' })),
+      createFakeWorkflows(buildFoundWorkflow({ inputs: [{ name: 'region', isNeeded: true }], runName: '' })),
       'region',
     ],
   ];
 
-  test.each(refusals)('by %s', async (rule, workflows, data) => {
-    const { findings } = await validateCheckWorkflows({ spec: spec(), ...(workflows === null ? {} : { workflows }) });
-
-    expect(findings).toMatchObject([{ rule, severity: 'error', message: expect.stringContaining(data) }]);
-    expect(findings[0]?.advice).not.toBeNull();
-  });
-
-  test.each(refusals)('but no rollback by %s: it goes without the test', async (_why, workflows) => {
-    const checked = await validateCheckWorkflows({
-      spec: spec('rollback'),
+  test.each(refusals)('rejects a release with %s, and gives advice', async (rule, workflows, expectedText) => {
+    const { findings } = await validateCheckWorkflows({
+      spec: buildSmokeTestSpec(),
       ...(workflows === null ? {} : { workflows }),
     });
 
-    expect(checked).toMatchObject({ planned: [], findings: [{ severity: 'warning' }] });
+    expect(findings).toMatchObject([{ rule, severity: 'error', message: expect.stringContaining(expectedText) }]);
+    expect(findings[0]?.advice).not.toBeNull();
   });
 
-  test('with what was found in the cluster, all at once', async () => {
-    const found = createFinding('route-none-found', 'route', 'no route');
-    const rejected: PreflightResult = { kind: 'rejected', findings: [found] };
-    const missing = github({ kind: 'missing', others: [] });
-    const checked = await withWorkflowChecks({ spec: spec(), workflows: missing }, Promise.resolve(rejected));
+  test.each(refusals)(
+    'skips the check workflow with a warning in a rollback, instead of rejecting with %s',
+    async (_rule, workflows) => {
+      const result = await validateCheckWorkflows({
+        spec: buildSmokeTestSpec('rollback'),
+        ...(workflows === null ? {} : { workflows }),
+      });
 
-    expect(checked).toMatchObject({
+      expect(result).toMatchObject({ planned: [], findings: [{ severity: 'warning' }] });
+    },
+  );
+
+  test("reports workflow findings together with the cluster's findings", async () => {
+    const routeFinding = createFinding('route-none-found', 'route', 'no route');
+    const rejected: PreflightResult = { kind: 'rejected', findings: [routeFinding] };
+    const missing = createFakeWorkflows({ kind: 'missing', others: [] });
+    const result = await withWorkflowChecks(
+      { spec: buildSmokeTestSpec(), workflows: missing },
+      Promise.resolve(rejected),
+    );
+
+    expect(result).toMatchObject({
       kind: 'rejected',
-      findings: [found, { where: '.github/workflows/smoke-test.yml' }],
+      findings: [routeFinding, { where: '.github/workflows/smoke-test.yml' }],
     });
   });
 });

@@ -7,12 +7,12 @@ test.each([
   ['service://shop/dispatcher:8080/stats', 'dispatcher:8080'],
   ['service://shop/https:dispatcher:8443/stats?of={{service}}', 'https:dispatcher:8443'],
   ['service://shop/{{service}}:8080/stats', undefined],
-])('the permission for %s has the resource name %s', (url, name) => {
+])('the services/proxy permission for %s has the resource name %s', (url, name) => {
   const metrics = JSON.stringify([{ name: 'queue', url, query: '$.length', max: 5 }]);
-  const read = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
-  if (!('spec' in read)) throw new Error(JSON.stringify(read));
+  const result = parseConfigToSpec({ inputs: { ...GOOD_INPUTS, metrics }, unknownInputs: [], file: null }, CATALOGUE);
+  if (!('spec' in result)) throw new Error(JSON.stringify(result));
 
-  expect(listEndpointMetricPermissions(read.spec, 'shop').map((one) => [one.resource, one.name])).toEqual([
-    ['services/proxy', name],
-  ]);
+  expect(
+    listEndpointMetricPermissions(result.spec, 'shop').map((permission) => [permission.resource, permission.name]),
+  ).toEqual([['services/proxy', name]]);
 });

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
 
-/** Matches a text that has these names, numbers or snippets in this order, whatever its wording. */
-export const naming = (...data: readonly string[]): unknown =>
-  expect.stringMatching(new RegExp(data.map((one) => one.replace(/[^\w\s]/g, '\\$&')).join('.*'), 's'));
+/** Matches a string that contains these names, numbers or snippets in this order, with any text between them. */
+export const naming = (...fragments: readonly string[]): unknown =>
+  expect.stringMatching(new RegExp(fragments.map((fragment) => fragment.replace(/[^\w\s]/g, '\\$&')).join('.*'), 's'));

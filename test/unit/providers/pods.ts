@@ -34,53 +34,56 @@ export const podNamed = (name: string, options: PodOptions = {}): KubeObject => 
   status: { phase: options.phase ?? 'Running', podIP: options.ip ?? '10.1.2.3' },
 });
 
-/** What a pod answers: its text, or why it does not. */
+/** The response of a pod's metrics endpoint: its text, an HTTP status with a body, or a failed call. */
 export type Page = string | { readonly status: number; readonly body: string } | CallProblem;
 
 export interface PodWorld {
   readonly cluster: FakeCluster;
   readonly http: Http;
   readonly clock: { now: () => number };
-  /** By name of the pod; through the API server. */
+  /** The responses through the API server's pod proxy, keyed by pod name. */
   readonly pages: Map<string, Page>;
-  /** By address: `10.1.2.3:9102`. None answers unless it stands here. */
+  /**
+   * The responses to direct requests, keyed by address, such as `10.1.2.3:9102`. Any other address refuses the
+   * connection.
+   */
   readonly near: Map<string, HttpResult>;
-  /** `proxy NAME`, `direct URL` and `list`, in order. */
+  /** The requests so far, in order, as `proxy NAME`, `direct URL` or `list`. */
   readonly asked: string[];
-  /** Epoch ms. */
+  /** Sets the clock, in epoch milliseconds. */
   at(ms: number): void;
 }
 
 export const NOW = Date.parse('2026-03-01T10:00:00Z');
 
 export const podWorld = (objects: readonly KubeObject[]): PodWorld => {
-  const pages = new Map<string, Page>();
-  const near = new Map<string, HttpResult>();
-  const asked: string[] = [];
+  const proxyResponses = new Map<string, Page>();
+  const directResponses = new Map<string, HttpResult>();
+  const requestLog: string[] = [];
   let now = NOW;
   const cluster = fakeCluster({
     objects,
     podProxy: ({ name, port, scheme }, path) => {
-      asked.push(`proxy ${scheme}:${name}:${port}${path}`);
-      const page = pages.get(name) ?? { kind: 'unreachable', message: 'connection refused' };
-      return typeof page === 'string' ? { status: 200, body: page } : page;
+      requestLog.push(`proxy ${scheme}:${name}:${port}${path}`);
+      const response = proxyResponses.get(name) ?? { kind: 'unreachable', message: 'connection refused' };
+      return typeof response === 'string' ? { status: 200, body: response } : response;
     },
   });
   cluster.interfere((verb) => {
-    if (verb === 'list') asked.push('list');
+    if (verb === 'list') requestLog.push('list');
     return undefined;
   });
   return {
     cluster,
-    pages,
-    near,
-    asked,
+    pages: proxyResponses,
+    near: directResponses,
+    asked: requestLog,
     clock: { now: () => now },
     http: {
       send: async () => ({ kind: 'unreachable', message: 'pods are only read' }),
       get: async (url) => {
-        asked.push(`direct ${url}`);
-        return near.get(new URL(url).host) ?? { kind: 'unreachable', message: 'connect ECONNREFUSED' };
+        requestLog.push(`direct ${url}`);
+        return directResponses.get(new URL(url).host) ?? { kind: 'unreachable', message: 'connect ECONNREFUSED' };
       },
     },
     at: (ms) => {

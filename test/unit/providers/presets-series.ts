@@ -3,14 +3,14 @@ import type { VersionRole } from '../../../src/util/units.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** A rollout of Deployment shop/checkout, as queries see its arms. */
-const VALUES = {
+/** The placeholder values for each version in a rollout of Deployment shop/checkout. */
+const PLACEHOLDER_VALUES = {
   stable: { deployment: 'checkout', service: 'checkout', pods: 'checkout-5d9c7b6f4-[a-z0-9]{5}' },
   canary: { deployment: 'checkout-canary', service: 'checkout-canary', pods: 'checkout-canary-7f6d5c4b8-[a-z0-9]{5}' },
 } as const;
 
-export const bound = (selector: string, arm: VersionRole, route = 'checkout'): string =>
-  bindPlaceholders(selector, { namespace: 'shop', route, arm, window: '60s', ...VALUES[arm] });
+export const bound = (selector: string, version: VersionRole, route = 'checkout'): string =>
+  bindPlaceholders(selector, { namespace: 'shop', route, arm: version, window: '60s', ...PLACEHOLDER_VALUES[version] });
 
 export const consulTo = (service: string, namespace = 'default'): Labels => ({
   consul_destination_service: service,
@@ -18,7 +18,10 @@ export const consulTo = (service: string, namespace = 'default'): Labels => ({
   consul_destination_datacenter: 'dc1',
 });
 
-/** What ingress-nginx counts, as it writes it (internal/ingress/metric/collectors/socket.go, v1.15.1). */
+/**
+ * Builds the labels that ingress-nginx puts on its request metrics (internal/ingress/metric/collectors/socket.go,
+ * v1.15.1).
+ */
 export const nginxTo = (service: string, canary = '', changes: Labels = {}): Labels => ({
   namespace: 'shop',
   ingress: 'checkout',
@@ -28,12 +31,12 @@ export const nginxTo = (service: string, canary = '', changes: Labels = {}): Lab
   status: '200',
   ...changes,
 });
-/** Scraped with labels of the controller's own pod, before which the metric's go aside. */
-export const aside = ({ namespace = '', service = '', ...labels }: Labels, own: Labels): Labels => ({
+/** Adds the scrape target's labels. As in Prometheus, the metric's conflicting labels get the prefix `exported_`. */
+export const aside = ({ namespace = '', service = '', ...labels }: Labels, targetLabels: Labels): Labels => ({
   ...labels,
   exported_namespace: namespace,
-  ...(own['service'] === undefined ? { service } : { exported_service: service }),
-  ...own,
+  ...(targetLabels['service'] === undefined ? { service } : { exported_service: service }),
+  ...targetLabels,
 });
 export const ITS_POD = { namespace: 'ingress-nginx', pod: 'ingress-nginx-controller-7d5c9' };
 export const ITS_SERVICE = { ...ITS_POD, service: 'ingress-nginx-controller-metrics' };
@@ -44,77 +47,125 @@ interface Matcher {
   readonly value: string;
 }
 
-const matchersOf = (selector: string): readonly Matcher[] => {
+const parseLabelMatchers = (selector: string): readonly Matcher[] => {
   const inside = selector.slice(selector.indexOf('{') + 1, selector.lastIndexOf('}'));
   return [...inside.matchAll(/([a-z][A-Za-z0-9_]*)(=~|!~|!=|=)"((?:[^"\\]|\\.)*)"/g)].map(
     ([, label = '', operator = '', value = '']) => ({ label, operator, value: value.replaceAll('\\\\', '\\') }),
   );
 };
 
-const holds = ({ label, operator, value }: Matcher, labels: Labels): boolean => {
-  // A label that is not there is empty, and an expression has to match all of it (prometheus.io, querying basics).
-  const is = labels[label] ?? '';
-  const matches = new RegExp(`^(?:${value})$`, 'u').test(is);
-  return { '=': is === value, '!=': is !== value, '=~': matches, '!~': !matches }[operator] ?? false;
+const matchesLabels = ({ label, operator, value }: Matcher, labels: Labels): boolean => {
+  // A missing label counts as empty, and a regex must match the whole value (prometheus.io, querying basics).
+  const labelValue = labels[label] ?? '';
+  const matches = new RegExp(`^(?:${value})$`, 'u').test(labelValue);
+  return { '=': labelValue === value, '!=': labelValue !== value, '=~': matches, '!~': !matches }[operator] ?? false;
 };
 
-/** Whether Prometheus would give this series for a bound selector. */
+/** Returns true if Prometheus would return this series for a selector whose placeholders are filled in. */
 export const selects = (selector: string, metric: string, labels: Labels): boolean =>
   selector.slice(0, selector.indexOf('{')) === metric &&
-  matchersOf(selector).every((matcher) => holds(matcher, labels));
+  parseLabelMatchers(selector).every((matcher) => matchesLabels(matcher, labels));
 
-const CHECKOUT_POD = 'checkout-5d9c7b6f4-x7k2p';
+const STABLE_POD = 'checkout-5d9c7b6f4-x7k2p';
 export const CANARY_POD = 'checkout-canary-7f6d5c4b8-q9w8e';
 
 export type Row = readonly [metric: string, labels: Labels, arms: readonly string[]];
 
 const PODS: readonly (readonly [pod: string, namespace: string, arms: readonly string[]])[] = [
-  [CHECKOUT_POD, 'shop', ['stable']],
+  [STABLE_POD, 'shop', ['stable']],
   [CANARY_POD, 'shop', ['canary']],
-  [CHECKOUT_POD, 'shop2', []],
+  [STABLE_POD, 'shop2', []],
   ['checkout2-5d9c7b6f4-x7k2p', 'shop', []],
   ['checkout-canary2-7f6d5c4b8-q9w8e', 'shop', []],
 ];
 
-const pods = (metric: string, labels: Labels = {}, namespace = 'namespace', pod = 'pod'): readonly Row[] =>
-  PODS.map(([name, space, arms]) => [metric, { ...labels, [namespace]: space, [pod]: name }, arms]);
+const buildPodSeriesCases = (
+  metric: string,
+  labels: Labels = {},
+  namespaceLabel = 'namespace',
+  podLabel = 'pod',
+): readonly Row[] =>
+  PODS.map(([name, namespace, versions]) => [
+    metric,
+    { ...labels, [namespaceLabel]: namespace, [podLabel]: name },
+    versions,
+  ]);
 
-/** What pods count, and whose it is. */
+/** The series that application pods expose, by preset, each with the versions whose selectors must match it. */
 export const SERIES_OF_PODS: Readonly<Record<string, readonly Row[]>> = {
   http: [
     ...['code', 'status', 'status_code', 'statusCode'].flatMap((label) => [
-      ...pods('http_requests_total', { [label]: '200' }),
-      ...pods('http_request_duration_seconds_count', { [label]: '200' }),
+      ...buildPodSeriesCases('http_requests_total', { [label]: '200' }),
+      ...buildPodSeriesCases('http_request_duration_seconds_count', { [label]: '200' }),
     ]),
-    ...pods('http_request_duration_seconds_bucket', { le: '0.1' }),
-    ...pods('http_server_requests_seconds_count', { status: '200' }),
-    ...pods('http_server_requests_seconds_bucket', { status: '200', le: '0.1' }),
-    ...pods('grpc_server_handled_total', { grpc_code: 'OK' }),
-    // No failure would ever show.
-    ['http_requests_total', { namespace: 'shop', pod: CHECKOUT_POD }, []],
+    ...buildPodSeriesCases('http_request_duration_seconds_bucket', { le: '0.1' }),
+    ...buildPodSeriesCases('http_server_requests_seconds_count', { status: '200' }),
+    ...buildPodSeriesCases('http_server_requests_seconds_bucket', { status: '200', le: '0.1' }),
+    ...buildPodSeriesCases('grpc_server_handled_total', { grpc_code: 'OK' }),
+    // A series without a status label could never show a failure, so no selector may match it.
+    ['http_requests_total', { namespace: 'shop', pod: STABLE_POD }, []],
   ],
   frameworks: [
-    ...pods('ruby_http_requests_total', { action: 'index', controller: 'books', status: '200' }),
-    ...pods('rails_requests_total', { action: 'index', controller: 'books', status: '200', method: 'get' }),
-    ...pods('rails_request_duration_seconds_bucket', { action: 'index', status: '200', le: '0.1' }),
-    ...pods('django_http_responses_total_by_status_total', { status: '200' }),
-    ...pods('django_http_requests_latency_seconds_by_view_method_bucket', { view: 'home', method: 'GET', le: '0.1' }),
-    ...pods('flask_http_request_total', { method: 'GET', status: '200' }),
-    ...pods('flask_http_request_duration_seconds_bucket', { method: 'GET', path: '/', status: '200', le: '0.1' }),
-    ...pods('starlette_requests_total', { method: 'GET', path: '/', status_code: '200', app_name: 'starlette' }),
-    ...pods('starlette_request_duration_seconds_bucket', { method: 'GET', path: '/', status_code: '200', le: '0.1' }),
-    ...pods('http_server_requests_total', { code: '200', method: 'get', path: '/books/:id' }),
-    ...pods('http_server_request_duration_seconds_bucket', { method: 'get', path: '/books/:id', le: '0.1' }),
-    ...pods('echo_requests_total', { code: '200', method: 'GET', host: 'checkout', url: '/' }),
-    ...pods('gin_requests_total', { code: '200', method: 'GET', handler: 'main.home', host: 'checkout', url: '/' }),
-    ...pods('http_requests_total', { status_class: 'success', method: 'GET' }),
-    ...pods('axum_http_requests_total', { status: '200', method: 'GET', endpoint: '/' }),
-    ...pods('ktor_http_server_requests_seconds_count', { status: '200', method: 'GET', route: '/', throwable: 'n/a' }),
+    ...buildPodSeriesCases('ruby_http_requests_total', { action: 'index', controller: 'books', status: '200' }),
+    ...buildPodSeriesCases('rails_requests_total', {
+      action: 'index',
+      controller: 'books',
+      status: '200',
+      method: 'get',
+    }),
+    ...buildPodSeriesCases('rails_request_duration_seconds_bucket', { action: 'index', status: '200', le: '0.1' }),
+    ...buildPodSeriesCases('django_http_responses_total_by_status_total', { status: '200' }),
+    ...buildPodSeriesCases('django_http_requests_latency_seconds_by_view_method_bucket', {
+      view: 'home',
+      method: 'GET',
+      le: '0.1',
+    }),
+    ...buildPodSeriesCases('flask_http_request_total', { method: 'GET', status: '200' }),
+    ...buildPodSeriesCases('flask_http_request_duration_seconds_bucket', {
+      method: 'GET',
+      path: '/',
+      status: '200',
+      le: '0.1',
+    }),
+    ...buildPodSeriesCases('starlette_requests_total', {
+      method: 'GET',
+      path: '/',
+      status_code: '200',
+      app_name: 'starlette',
+    }),
+    ...buildPodSeriesCases('starlette_request_duration_seconds_bucket', {
+      method: 'GET',
+      path: '/',
+      status_code: '200',
+      le: '0.1',
+    }),
+    ...buildPodSeriesCases('http_server_requests_total', { code: '200', method: 'get', path: '/books/:id' }),
+    ...buildPodSeriesCases('http_server_request_duration_seconds_bucket', {
+      method: 'get',
+      path: '/books/:id',
+      le: '0.1',
+    }),
+    ...buildPodSeriesCases('echo_requests_total', { code: '200', method: 'GET', host: 'checkout', url: '/' }),
+    ...buildPodSeriesCases('gin_requests_total', {
+      code: '200',
+      method: 'GET',
+      handler: 'main.home',
+      host: 'checkout',
+      url: '/',
+    }),
+    ...buildPodSeriesCases('http_requests_total', { status_class: 'success', method: 'GET' }),
+    ...buildPodSeriesCases('axum_http_requests_total', { status: '200', method: 'GET', endpoint: '/' }),
+    ...buildPodSeriesCases('ktor_http_server_requests_seconds_count', {
+      status: '200',
+      method: 'GET',
+      route: '/',
+      throwable: 'n/a',
+    }),
   ],
   otel: [
-    ...pods('http_server_request_duration_seconds_count'),
-    ...pods('http_server_request_duration_seconds_bucket', {}, 'k8s_namespace_name', 'k8s_pod_name'),
-    ...pods('http_server_duration_milliseconds_count', {}, 'k8s_namespace_name', 'k8s_pod_name'),
-    ...pods('rpc_server_duration_milliseconds_count'),
+    ...buildPodSeriesCases('http_server_request_duration_seconds_count'),
+    ...buildPodSeriesCases('http_server_request_duration_seconds_bucket', {}, 'k8s_namespace_name', 'k8s_pod_name'),
+    ...buildPodSeriesCases('http_server_duration_milliseconds_count', {}, 'k8s_namespace_name', 'k8s_pod_name'),
+    ...buildPodSeriesCases('rpc_server_duration_milliseconds_count'),
   ],
 };

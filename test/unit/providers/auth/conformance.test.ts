@@ -11,12 +11,12 @@ import { LOGINS, loginOf, OPTIONS } from './job.ts';
 for (const text of LOGINS.slice(0, cases(1, LOGINS.length)))
   metricSourceConformance(`prometheus with the login of ${text.split(' ')[0]}`, async (script) => {
     const clouds = createClouds(Date.now);
-    const newest = (): string => [...clouds.issued.keys()].at(-1) ?? '';
+    const getNewestSecret = (): string => [...clouds.issued.keys()].at(-1) ?? '';
     const { origin, close } = await startServer((request, response) => {
-      const asked = { url: new URL(request.url ?? '', origin), headers: request.headers, body: request.text };
-      const own = clouds.answer(asked) ?? (clouds.admits(asked) ? null : ([401, ''] as const));
-      if (own === null) answerByScript(script, newest())(request, response);
-      else response.writeHead(own[0]).end(own[1]);
+      const cloudRequest = { url: new URL(request.url ?? '', origin), headers: request.headers, body: request.text };
+      const authResponse = clouds.answer(cloudRequest) ?? (clouds.admits(cloudRequest) ? null : ([401, ''] as const));
+      if (authResponse === null) answerByScript(script, getNewestSecret())(request, response);
+      else response.writeHead(authResponse[0]).end(authResponse[1]);
     });
     const http = createHttpClient({ environment: {} });
     const { logIn } = createAuthenticators({
@@ -27,15 +27,16 @@ for (const text of LOGINS.slice(0, cases(1, LOGINS.length)))
       mask: () => undefined,
     });
     const login = loginOf(`${text} endpoint=${origin}`, origin);
-    const loggedIn = logIn(login);
+    const authenticatedHttp = logIn(login);
     const source = createPrometheusProvider({
       spec: { address: { kind: 'url', url: origin }, headers: [], ca: null, login },
       http,
-      logIn: () => loggedIn,
+      logIn: () => authenticatedHttp,
       cluster: noProxy,
       timeoutMs: 1_500,
     });
-    // The secret that the store echoes is known only after a login. This server answers `/oidc` without the script.
-    await loggedIn.get(`${origin}/oidc`, OPTIONS);
-    return { source, secret: newest(), ...QUERIES, close };
+    // The secret that the mock Prometheus echoes exists only after a login. The server answers `/oidc` without the
+    // script.
+    await authenticatedHttp.get(`${origin}/oidc`, OPTIONS);
+    return { source, secret: getNewestSecret(), ...QUERIES, close };
   });

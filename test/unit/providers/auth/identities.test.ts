@@ -4,7 +4,7 @@ import { readJwtClaims } from '../../../../src/util/jwt.ts';
 import { CLIENT, jwtOf, PROVIDER, ROLE } from '../../../sandbox/clouds.ts';
 import { jobWith, LOGINS, OIDC } from './job.ts';
 
-const formOf = (body = ''): Record<string, string> => Object.fromEntries(new URLSearchParams(body));
+const parseFormBody = (body = ''): Record<string, string> => Object.fromEntries(new URLSearchParams(body));
 
 test.each([
   [LOGINS[0], 'sts.amazonaws.com', 'https://sts.eu-west-1.amazonaws.com/'],
@@ -23,35 +23,35 @@ test.each([
     'https://login.chinacloudapi.cn/acme.test/oauth2/v2.0/token',
   ],
   [`aws role=${ROLE} region=eusc-de-east-1`, 'sts.amazonaws.com', 'https://sts.eusc-de-east-1.amazonaws.eu/'],
-])('`%s` takes a token for %s to %s', async (text, audience, url) => {
+])('the login `%s` requests an OIDC token for the audience %s, and exchanges it at %s', async (text, audience, url) => {
   const { ask, requests } = jobWith(text);
 
   expect(await ask()).toBe('data');
   expect([requests[0]?.url.searchParams.get('audience'), requests[1]?.url.href]).toEqual([audience, url]);
 });
 
-describe('in Azure Government, a federated credential that trusts the public audience', () => {
-  const answerTo = (settings: string): Promise<string> => {
+describe('an Azure Government federated credential that trusts the public audience', () => {
+  const queryWithSettings = (settings: string): Promise<string> => {
     const { ask, clouds } = jobWith(`${LOGINS[2]} resource=https://api.loganalytics.us ${settings}`);
     clouds.federated.audience = 'api://AzureADTokenExchange';
     return ask();
   };
 
-  test('is accepted', async () => {
-    expect(await answerTo('')).toBe('data');
+  test('falls back to the public audience in Azure Government', async () => {
+    expect(await queryWithSettings('')).toBe('data');
   });
 
-  test('is not tried when the workflow names another audience', async () => {
-    expect(await answerTo('audience=ours')).toContain('with the audience `ours`');
+  test('does not fall back to the public audience if the workflow sets `audience`', async () => {
+    expect(await queryWithSettings('audience=ours')).toContain('with the audience `ours`');
   });
 });
 
-describe('after aws-actions/configure-aws-credentials', () => {
-  const USER = { AWS_REGION: 'eu-west-1', AWS_ACCESS_KEY_ID: 'ID-OF-JOB', AWS_SECRET_ACCESS_KEY: 'secret-of-job' };
-  const SESSION = { ...USER, AWS_SESSION_TOKEN: 'session-of-job' };
+describe('AWS login after aws-actions/configure-aws-credentials', () => {
+  const USER_KEYS = { AWS_REGION: 'eu-west-1', AWS_ACCESS_KEY_ID: 'ID-OF-JOB', AWS_SECRET_ACCESS_KEY: 'secret-of-job' };
+  const SESSION_KEYS = { ...USER_KEYS, AWS_SESSION_TOKEN: 'session-of-job' };
 
-  test('the same role is taken again, and its keys are needed once only', async () => {
-    const { askFor, logins, requests } = jobWith('aws', { ...SESSION, ...OIDC });
+  test("assumes the job's AWS role again through OIDC, and uses the job's session keys only once", async () => {
+    const { askFor, logins, requests } = jobWith('aws', { ...SESSION_KEYS, ...OIDC });
 
     expect(await askFor(130)).toEqual(['data']);
     expect(requests.filter(({ headers }) => headers['x-amz-security-token'] === 'session-of-job')).toHaveLength(1);
@@ -59,17 +59,17 @@ describe('after aws-actions/configure-aws-credentials', () => {
   });
 
   const NOON = '2026-03-01T12:00:00.000Z';
-  const USUAL = [{ at: Date.parse('2026-03-01T11:00:00Z'), isKnown: false }];
-  const TOLD = [{ at: Date.parse(NOON), isKnown: true }];
+  const ASSUMED_EXPIRY = [{ at: Date.parse('2026-03-01T11:00:00Z'), isKnown: false }];
+  const KNOWN_EXPIRY = [{ at: Date.parse(NOON), isKnown: true }];
 
   test.each([
-    ['of a user never end', 'aws', { ...USER, AWS_SESSION_TOKEN: '' }, []],
-    ['of a session are taken to end in an hour', 'aws', SESSION, USUAL],
-    ['of a role that does not trust the job do too', 'aws', { ...SESSION, ...OIDC }, USUAL],
-    ['end when the workflow says', `aws expires="${NOON}"`, SESSION, TOLD],
-    ['end when their variable says', 'aws', { ...SESSION, AWS_CREDENTIAL_EXPIRATION: NOON }, TOLD],
+    ['of a user never end', 'aws', { ...USER_KEYS, AWS_SESSION_TOKEN: '' }, []],
+    ['of a session are taken to end in an hour', 'aws', SESSION_KEYS, ASSUMED_EXPIRY],
+    ['of a role that does not trust the job do too', 'aws', { ...SESSION_KEYS, ...OIDC }, ASSUMED_EXPIRY],
+    ['end when the workflow says', `aws expires="${NOON}"`, SESSION_KEYS, KNOWN_EXPIRY],
+    ['end when their variable says', 'aws', { ...SESSION_KEYS, AWS_CREDENTIAL_EXPIRATION: NOON }, KNOWN_EXPIRY],
     ['are those of the profile that is named', 'aws region=eu-west-1', { HOME: '/h', AWS_PROFILE: 'dev' }, []],
-  ])('keys %s', async (_name, text, environment, ends) => {
+  ])('AWS keys %s', async (_name, text, environment, expiries) => {
     const profiles =
       '[dev2]\naws_session_token = other\n[dev]\r\naws_access_key_id = ID-OF-JOB\r\naws_secret_access_key=secret-of-job';
     const { ask, logins, requests, faults, masked } = jobWith(text, environment, { '/h/.aws/credentials': profiles });
@@ -78,12 +78,12 @@ describe('after aws-actions/configure-aws-credentials', () => {
 
     expect(requests.at(-1)?.headers['authorization']).toContain('Credential=ID-OF-JOB/20260301/eu-west-1/aps/');
     expect(masked).toContain('secret-of-job');
-    expect(logins.credentialEnds()).toMatchObject(ends);
+    expect(logins.credentialEnds()).toMatchObject(expiries);
   });
 });
 
-describe('after google-github-actions/auth', () => {
-  const withFile = (file: object) =>
+describe('Google login after google-github-actions/auth', () => {
+  const createJobWithCredentialFile = (file: object) =>
     jobWith('google', { ...OIDC, GOOGLE_APPLICATION_CREDENTIALS: '/f' }, { '/f': JSON.stringify(file) });
   const FEDERATED = {
     type: 'external_account',
@@ -93,8 +93,8 @@ describe('after google-github-actions/auth', () => {
     service_account_impersonation_url: 'https://other.test/v1/projects/-/serviceAccounts/a@b.test:generateAccessToken',
   };
 
-  test('its file says who the job is, and never where a token goes', async () => {
-    const { askFor, hosts, requests } = withFile(FEDERATED);
+  test("takes the identity from Google's credential file, but ignores its token URLs", async () => {
+    const { askFor, hosts, requests } = createJobWithCredentialFile(FEDERATED);
 
     expect(await askFor(70)).toEqual(['data']);
     expect([...new Set(hosts())]).toEqual([
@@ -113,20 +113,24 @@ describe('after google-github-actions/auth', () => {
     [{ credential_source: { file: '/f' } }, 'does not contain an OIDC token'],
     [{ type: 'authorized_user' }, 'is not of type `external_account`'],
     [{ type: 'service_account', private_key: 'cut' }, 'is not a valid key'],
-  ])('a file with %j is refused before any request', async (change, words) => {
-    const { ask, requests } = withFile({ ...FEDERATED, ...change });
+  ])('rejects a Google credential file with %j before any request', async (change, expectedText) => {
+    const { ask, requests } = createJobWithCredentialFile({ ...FEDERATED, ...change });
 
-    expect(await ask()).toContain(words);
+    expect(await ask()).toContain(expectedText);
     expect(requests).toEqual([]);
   });
 
-  test('the key of a service account signs for reading metrics only', async () => {
+  test('signs a JWT with a service account key, for the monitoring.read scope only', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 1024 });
     const key = privateKey.export({ type: 'pkcs8', format: 'pem' });
-    const { ask, requests } = withFile({ type: 'service_account', client_email: 'a@b.test', private_key: key });
+    const { ask, requests } = createJobWithCredentialFile({
+      type: 'service_account',
+      client_email: 'a@b.test',
+      private_key: key,
+    });
 
     expect(await ask()).toBe('data');
-    const { assertion = '' } = formOf(requests[0]?.body);
+    const { assertion = '' } = parseFormBody(requests[0]?.body);
     const [head, claims, signature = ''] = assertion.split('.');
     expect(createVerify('RSA-SHA256').update(`${head}.${claims}`).verify(publicKey, signature, 'base64url')).toBe(true);
     expect(readJwtClaims(assertion)).toMatchObject({
@@ -136,12 +140,12 @@ describe('after google-github-actions/auth', () => {
   });
 });
 
-describe('after azure/login', () => {
+describe('Azure login after azure/login', () => {
   const subscriptions = [
     { isDefault: false, tenantId: 'other', user: { type: 'servicePrincipal', name: 'other' } },
     { isDefault: true, tenantId: 'acme.test', user: { type: 'servicePrincipal', name: CLIENT } },
   ];
-  const withEntry = (entry: object) =>
+  const createJobWithPrincipalEntry = (entry: object) =>
     jobWith(
       'azure',
       { ...OIDC, HOME: '/h', AZURE_CLIENT_ID: 'of-the-runner', AZURE_CLIENT_SECRET: 'of-the-runner' },
@@ -151,19 +155,19 @@ describe('after azure/login', () => {
       },
     );
 
-  test('its client logs in with new OIDC tokens of the same audience', async () => {
-    const { askFor, requests } = withEntry({ client_assertion: jwtOf({ aud: 'ours' }) });
+  test("logs in as azure/login's client, with new OIDC tokens for the same audience", async () => {
+    const { askFor, requests } = createJobWithPrincipalEntry({ client_assertion: jwtOf({ aud: 'ours' }) });
 
     expect(await askFor(70)).toEqual(['data']);
     expect(requests[0]?.url.searchParams.get('audience')).toBe('ours');
-    expect(formOf(requests[1]?.body)).toMatchObject({
+    expect(parseFormBody(requests[1]?.body)).toMatchObject({
       grant_type: 'client_credentials',
       scope: 'https://prometheus.monitor.azure.com/.default',
     });
   });
 
-  test('its client secret is used, and masked', async () => {
-    const { ask, clouds, masked } = withEntry({ client_secret: 'a~b+c' });
+  test('uses and masks the client secret that azure/login saved', async () => {
+    const { ask, clouds, masked } = createJobWithPrincipalEntry({ client_secret: 'a~b+c' });
     clouds.issued.set('a~b+c', Number.POSITIVE_INFINITY);
 
     expect(await ask()).toBe('data');
@@ -174,7 +178,7 @@ describe('after azure/login', () => {
 test.each([
   ['aws', { AWS_REGION: 'eu-west-1', AWS_ROLE_ARN: ROLE, AWS_WEB_IDENTITY_TOKEN_FILE: '/t' }],
   ['azure', { AZURE_CLIENT_ID: CLIENT, AZURE_TENANT_ID: 'acme.test', AZURE_FEDERATED_TOKEN_FILE: '/t' }],
-])('a runner that is a pod logs in to %s with the token that its file has at the time', async (text, environment) => {
+])('a runner pod logs in to %s with the current content of its rotating token file', async (text, environment) => {
   const files = { '/t': '' };
   const { askFor, clouds, clock } = jobWith(text, environment, files);
   for (const jti of [1, 2, 3]) {

@@ -2,22 +2,27 @@ import { expect, test } from 'vitest';
 import { PROVIDER, ROLE } from '../../../sandbox/clouds.ts';
 import { loginOf, read, STORE } from './job.ts';
 
-const AMAZON = 'https://aps-workspaces.eu-west-1.amazonaws.com/workspaces/ws-1';
+const AMAZON_PROMETHEUS_URL = 'https://aps-workspaces.eu-west-1.amazonaws.com/workspaces/ws-1';
 
 test.each([
   `aws role=${ROLE}`,
   `AWS, role="${ROLE}"`,
   `role = ${ROLE}`,
   `aws:\r\n  role-to-assume: ${ROLE} # reads\r\n`,
-])('%j names the role', (text) => {
-  expect(loginOf(text, AMAZON)).toMatchObject({ cloud: 'aws', role: ROLE, region: 'eu-west-1', service: 'aps' });
+])('parses the AWS role from %j', (text) => {
+  expect(loginOf(text, AMAZON_PROMETHEUS_URL)).toMatchObject({
+    cloud: 'aws',
+    role: ROLE,
+    region: 'eu-west-1',
+    service: 'aps',
+  });
 });
 
-test.each(['aws audience=urn:ours:', 'aws\naudience: urn:ours:'])('%j keeps the colons of its value', (text) => {
+test.each(['aws audience=urn:ours:', 'aws\naudience: urn:ours:'])('keeps the colons in the audience of %j', (text) => {
   expect(loginOf(text).audience).toBe('urn:ours:');
 });
 
-test("the names of Google's own action are understood", () => {
+test('accepts the input names of google-github-actions/auth', () => {
   expect(loginOf(`gcp\nworkload_identity_provider: '${PROVIDER}'\nservice_account: a@b.test`)).toMatchObject({
     provider: PROVIDER,
     serviceAccount: 'a@b.test',
@@ -30,8 +35,8 @@ test.each([
   ['aws', 'monitoring.cn-north-1.amazonaws.com.cn', { service: 'monitoring', region: 'cn-north-1' }],
   ['google', 'monitoring.googleapis.com', { origin: 'https://monitoring.googleapis.com' }],
   ['azure', 'a-1.usgovvirginia.prometheus.monitor.azure.us', { resource: 'https://prometheus.monitor.azure.us' }],
-])('the config file may name the store of %s at %s', (cloud, host, told) => {
-  expect(read({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toMatchObject(told);
+])("lets the config file point the %s login at the cloud's own host %s", (cloud, host, expected) => {
+  expect(read({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toMatchObject(expected);
 });
 
 test.each([
@@ -41,14 +46,14 @@ test.each([
   ['google', 'storage.googleapis.com'],
   ['google', 'monitoring.googleapis.com.other.test'],
   ['azure', 'a.westeurope.cloudapp.azure.com'],
-])('only the workflow may send the credentials of %s to %s', (cloud, host) => {
+])('lets only the workflow, not the config file, send %s credentials to %s', (cloud, host) => {
   expect(read({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toContain(
     'set `prometheus` in the workflow',
   );
   expect(loginOf(cloud, `https://${host}`).origin).toBe(`https://${host}`);
 });
 
-test('the config file cannot ask for a login', () => {
+test('rejects `prometheus-login` in the config file', () => {
   expect(read({ prometheus: STORE }, 'prometheus-login: aws')).toContain('config file');
 });
 
@@ -58,15 +63,15 @@ test.each([
   ['azure client-secret=hunter2 hunter2', STORE, /must not contain keys.*NAME=VALUE/s],
   ['aws endpoint=http://sts.test', STORE, /must be `https/],
   ['google service-account=a@b.test', STORE, /requires `provider`/],
-  ['google', AMAZON, /is hosted by `aws`/],
+  ['google', AMAZON_PROMETHEUS_URL, /is hosted by `aws`/],
   ['aws', 'http://127.0.0.1.other.test', /never sent over `http/],
   ['aws', 'https://a:hunter2@store.test', /already has credentials/],
   ['aws', 'service://a/b:80', /API server does not forward/],
   ['aws', '', /requires `prometheus`/],
-  ['', AMAZON, /Add `prometheus-login: aws`/],
-])('what is wrong with %j for %j is told, without its values', (text, prometheus, words) => {
-  const said = read({ prometheus, 'prometheus-login': text });
+  ['', AMAZON_PROMETHEUS_URL, /Add `prometheus-login: aws`/],
+])('explains the problem with the login %j for %j, without echoing its values', (text, prometheus, expectedMessage) => {
+  const message = read({ prometheus, 'prometheus-login': text });
 
-  expect(said).toMatch(words);
-  expect(said).not.toContain('hunter2');
+  expect(message).toMatch(expectedMessage);
+  expect(message).not.toContain('hunter2');
 });

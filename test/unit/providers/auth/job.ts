@@ -13,7 +13,7 @@ import {
   ROLE,
 } from '../../../sandbox/clouds.ts';
 
-type Texts = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
 export const STORE = 'https://store.test';
 export const OIDC = oidcVariables('https://runner.test');
@@ -24,9 +24,9 @@ export const LOGINS = [
 ] as const;
 export const OPTIONS: HttpOptions = { headers: [], ca: null, timeoutMs: 10_000, signal: new AbortController().signal };
 
-/** The login, or what is said against it. */
-export const read = (inputs: Texts, file?: string): AuthSpec | string => {
-  const found = parseConfigToSpec(
+/** Parses the inputs, and returns the Prometheus login. If there is none, returns the error or warning messages. */
+export const read = (inputs: StringMap, file?: string): AuthSpec | string => {
+  const result = parseConfigToSpec(
     {
       inputs: { deployment: 'a', image: 'a:1', ...inputs },
       unknownInputs: [],
@@ -34,10 +34,10 @@ export const read = (inputs: Texts, file?: string): AuthSpec | string => {
     },
     { routeKinds: [], wordsInstead: [], presets: [] },
   );
-  if ('issues' in found) return found.issues.map(({ message }) => message).join('\n');
+  if ('issues' in result) return result.issues.map(({ message }) => message).join('\n');
   return (
-    ('spec' in found ? found.spec.sources.prometheus?.login : null) ??
-    found.warnings.map(({ message }) => message).join('\n')
+    ('spec' in result ? result.spec.sources.prometheus?.login : null) ??
+    result.warnings.map(({ message }) => message).join('\n')
   );
 };
 
@@ -47,16 +47,19 @@ export const loginOf = (text: string, prometheus = STORE): AuthSpec => {
   return login;
 };
 
-/** A job whose every request is answered in memory: no address here is ever connected to. */
-export const jobWith = (text: string, environment: Texts = OIDC, files: Texts = {}) => {
+/**
+ * Simulates a GitHub Actions job with a cloud login. All requests are answered in memory, so nothing connects to these
+ * addresses.
+ */
+export const jobWith = (text: string, environment: StringMap = OIDC, files: StringMap = {}) => {
   const clock = fakeClock();
   const clouds = createClouds(clock.now);
   const requests: CloudRequest[] = [];
   const masked: string[] = [];
   const faults: { answer?: (request: CloudRequest) => CloudAnswer | Promise<never> | null } = {};
-  const answer = async (url: string, sent: string, options: HttpOptions): Promise<HttpResult> => {
+  const respond = async (url: string, requestBody: string, options: HttpOptions): Promise<HttpResult> => {
     const headers = Object.fromEntries(options.headers.map(([name, value]) => [name.toLowerCase(), value]));
-    const request = { url: new URL(url), headers, body: sent };
+    const request = { url: new URL(url), headers, body: requestBody };
     requests.push(request);
     const [status, body] =
       (await faults.answer?.(request)) ??
@@ -64,30 +67,43 @@ export const jobWith = (text: string, environment: Texts = OIDC, files: Texts = 
       (clouds.admits(request) ? [200, 'data'] : [403, JSON.stringify(headers)]);
     return { kind: 'answer', status, body, retryAfterMs: null };
   };
-  const plain: Http = { get: (url, options) => answer(url, '', options), send: (_method, ...rest) => answer(...rest) };
+  const unauthenticatedHttp: Http = {
+    get: (url, options) => respond(url, '', options),
+    send: (_method, ...rest) => respond(...rest),
+  };
   const logins = createAuthenticators({
-    http: plain,
+    http: unauthenticatedHttp,
     clock,
     environment,
     readFile: (path) => files[path] ?? null,
-    mask: (all) => masked.push(...all),
+    mask: (secrets) => masked.push(...secrets),
   });
   const http = logins.logIn(loginOf(text));
-  const ask = async (url = `${STORE}/q`, options = OPTIONS): Promise<string> => {
-    const got = await http.get(url, options);
-    // A renewal goes on beside the request.
+  const query = async (url = `${STORE}/q`, options = OPTIONS): Promise<string> => {
+    const response = await http.get(url, options);
+    // Lets a credential renewal that runs in the background finish.
     await new Promise(setImmediate);
-    return got.kind === 'answer' ? got.body : got.message;
+    return response.kind === 'answer' ? response.body : response.message;
   };
-  /** What was answered to one request a minute. */
-  const askFor = async (minutes: number): Promise<readonly string[]> => {
+  /** Sends one request per simulated minute, and returns the distinct responses. */
+  const queryEachMinute = async (minutes: number): Promise<readonly string[]> => {
     const answers = new Set<string>();
     for (let minute = 0; minute < minutes; minute += 1) {
-      answers.add(await ask());
+      answers.add(await query());
       clock.advance(60_000);
     }
     return [...answers];
   };
-  const hosts = (): readonly string[] => requests.map(({ url }) => url.host);
-  return { clock, clouds, requests, masked, faults, logins, ask, askFor, hosts };
+  const listRequestedHosts = (): readonly string[] => requests.map(({ url }) => url.host);
+  return {
+    clock,
+    clouds,
+    requests,
+    masked,
+    faults,
+    logins,
+    ask: query,
+    askFor: queryEachMinute,
+    hosts: listRequestedHosts,
+  };
 };

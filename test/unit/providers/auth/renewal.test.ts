@@ -3,7 +3,7 @@ import { CLIENT, SUBJECT } from '../../../sandbox/clouds.ts';
 import { jobWith, LOGINS, OPTIONS, STORE } from './job.ts';
 
 describe.each(LOGINS)('the login `%s`', (text) => {
-  test('is renewed for five hours, twice an hour, with no request refused and every secret masked', async () => {
+  test('renews credentials twice an hour for five hours, with no failed request and every secret masked', async () => {
     const { askFor, hosts, masked, clouds, logins } = jobWith(text);
 
     expect(await askFor(300)).toEqual(['data']);
@@ -13,14 +13,14 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     expect(logins.credentialEnds()).toEqual([]);
   });
 
-  test('is made once for all who ask at the same time', async () => {
+  test('logs in only once for concurrent requests', async () => {
     const { ask, requests } = jobWith(text);
 
     expect(await Promise.all([ask(), ask(), ask()])).toEqual(['data', 'data', 'data']);
     expect(requests).toHaveLength(2 + 3);
   });
 
-  test('outlasts a token service that is down, says so when it cannot, and recovers', async () => {
+  test('survives a token service outage until the credentials expire, reports that, and recovers', async () => {
     const { askFor, faults } = jobWith(text);
     await askFor(30);
     faults.answer = ({ url }) => (url.origin === STORE ? null : [503, '']);
@@ -31,7 +31,7 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     expect(await askFor(1)).toEqual(['data']);
   });
 
-  test('replaces credentials that were revoked, within the same request', async () => {
+  test('replaces revoked credentials within the same request', async () => {
     const { askFor, clouds } = jobWith(text);
     await askFor(2);
     for (const secret of clouds.issued.keys()) clouds.issued.set(secret, 0);
@@ -39,17 +39,17 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     expect(await askFor(1)).toEqual(['data']);
   });
 
-  test('is not repeated for a store that refuses everybody, whose answer shows no secret', async () => {
+  test('does not log in again if the provider always returns 403, and masks secrets in its response', async () => {
     const { ask, faults, clouds, requests } = jobWith(text);
     faults.answer = ({ url, headers }) => (url.origin === STORE ? [403, JSON.stringify(headers)] : null);
-    const said = `${await ask()}${await ask()}`;
+    const responses = `${await ask()}${await ask()}`;
 
-    expect(said).toContain('***');
-    expect([...clouds.issued.keys()].filter((secret) => said.includes(secret))).toEqual([]);
+    expect(responses).toContain('***');
+    expect([...clouds.issued.keys()].filter((secret) => responses.includes(secret))).toEqual([]);
     expect(requests).toHaveLength(2 + 2);
   });
 
-  test('names the subject that the cloud does not trust, without the token, and pauses', async () => {
+  test('names the OIDC subject that the cloud does not trust, hides the token, and backs off', async () => {
     const { ask, requests } = jobWith(text.replace(/metrics|acme$/, 'other').replace(CLIENT, CLIENT.replace('1', '9')));
 
     expect(await ask()).toMatch(new RegExp(`Not authorized.*trusts the subject \`${SUBJECT}\``));
@@ -57,14 +57,14 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     expect(requests).toHaveLength(2);
   });
 
-  test('takes no page for credentials', async () => {
+  test('does not accept an HTML sign-in page as credentials', async () => {
     const { ask, faults } = jobWith(text);
     faults.answer = ({ body }) => (body === '' ? null : [200, '<html>Sign in</html>']);
 
     expect(await ask()).toContain('returned no');
   });
 
-  test('asks nobody without an OIDC token, without an identity, or for another origin', async () => {
+  test('sends no request without an OIDC token, without an identity, or to another origin', async () => {
     const jobs = [
       jobWith(text, {}),
       jobWith(text.split(' ')[0] ?? '', { AWS_REGION: 'eu-west-1' }),
@@ -77,14 +77,14 @@ describe.each(LOGINS)('the login `%s`', (text) => {
     expect(jobs.flatMap(({ requests }) => requests)).toEqual([]);
   });
 
-  test('holds up neither a cancel nor a deadline', async () => {
+  test('stops waiting for credentials when the request is cancelled or times out', async () => {
     const { ask, faults } = jobWith(text);
     faults.answer = () => new Promise(() => undefined);
     const cancel = new AbortController();
-    const asked = ask(STORE, { ...OPTIONS, signal: cancel.signal });
+    const pendingResponse = ask(STORE, { ...OPTIONS, signal: cancel.signal });
     cancel.abort();
 
-    expect(await asked).toContain('cancelled');
+    expect(await pendingResponse).toContain('cancelled');
     expect(await ask(STORE, { ...OPTIONS, timeoutMs: 1 })).toContain('waiting for credentials');
   });
 });

@@ -5,31 +5,36 @@ import { sampleExpressionCounters } from '../../../../src/providers/prometheus/s
 
 const { signal } = new AbortController();
 const span = { from: 0, to: 10_000, signal };
-const common = { arm: 'canary', replicaLabels: [], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
-const measured = (query: string) => ({ ...common, metric: 'p99', kind: 'measured', counters: true, query }) as const;
+const commonQueryFields = {
+  arm: 'canary',
+  replicaLabels: [],
+  pods: createListRef(POD, 'shop', 'app=checkout'),
+} as const;
+const buildMeasuredQuery = (query: string) =>
+  ({ ...commonQueryFields, metric: 'p99', kind: 'measured', counters: true, query }) as const;
 
-/** A store that has one series, of `x_count`, and remembers what it was asked. */
-const aStore = (fails = false) => {
-  const asked: string[] = [];
+/** Creates a query runner that returns one series of `x_count`, and records its queries. */
+const createFakeQueryRunner = (shouldFail = false) => {
+  const queries: string[] = [];
   const series = [{ labels: { __name__: 'x_count', pod: 'a' }, points: [[1_000, 5] as const] }];
   const refused: PrometheusQueryResult = {
     ok: false,
     problem: { code: 'metrics-unreachable', message: 'no', retryAfterMs: null },
   };
-  const ask = async (query: string): Promise<PrometheusQueryResult> => {
-    asked.push(query);
-    return fails ? refused : { ok: true, value: { type: 'matrix', series } };
+  const runQuery = async (query: string): Promise<PrometheusQueryResult> => {
+    queries.push(query);
+    return shouldFail ? refused : { ok: true, value: { type: 'matrix', series } };
   };
-  return { asked, ask };
+  return { asked: queries, ask: runQuery };
 };
 
-describe('what a measured query counts', () => {
+describe('sampleExpressionCounters', () => {
   const query = 'sum(rate(x_sum[1m])) / sum(rate(x_count{a="b"}[1m])) + up';
 
-  test('is told as raw points of its counters, whatever the query makes of them', async () => {
-    const { asked, ask } = aStore();
+  test('returns the raw points of the request counters inside a PromQL expression', async () => {
+    const { asked, ask } = createFakeQueryRunner();
 
-    expect(await sampleExpressionCounters(ask, measured(query), span)).toEqual({
+    expect(await sampleExpressionCounters(ask, buildMeasuredQuery(query), span)).toEqual({
       metric: 'p99',
       arm: 'canary',
       kind: 'counters',
@@ -39,18 +44,22 @@ describe('what a measured query counts', () => {
     expect(asked).toEqual(['x_count{a="b"}[10000ms]']);
   });
 
-  test('is not known where the store refuses a part of it', async () => {
-    expect(await sampleExpressionCounters(aStore(true).ask, measured(query), span)).toMatchObject({ kind: 'no-data' });
+  test("returns no data for an expression's counters if a query for them fails", async () => {
+    expect(
+      await sampleExpressionCounters(createFakeQueryRunner(true).ask, buildMeasuredQuery(query), span),
+    ).toMatchObject({ kind: 'no-data' });
   });
 
   test.each([
     ['seconds', 'rate(process_cpu_seconds_total[1m])'],
     ['bytes', 'rate(sent_bytes_total[1m])'],
     ['gauges', 'queue_length'],
-  ])('is nothing where it reads %s', async (_, other) => {
-    const { asked, ask } = aStore();
+  ])('sends no counter query for an expression that reads %s', async (_, expression) => {
+    const { asked, ask } = createFakeQueryRunner();
 
-    expect(await sampleExpressionCounters(ask, measured(other), span)).toMatchObject({ kind: 'no-data' });
+    expect(await sampleExpressionCounters(ask, buildMeasuredQuery(expression), span)).toMatchObject({
+      kind: 'no-data',
+    });
     expect(asked).toEqual([]);
   });
 });

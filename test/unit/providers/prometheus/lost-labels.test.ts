@@ -2,20 +2,20 @@ import { describe, expect, test } from 'vitest';
 import { createMetricsProvider } from '../../../../src/providers/index.ts';
 import { counted, NOW, podNamed, podsOf, podWorld, signal } from '../pods.ts';
 
-const APP = { kind: 'port', port: '9102', path: '/metrics' } as const;
+const APP_SCRAPE_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 const SELECTORS = { requests: 'r', failures: 'r{code=~"5.."}' };
 
-const canaryOf = async (stable: string, canary: string, selectors = SELECTORS) => {
-  const world = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
-  world.pages.set('s-1', stable).set('c-1', canary);
-  const source = createMetricsProvider({ prometheus: null, scrape: APP, scrapeRouter: null }, world);
+const sampleCanary = async (stable: string, canary: string, selectors = SELECTORS) => {
+  const fixture = podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
+  fixture.pages.set('s-1', stable).set('c-1', canary);
+  const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, fixture);
   const queries = [counted(selectors), counted({ ...selectors, arm: 'canary', pods: podsOf('canary') })];
   return (await source?.sample(queries, NOW, NOW, signal))?.at(-1);
 };
 
-describe('a canary that counts under other labels than stable', () => {
-  test('has no data, because none of its failures would be found', async () => {
-    expect(await canaryOf('r{code="200"} 90\n', 'r{status_code="200"} 4\nr{status_code="500"} 5\n')).toMatchObject({
+describe("a canary whose counters have different labels than stable's", () => {
+  test("returns an error if the canary's series lack the label that `failures` filters on", async () => {
+    expect(await sampleCanary('r{code="200"} 90\n', 'r{status_code="200"} 4\nr{status_code="500"} 5\n')).toMatchObject({
       kind: 'error',
       code: 'metric-invalid',
       message: "the canary's series are missing the label `code`, which `failures` filters on",
@@ -27,7 +27,7 @@ describe('a canary that counts under other labels than stable', () => {
     ['only failures have it', 'r 90\nr{code="500"} 1\n', 'r 4\n', SELECTORS],
     ['failures are all but some words', 'r{code="200"} 9\n', 'r 4\n', { ...SELECTORS, failures: 'r{code!="200"}' }],
     ['failures have a counter of their own', 'r{code="200"} 9\n', 'r 4\n', { ...SELECTORS, failures: 'f{code="5"}' }],
-  ])('is read as it is where %s', async (_, stable, canary, selectors) => {
-    expect(await canaryOf(stable, canary, selectors)).toMatchObject({ kind: 'counters' });
+  ])("accepts the canary's counters if %s", async (_, stable, canary, selectors) => {
+    expect(await sampleCanary(stable, canary, selectors)).toMatchObject({ kind: 'counters' });
   });
 });

@@ -12,8 +12,8 @@ const QUERY = {
   query: '',
 } as const;
 
-/** A store with these metrics and a series of each, which answers by the names that a selector asks for. */
-const storeWith =
+/** Creates a query runner with one series for each of these metrics. It matches selectors only by metric name. */
+const createQueryRunnerWithMetrics =
   (...names: readonly string[]): RunQuery =>
   async (query) => {
     const [, operator, pattern = ''] = /\{__name__=(~?)"(.*)"\}/.exec(query) ?? [];
@@ -26,14 +26,14 @@ const storeWith =
     };
   };
 
-const adviceOn = async (metric: string, store: RunQuery): Promise<string> => {
-  const missing = await explainEmptySelector(
-    store,
+const getMissingMetricAdvice = async (metric: string, runQuery: RunQuery): Promise<string> => {
+  const finding = await explainEmptySelector(
+    runQuery,
     QUERY,
     { text: metric, metric, labels: [] },
     AbortSignal.timeout(1_000),
   );
-  return missing.advice;
+  return finding.advice;
 };
 
 test.each([
@@ -41,12 +41,14 @@ test.each([
   ['with a letter too few', 'http_request_total'],
   ['without its end', 'http_requests'],
   ['without its beginning', 'requests_total'],
-])('a metric %s is told the one that was probably meant', async (_, written) => {
-  const store = storeWith('http_requests_total', 'http_response_size_bytes', 'up');
+])('suggests the intended metric for a name %s', async (_, misspeltName) => {
+  const runQuery = createQueryRunnerWithMetrics('http_requests_total', 'http_response_size_bytes', 'up');
 
-  expect(await adviceOn(written, store)).toContain('"http_requests_total"');
+  expect(await getMissingMetricAdvice(misspeltName, runQuery)).toContain('"http_requests_total"');
 });
 
-test('a metric that is like no other is told to be looked for', async () => {
-  expect(await adviceOn('queue_length', storeWith('http_requests_total'))).not.toContain('http_requests_total');
+test('suggests no metric for a name that resembles none', async () => {
+  expect(
+    await getMissingMetricAdvice('queue_length', createQueryRunnerWithMetrics('http_requests_total')),
+  ).not.toContain('http_requests_total');
 });

@@ -3,16 +3,16 @@ import { parsePrometheusResponse } from '../../../../src/providers/prometheus/re
 
 const DATA = { resultType: 'vector', result: [{ metric: {}, value: [10, '1'] }] };
 
-const read = (more: object) =>
-  parsePrometheusResponse(200, JSON.stringify({ status: 'success', data: DATA, ...more }), null);
+const parseSuccessResponse = (extraFields: object) =>
+  parsePrometheusResponse(200, JSON.stringify({ status: 'success', data: DATA, ...extraFields }), null);
 
-const messageOf = (more: object): string | null => {
-  const answer = read(more);
+const getResponseError = (extraFields: object): string | null => {
+  const answer = parseSuccessResponse(extraFields);
   return answer.ok ? null : `${answer.problem.code}: ${answer.problem.message}`;
 };
 
-describe('an answer that is not all', () => {
-  // The words of the stores themselves, from the sources that src/providers/prometheus/error-text.ts names.
+describe('partial Prometheus responses', () => {
+  // These warnings are the servers' real texts, from the sources cited in src/providers/prometheus/error-text.ts.
   test.each([
     ['Thanos, with a store that is down', 'receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable'],
     [
@@ -32,36 +32,38 @@ describe('an answer that is not all', () => {
       'PromQL, which left out buckets without a bound',
       'PromQL warning: bucket label "le" is missing or has a malformed value of "" for metric name "latency" (1:25)',
     ],
-  ])('is an error in the words of %s', (_who, warning) => {
-    expect(messageOf({ warnings: [warning] })).toBe(`metrics-unreachable: partial response: ${warning}`);
+  ])('reports a partial response for the warning of %s', (_source, warning) => {
+    expect(getResponseError({ warnings: [warning] })).toBe(`metrics-unreachable: partial response: ${warning}`);
   });
 
-  test('is an error where VictoriaMetrics marks it', () => {
-    expect(messageOf({ isPartial: true })).toBe(
+  test('reports a partial response if VictoriaMetrics sets `isPartial`', () => {
+    expect(getResponseError({ isPartial: true })).toBe(
       'metrics-unreachable: partial response: some storage nodes did not respond',
     );
   });
 
-  test('is found behind remarks that say nothing about the data', () => {
+  test('finds a partial-data warning after harmless PromQL infos', () => {
     const info =
       'PromQL info: metric might not be a counter, name does not end in _total/_sum/_count/_bucket: "x" (1:6)';
 
-    expect(messageOf({ warnings: [info, info, 'query result may contain partial data'] })).toContain('partial data');
+    expect(getResponseError({ warnings: [info, info, 'query result may contain partial data'] })).toContain(
+      'partial data',
+    );
   });
 
-  test('is told on one line, and not at any length', () => {
-    const message = messageOf({ warnings: [`down\r\n::error::x\u2028${'y'.repeat(5_000)}`] }) ?? '';
+  test('shortens a partial-response warning to one printable line', () => {
+    const message = getResponseError({ warnings: [`down\r\n::error::x\u2028${'y'.repeat(5_000)}`] }) ?? '';
 
     expect(message).toMatch(/^[\x20-\x7e…]+$/);
     expect(message.length).toBeLessThan(300);
   });
 
-  test('is an error also where the reason has a form that nobody knows', () => {
-    expect(messageOf({ warnings: [{ code: 1 }] })).toContain('partial response');
+  test('reports a partial response for a warning in an unknown format', () => {
+    expect(getResponseError({ warnings: [{ code: 1 }] })).toContain('partial response');
   });
 });
 
-describe('an answer with a remark about the query', () => {
+describe('Prometheus responses with a harmless warning about the query', () => {
   test.each([
     'PromQL info: metric might not be a counter, name does not end in _total/_sum/_count/_bucket: "x" (1:6)',
     'PromQL info: input to histogram_quantile needed to be fixed for monotonicity for metric name "x" (1:20)',
@@ -69,13 +71,18 @@ describe('an answer with a remark about the query', () => {
     'PromQL warning: this native histogram metric is not a counter: "x" (1:6)',
     'remote query warning (10.0.0.1:10901): PromQL info: metric might not be a counter: "x"',
     'value "yes" for parameter "stats" is deprecated and will be rejected in the next major release',
-  ])('is a whole answer: %s', (warning) => {
-    expect(read({ warnings: [warning] })).toEqual(read({}));
+  ])('treats a response as complete despite the warning: %s', (warning) => {
+    expect(parseSuccessResponse({ warnings: [warning] })).toEqual(parseSuccessResponse({}));
   });
 
-  test('in the field for infos, without warnings or complete by its own word is a whole answer', () => {
-    for (const more of [{ infos: ['PromQL info: x'] }, { warnings: [] }, { warnings: null }, { isPartial: false }]) {
-      expect(read(more)).toEqual(read({}));
+  test('treats a response as complete if it has only `infos`, empty `warnings` or `isPartial: false`', () => {
+    for (const extraFields of [
+      { infos: ['PromQL info: x'] },
+      { warnings: [] },
+      { warnings: null },
+      { isPartial: false },
+    ]) {
+      expect(parseSuccessResponse(extraFields)).toEqual(parseSuccessResponse({}));
     }
   });
 });

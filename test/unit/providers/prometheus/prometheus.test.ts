@@ -10,9 +10,9 @@ import { answerByScript, matrix, noProxy, QUERIES, vector } from './server.ts';
 
 const SECRET = 's3cr3t-t0k3n';
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 metricSourceConformance('prometheus by URL', async (script) => {
@@ -30,38 +30,56 @@ metricSourceConformance('prometheus by URL', async (script) => {
   return { source, secret: SECRET, ...QUERIES, close: server.close };
 });
 
-/** A store that answers each query with the text that the table has for it, and everything else with nothing. */
-const storeOf = async (answers: Readonly<Record<string, string>>) => {
+/**
+ * Starts a mock Prometheus that answers the listed queries with the given bodies, and any other query with an empty
+ * vector.
+ */
+const startMockPrometheus = async (answers: Readonly<Record<string, string>>) => {
   const server = await startServer((request, response) => {
     const query = new URL(request.url ?? '/', 'http://x').searchParams.get('query') ?? '';
     response.end(answers[query] ?? vector());
   });
-  closing.push(server.close);
+  cleanups.push(server.close);
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: server.origin }, headers: [], ca: null },
     http: createHttpClient({ environment: {} }),
     cluster: noProxy,
   });
-  const queries = () =>
+  const listQueries = () =>
     server.requests
       .map(({ line }) => new URL(line.slice(4), 'http://x').searchParams)
       .map((parameters) => ({
         query: parameters.get('query'),
         time: parameters.get('time'),
       }));
-  return { source, queries };
+  return { source, queries: listQueries };
 };
 
 const { signal } = new AbortController();
-const common = { arm: 'stable', replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
-const counted = { ...common, metric: 'errors', kind: 'counted', requests: 'r{a="b"}', failures: 'f' } as const;
-const measured = { ...common, metric: 'p99', kind: 'measured', query: 'sum(rate(x{a="b"}[1m]))' } as const;
+const commonQueryFields = {
+  arm: 'stable',
+  replicaLabels: ['replica'],
+  pods: createListRef(POD, 'shop', 'app=checkout'),
+} as const;
+const countedQuery = {
+  ...commonQueryFields,
+  metric: 'errors',
+  kind: 'counted',
+  requests: 'r{a="b"}',
+  failures: 'f',
+} as const;
+const measuredQuery = {
+  ...commonQueryFields,
+  metric: 'p99',
+  kind: 'measured',
+  query: 'sum(rate(x{a="b"}[1m]))',
+} as const;
 
-describe('counted queries', () => {
-  test('ask for the raw range back to five minutes before, at one instant', async () => {
-    const { source, queries } = await storeOf({});
+describe('counter queries to Prometheus', () => {
+  test("queries both counters' raw ranges at the same instant, from five minutes before the poll", async () => {
+    const { source, queries } = await startMockPrometheus({});
 
-    await source.sample([counted], 1_000_000_000_500, 1_000_000_010_750, signal);
+    await source.sample([countedQuery], 1_000_000_000_500, 1_000_000_010_750, signal);
 
     expect(queries().sort((a, b) => String(b.query).localeCompare(String(a.query)))).toEqual([
       { query: 'r{a="b"}[310250ms]', time: '1000000010.750' },
@@ -69,41 +87,41 @@ describe('counted queries', () => {
     ]);
   });
 
-  test('may have a comment behind the selector', async () => {
-    const { source, queries } = await storeOf({});
+  test('strips a trailing comment from a counter selector', async () => {
+    const { source, queries } = await startMockPrometheus({});
 
-    await source.sample([{ ...counted, requests: 'r{a="b"} # all of them' }], 0, 10_000, signal);
+    await source.sample([{ ...countedQuery, requests: 'r{a="b"} # all of them' }], 0, 10_000, signal);
 
     expect(queries().map(({ query }) => query)).toContain('r{a="b"}[310000ms]');
   });
 
-  test('name series by their sorted labels without the metric, and keep the pod', async () => {
-    const { source } = await storeOf({
+  test('identifies a series by its sorted labels without the metric name, and keeps its pod', async () => {
+    const { source } = await startMockPrometheus({
       'r{a="b"}[310000ms]': matrix({ metric: { pod: 'p-1', __name__: 'r', code: '200' }, values: [[5, '1']] }),
     });
 
-    const [sample] = await source.sample([counted], 0, 10_000, signal);
+    const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
 
     expect(sample).toMatchObject({
       requests: [{ id: '[["code","200"],["pod","p-1"]]', pod: 'p-1', points: [[5_000, 1]] }],
     });
   });
 
-  test('that match several metrics do not fall into one series', async () => {
-    const { source } = await storeOf({
+  test('keeps series apart if a selector matches several metrics', async () => {
+    const { source } = await startMockPrometheus({
       'r{a="b"}[310000ms]': matrix(
         { metric: { __name__: 'r1' }, values: [[5, '1']] },
         { metric: { __name__: 'r2' }, values: [[5, '2']] },
       ),
     });
 
-    const [sample] = await source.sample([counted], 0, 10_000, signal);
+    const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
 
     const ids = sample?.kind === 'counters' ? sample.requests.map(({ id }) => id) : [];
     expect(new Set(ids).size).toBe(2);
   });
 
-  test('leave out points that are no counts', async () => {
+  test('drops counter points that are NaN, infinite or negative', async () => {
     const values = [
       [1, '1'],
       [2, 'NaN'],
@@ -111,9 +129,9 @@ describe('counted queries', () => {
       [4, '-1'],
       [5, '2'],
     ];
-    const { source } = await storeOf({ 'r{a="b"}[310000ms]': matrix({ metric: {}, values }) });
+    const { source } = await startMockPrometheus({ 'r{a="b"}[310000ms]': matrix({ metric: {}, values }) });
 
-    const [sample] = await source.sample([counted], 0, 10_000, signal);
+    const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
 
     expect(sample).toMatchObject({
       requests: [
@@ -127,20 +145,22 @@ describe('counted queries', () => {
     });
   });
 
-  test('whose newest point is older than five minutes are stale', async () => {
-    const { source } = await storeOf({ 'r{a="b"}[900000ms]': matrix({ metric: {}, values: [[250, '1']] }) });
+  test('reports counters as stale if their newest point is older than five minutes', async () => {
+    const { source } = await startMockPrometheus({
+      'r{a="b"}[900000ms]': matrix({ metric: {}, values: [[250, '1']] }),
+    });
 
-    const [sample] = await source.sample([counted], 0, 600_000, signal);
+    const [sample] = await source.sample([countedQuery], 0, 600_000, signal);
 
     expect(sample).toMatchObject({ kind: 'no-data', why: 'stale' });
   });
 
-  test('of a native histogram are refused', async () => {
-    const { source } = await storeOf({
+  test('rejects a native histogram as a counter', async () => {
+    const { source } = await startMockPrometheus({
       'r{a="b"}[310000ms]': matrix({ metric: {}, values: [], histograms: [[5, { count: '1' }]] }),
     });
 
-    const [sample] = await source.sample([counted], 0, 10_000, signal);
+    const [sample] = await source.sample([countedQuery], 0, 10_000, signal);
 
     expect(sample).toMatchObject({
       kind: 'error',
@@ -150,8 +170,8 @@ describe('counted queries', () => {
   });
 });
 
-describe('parameters in the address', () => {
-  const asked: string[] = [];
+describe('query parameters in the Prometheus URL', () => {
+  const requestedUrls: string[] = [];
   const source = createPrometheusProvider({
     spec: {
       address: {
@@ -163,7 +183,7 @@ describe('parameters in the address', () => {
     },
     http: {
       get: async (url) => {
-        asked.push(url);
+        requestedUrls.push(url);
         const error = `false: t0ps3cret t0ken and ${new URL(url).search}`;
         return { kind: 'answer', status: 500, body: JSON.stringify({ status: 'error', error }), retryAfterMs: null };
       },
@@ -171,10 +191,10 @@ describe('parameters in the address', () => {
     cluster: noProxy,
   });
 
-  test('go with each request, and their tokens are in no message', async () => {
-    const [sample] = await source.sample([{ ...measured, query: 'up' }], 0, 10_000, signal);
+  test("sends the URL's query parameters with each request, and masks their tokens in messages", async () => {
+    const [sample] = await source.sample([{ ...measuredQuery, query: 'up' }], 0, 10_000, signal);
 
-    const { pathname, searchParams } = new URL(asked[0] ?? '');
+    const { pathname, searchParams } = new URL(requestedUrls[0] ?? '');
     expect(pathname).toBe('/a/api/v1/query');
     expect([...searchParams]).toEqual([
       ['partial_response', 'false'],
@@ -189,17 +209,17 @@ describe('parameters in the address', () => {
   });
 });
 
-describe('measured queries', () => {
-  test('may give a scalar', async () => {
+describe('single-value queries to Prometheus', () => {
+  test("accepts a scalar result as a query's value", async () => {
     const body = JSON.stringify({ status: 'success', data: { resultType: 'scalar', result: [10, '4.5'] } });
-    const { source } = await storeOf({ [measured.query]: body });
+    const { source } = await startMockPrometheus({ [measuredQuery.query]: body });
 
-    expect(await source.sample([measured], 0, 10_000, signal)).toMatchObject([
+    expect(await source.sample([measuredQuery], 0, 10_000, signal)).toMatchObject([
       { kind: 'value', value: 4.5, at: 10_000 },
     ]);
   });
 
-  test('may not give an infinite value, a range, a text or a histogram', async () => {
+  test('returns no value for an infinite, range, string, histogram or malformed result', async () => {
     const answers = [
       vector({ metric: {}, value: [10, '+Inf'] }),
       matrix({ metric: {}, values: [[10, '1']] }),
@@ -211,8 +231,8 @@ describe('measured queries', () => {
 
     const kinds = [];
     for (const answer of answers) {
-      const { source } = await storeOf({ [measured.query]: answer });
-      const [sample] = await source.sample([measured], 0, 10_000, signal);
+      const { source } = await startMockPrometheus({ [measuredQuery.query]: answer });
+      const [sample] = await source.sample([measuredQuery], 0, 10_000, signal);
       kinds.push(sample?.kind === 'error' ? sample.code : sample?.kind);
     }
 
@@ -227,123 +247,126 @@ describe('measured queries', () => {
   });
 });
 
-describe('the time between two scrapes', () => {
-  const points = (...seconds: readonly number[]) => seconds.map((second) => [second, '1']);
-  const intervalOf = async (...series: readonly (readonly number[])[]) => {
-    const { source } = await storeOf({
+describe('scrape interval estimation', () => {
+  const buildPoints = (...seconds: readonly number[]) => seconds.map((second) => [second, '1']);
+  const estimateInterval = async (...series: readonly (readonly number[])[]) => {
+    const { source } = await startMockPrometheus({
       'r{a="b"}[5m]': matrix(
-        ...series.map((seconds, index) => ({ metric: { i: `${index}` }, values: points(...seconds) })),
+        ...series.map((seconds, index) => ({ metric: { i: `${index}` }, values: buildPoints(...seconds) })),
       ),
     });
-    return (await source.check([counted], signal)).scrapeIntervalMs;
+    return (await source.check([countedQuery], signal)).scrapeIntervalMs;
   };
 
-  test('is that of the slowest series', async () => {
-    expect(await intervalOf([0, 5, 10, 15, 20], [0, 15, 30, 45, 60])).toBe(15_000);
+  test('takes the scrape interval from the slowest series', async () => {
+    expect(await estimateInterval([0, 5, 10, 15, 20], [0, 15, 30, 45, 60])).toBe(15_000);
   });
 
-  test('is not that of a gap: of a missed scrape, or in a series with few points', async () => {
-    expect(await intervalOf([0, 15, 30, 90, 105], [0, 100])).toBe(15_000);
-    expect(await intervalOf([0, 15], [0, 100])).toBe(15_000);
+  test('ignores missed scrapes and sparse series when it estimates the scrape interval', async () => {
+    expect(await estimateInterval([0, 15, 30, 90, 105], [0, 100])).toBe(15_000);
+    expect(await estimateInterval([0, 15], [0, 100])).toBe(15_000);
   });
 
-  test('is unknown from one point', async () => {
-    expect(await intervalOf([0])).toBeNull();
+  test('returns no scrape interval for a single point', async () => {
+    expect(await estimateInterval([0])).toBeNull();
   });
 });
 
-describe('a check that finds no data', () => {
-  const findingFor = async (answers: Readonly<Record<string, string>>) => {
-    const { source } = await storeOf(answers);
-    const { findings } = await source.check([measured], signal);
+describe('pre-flight check of a query without a single value', () => {
+  const getFirstFinding = async (answers: Readonly<Record<string, string>>) => {
+    const { source } = await startMockPrometheus(answers);
+    const { findings } = await source.check([measuredQuery], signal);
     return findings[0];
   };
 
-  test('says that there is no such metric', async () => {
-    expect(await findingFor({})).toMatchObject({ rule: 'query-no-data', message: naming('"x"') });
+  test('names a metric that does not exist', async () => {
+    expect(await getFirstFinding({})).toMatchObject({ rule: 'query-no-data', message: naming('"x"') });
   });
 
-  test('says which labels the metric has, and which it does not', async () => {
-    const found = await findingFor({
+  test('names the labels that a metric lacks, and shows an example series', async () => {
+    const finding = await getFirstFinding({
       'topk(3, {__name__="x"})': vector({ metric: { __name__: 'x', job: 'shop' }, value: [1, '1'] }),
     });
 
-    expect(found).toMatchObject({ rule: 'query-no-data', message: naming('x{a="b"}', ': a.', '{job="shop"}') });
+    expect(finding).toMatchObject({ rule: 'query-no-data', message: naming('x{a="b"}', ': a.', '{job="shop"}') });
   });
 
-  test('says that the expression leaves nothing of what matches', async () => {
+  test('reports `query-empty-result` if the selector matches but the expression returns nothing', async () => {
     const values = [
       [1, '1'],
       [2, '1'],
     ] as const;
-    const found = await findingFor({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values }) });
+    const finding = await getFirstFinding({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values }) });
 
-    expect(found?.rule).toBe('query-empty-result');
+    expect(finding?.rule).toBe('query-empty-result');
   });
 
-  test('says that one sample is too few for a rate', async () => {
-    const found = await findingFor({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values: [[1, '1']] }) });
+  test('reports that one sample is too few for a rate', async () => {
+    const finding = await getFirstFinding({ 'x{a="b"}[5m]': matrix({ metric: { a: 'b' }, values: [[1, '1']] }) });
 
-    expect(found).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', passes: 'soon' });
+    expect(finding).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', passes: 'soon' });
   });
 
-  test('names the labels in which several series differ', async () => {
-    const found = await findingFor({
-      [measured.query]: vector(
+  test('names the labels that differ if a query returns several series', async () => {
+    const finding = await getFirstFinding({
+      [measuredQuery.query]: vector(
         { metric: { pod: 'a', job: 'shop' }, value: [1, '1'] },
         { metric: { pod: 'b', job: 'shop' }, value: [1, '1'] },
       ),
     });
 
-    expect(found).toMatchObject({ rule: 'query-several-series', advice: naming(': pod.') });
+    expect(finding).toMatchObject({ rule: 'query-several-series', advice: naming(': pod.') });
   });
 });
 
-describe('a store behind a Service', () => {
-  const through = (answer: Awaited<ReturnType<Cluster['proxy']>>, behind: { readonly path?: string } = {}) => {
-    const asked: string[] = [];
+describe('Prometheus behind a Kubernetes Service', () => {
+  const createProxiedProvider = (
+    answer: Awaited<ReturnType<Cluster['proxy']>>,
+    addressOptions: { readonly path?: string } = {},
+  ) => {
+    const proxyCalls: string[] = [];
     const source = createPrometheusProvider({
       spec: {
-        address: { kind: 'service', namespace: 'monitoring', name: 'prometheus', port: '9090', ...behind },
+        address: { kind: 'service', namespace: 'monitoring', name: 'prometheus', port: '9090', ...addressOptions },
         headers: [],
         ca: null,
       },
       http: { get: async () => ({ kind: 'unreachable', message: 'not used' }) },
       cluster: {
         proxy: async (service, path) => {
-          asked.push(`${service.namespace}/${service.name}:${service.port} ${path}`);
+          proxyCalls.push(`${service.namespace}/${service.name}:${service.port} ${path}`);
           return answer;
         },
       },
     });
-    return { source, asked };
+    return { source, asked: proxyCalls };
   };
 
-  test('is asked through the API server', async () => {
+  test("queries a Service through the API server's proxy", async () => {
     const body = vector({ metric: {}, value: [10, '1'] });
-    const { source, asked } = through({ kind: 'ok', value: { status: 200, body } });
+    const { source, asked } = createProxiedProvider({ kind: 'ok', value: { status: 200, body } });
 
-    const samples = await source.sample([{ ...measured, query: 'up' }], 0, 10_000, signal);
+    const samples = await source.sample([{ ...measuredQuery, query: 'up' }], 0, 10_000, signal);
 
     expect(samples).toMatchObject([{ kind: 'value', value: 1 }]);
     expect(asked).toEqual(['monitoring/prometheus:9090 /api/v1/query?query=up&time=10.000']);
   });
 
-  test('keeps its path and parameters on each request', async () => {
+  test("keeps a Service address's path and parameters in the request", async () => {
     const ok = { kind: 'ok', value: { status: 200, body: vector({ metric: {}, value: [10, '1'] }) } } as const;
-    const { source, asked } = through(ok, { path: '/prefix?partial_response=false' });
+    const { source, asked } = createProxiedProvider(ok, { path: '/prefix?partial_response=false' });
 
-    await source.sample([{ ...measured, query: 'up' }], 0, 10_000, signal);
+    await source.sample([{ ...measuredQuery, query: 'up' }], 0, 10_000, signal);
 
     expect(asked).toEqual([
       'monitoring/prometheus:9090 /prefix/api/v1/query?partial_response=false&query=up&time=10.000',
     ]);
   });
 
-  test('that cannot be reached is named with the reason of the API server', async () => {
-    const { source } = through({ kind: 'forbidden', message: 'cannot get resource "services/proxy"' });
+  test("reports the API server's reason if the Service proxy is forbidden", async () => {
+    const { source } = createProxiedProvider({ kind: 'forbidden', message: 'cannot get resource "services/proxy"' });
 
-    const [sample] = await source.sample([measured], 0, 10_000, signal);
+    const [sample] = await source.sample([measuredQuery], 0, 10_000, signal);
 
     expect(sample).toMatchObject({
       kind: 'error',
@@ -353,15 +376,15 @@ describe('a store behind a Service', () => {
   });
 });
 
-test('a tick has at most six queries under way', async () => {
+test('runs at most six queries at once in a poll', async () => {
   let running = 0;
-  let most = 0;
+  let peak = 0;
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async () => {
         running += 1;
-        most = Math.max(most, running);
+        peak = Math.max(peak, running);
         await new Promise((resolve) => setImmediate(resolve));
         running -= 1;
         return { kind: 'answer', status: 200, body: vector(), retryAfterMs: null };
@@ -371,12 +394,12 @@ test('a tick has at most six queries under way', async () => {
   });
 
   const samples = await source.sample(
-    Array.from({ length: 20 }, () => measured),
+    Array.from({ length: 20 }, () => measuredQuery),
     0,
     10_000,
     signal,
   );
 
   expect(samples).toHaveLength(20);
-  expect(most).toBe(6);
+  expect(peak).toBe(6);
 });

@@ -6,26 +6,33 @@ import { createHttpClient } from '../../../../src/system/http/http.ts';
 import { startServer } from '../../system/http/server.ts';
 import { vector } from './server.ts';
 
-const closing: (() => Promise<void>)[] = [];
+const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 const { signal } = new AbortController();
 const noProxy: Pick<Cluster, 'proxy'> = { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) };
-const PAIR = Buffer.from('reader:correct-horse').toString('base64');
+const BASIC_AUTH_PAIR = Buffer.from('reader:correct-horse').toString('base64');
 
-/** Of a store that answers everything like this: what it was asked, and what came of it. */
-const asking = async (status: number, body: string, spec: Partial<PrometheusSpec> = {}, behind = '') => {
+/**
+ * Starts a server that always sends this response. Returns a query runner for it, and the paths that were requested.
+ */
+const startServerAndQueryRunner = async (
+  status: number,
+  body: string,
+  spec: Partial<PrometheusSpec> = {},
+  urlSuffix = '',
+) => {
   const server = await startServer((_request, response) => response.writeHead(status).end(body));
-  closing.push(server.close);
-  const address = { kind: 'url', url: `${server.origin}${behind}` } as const;
-  const ask = createPrometheusQueryRunner({
+  cleanups.push(server.close);
+  const address = { kind: 'url', url: `${server.origin}${urlSuffix}` } as const;
+  const runQuery = createPrometheusQueryRunner({
     spec: { address, headers: [], ca: null, ...spec },
     http: createHttpClient({ environment: {} }),
     cluster: noProxy,
   });
-  return { ask, asked: () => server.requests.map(({ line }) => line.replace('GET ', '')) };
+  return { ask: runQuery, asked: () => server.requests.map(({ line }) => line.replace('GET ', '')) };
 };
 
 describe('VictoriaMetrics', () => {
@@ -34,8 +41,8 @@ describe('VictoriaMetrics', () => {
   test.each([
     ['one node', `${data},"stats":{"seriesFetched": "1","executionTimeMsec":0}}`],
     ['a cluster', `{"isPartial":false,${data.slice(1)}}`],
-  ])('is asked for what it has now: %s', async (_, body) => {
-    const { ask, asked } = await asking(200, body);
+  ])('adds `nocache=1` once it recognises VictoriaMetrics: %s', async (_, body) => {
+    const { ask, asked } = await startServerAndQueryRunner(200, body);
 
     expect(await ask('up', 10_000, signal)).toMatchObject({ ok: true });
     await ask('up', 11_000, signal);
@@ -47,22 +54,27 @@ describe('VictoriaMetrics', () => {
     ]);
   });
 
-  test('is asked as the address says where it says so', async () => {
-    const { ask, asked } = await asking(200, `${data},"stats":{"seriesFetched": "1"}}`, {}, '/?latency_offset=5s');
+  test('adds no `nocache` if the VictoriaMetrics URL sets `latency_offset`', async () => {
+    const { ask, asked } = await startServerAndQueryRunner(
+      200,
+      `${data},"stats":{"seriesFetched": "1"}}`,
+      {},
+      '/?latency_offset=5s',
+    );
     await ask('up', null, signal);
 
     expect(asked()).toEqual(['/api/v1/query?latency_offset=5s&query=up']);
   });
 
-  test('is no other store, which might refuse what it does not know', async () => {
-    const { ask, asked } = await asking(200, `${data}}`);
+  test('sends no VictoriaMetrics parameters to other servers', async () => {
+    const { ask, asked } = await startServerAndQueryRunner(200, `${data}}`);
     await ask('up', null, signal);
 
     expect(asked()).toEqual(['/api/v1/query?query=up']);
   });
 });
 
-describe('a refusal', () => {
+describe('rejected credentials', () => {
   test.each([
     [401, 'no org id\n', 'the server rejected the credentials (HTTP 401): no org id'],
     [
@@ -77,15 +89,15 @@ describe('a refusal', () => {
     ],
     [403, '<html><title>403 Forbidden</title>…', 'the server rejected the credentials (HTTP 403): 403 Forbidden'],
     [401, '', 'the server rejected the credentials (HTTP 401)'],
-  ])('%i says why in the words of the store: %s', async (status, body, message) => {
-    const { ask } = await asking(status, body);
+  ])("quotes the server's reason for HTTP %i: %s", async (status, body, message) => {
+    const { ask } = await startServerAndQueryRunner(status, body);
 
     expect(await ask('up', null, signal)).toMatchObject({ ok: false, problem: { message } });
   });
 
-  test('does not tell the password that the store repeats', async () => {
-    const { ask } = await asking(401, 'wrong password correct-horse', {
-      headers: [['Authorization', `Basic ${PAIR}`]],
+  test('masks a Basic auth password that the server echoes', async () => {
+    const { ask } = await startServerAndQueryRunner(401, 'wrong password correct-horse', {
+      headers: [['Authorization', `Basic ${BASIC_AUTH_PAIR}`]],
     });
 
     expect(await ask('up', null, signal)).toMatchObject({
@@ -98,31 +110,33 @@ test.each([
   ['http://prometheus:9090', 'service://NAMESPACE/prometheus:9090'],
   ['http://prometheus.istio-system:9090', 'service://istio-system/prometheus:9090'],
   ['https://mimir.mimir.svc.cluster.local/prometheus', 'service://mimir/https:mimir:443/prometheus'],
-])('a name that only pods can resolve gets the form for a runner: %s', async (url, form) => {
-  const ask = createPrometheusQueryRunner({
+])('suggests a `service://` URL for an in-cluster host name: %s', async (url, serviceUrl) => {
+  const runQuery = createPrometheusQueryRunner({
     spec: { address: { kind: 'url', url }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'getaddrinfo ENOTFOUND prometheus' }) },
     cluster: noProxy,
   });
 
-  expect(await ask('up', null, signal)).toMatchObject({ problem: { message: expect.stringContaining(`\`${form}\``) } });
+  expect(await runQuery('up', null, signal)).toMatchObject({
+    problem: { message: expect.stringContaining(`\`${serviceUrl}\``) },
+  });
 });
 
-test('nothing behind localhost says whose machine that is', async () => {
-  const ask = createPrometheusQueryRunner({
+test('explains that an unreachable localhost is the runner itself', async () => {
+  const runQuery = createPrometheusQueryRunner({
     spec: { address: { kind: 'url', url: 'http://localhost:9090' }, headers: [], ca: null },
     http: { get: async () => ({ kind: 'unreachable', message: 'connect ECONNREFUSED 127.0.0.1:9090' }) },
     cluster: noProxy,
   });
 
-  expect(await ask('up', null, signal)).toMatchObject({
+  expect(await runQuery('up', null, signal)).toMatchObject({
     problem: { message: expect.stringContaining('is the runner itself') },
   });
 });
 
-test('a Service gets the headers, and TLS where it wants it', async () => {
+test('passes the headers and the https scheme to the Service proxy', async () => {
   const calls: unknown[] = [];
-  const ask = createPrometheusQueryRunner({
+  const runQuery = createPrometheusQueryRunner({
     spec: {
       address: {
         kind: 'service',
@@ -143,7 +157,7 @@ test('a Service gets the headers, and TLS where it wants it', async () => {
       },
     },
   });
-  await ask('up', null, signal);
+  await runQuery('up', null, signal);
 
   expect(calls).toEqual([['https', '/prometheus/api/v1/query?query=up', [['X-Scope-OrgID', 'shop']]]]);
 });

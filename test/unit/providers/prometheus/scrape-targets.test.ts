@@ -6,16 +6,20 @@ import { measured, NOW, signal } from '../pods.ts';
 import { samplesOf, storeWith } from '../stores.ts';
 
 const QUERY = 'sum(rate(errors_total{pod=~"{{pods}}", kind="fatal"}[{{window}}])) or vector(0)';
-const bind = (text: string): string => text.replaceAll('{{pods}}', 'c-.*').replaceAll('{{window}}', '4m');
-const BOUND = { ...measured, query: bind(QUERY), targets: buildScrapeTargetSelectors(QUERY).map(bind) } as BoundQuery;
+const fillPlaceholders = (text: string): string => text.replaceAll('{{pods}}', 'c-.*').replaceAll('{{window}}', '4m');
+const BOUND_QUERY = {
+  ...measured,
+  query: fillPlaceholders(QUERY),
+  targets: buildScrapeTargetSelectors(QUERY).map(fillPlaceholders),
+} as BoundQuery;
 
 describe('a query whose selector has no series', () => {
   test.each([
     ['other series of its metric', 'errors_total{pod="c-1",kind="mild"} 1', 60_000],
     ['`up`', 'up{pod="c-1"} 1', 60_000],
     ['no series of other pods', 'up{pod="other"} 1', null],
-  ])('takes the scrape interval from %s', async (_, page, interval) => {
-    const { scrapeIntervalMs } = await storeWith(samplesOf(page)).source.check([BOUND], signal);
+  ])('takes the scrape interval from %s', async (_, exposition, interval) => {
+    const { scrapeIntervalMs } = await storeWith(samplesOf(exposition)).source.check([BOUND_QUERY], signal);
 
     expect(scrapeIntervalMs).toBe(interval);
   });
@@ -24,12 +28,12 @@ describe('a query whose selector has no series', () => {
     [0, 'no-data'],
     [1, 'no-data'],
     [2, 'value'],
-  ])('gives, after %i scrapes of a new version, %s', async (scrapes, kind) => {
+  ])('after %i scrapes of the new version, a query with `or vector(0)` returns %s', async (scrapes, kind) => {
     const samples = samplesOf('');
     for (let index = 1; index <= scrapes; index += 1)
       append(samples, { __name__: 'up', pod: 'c-1' }, NOW - 5_000 + index * 1_000, 1);
 
-    const query = { ...BOUND, needsTarget: true } as BoundQuery;
+    const query = { ...BOUND_QUERY, needsTarget: true } as BoundQuery;
 
     expect(await storeWith(samples).source.sample([query], 0, NOW, signal)).toMatchObject([{ kind }]);
   });

@@ -5,31 +5,42 @@ import { createPrometheusProvider } from '../../../../src/providers/prometheus/i
 import { matrix, vector } from './server.ts';
 
 const { signal } = new AbortController();
-const common = {
+const commonQueryFields = {
   arm: 'stable',
   replicaLabels: ['replica', 'prometheus_replica'],
   pods: createListRef(POD, 'shop'),
 } as const;
-const counted: BoundQuery = { ...common, metric: 'errors', kind: 'counted', requests: 'r{a="b"}', failures: 'f' };
-const latency: BoundQuery = { ...common, metric: 'slow', kind: 'latency', histogram: 'd_bucket{a="b"}' };
-const measured: BoundQuery = { ...common, metric: 'queue', kind: 'measured', query: 'length' };
+const countedQuery: BoundQuery = {
+  ...commonQueryFields,
+  metric: 'errors',
+  kind: 'counted',
+  requests: 'r{a="b"}',
+  failures: 'f',
+};
+const latencyQuery: BoundQuery = {
+  ...commonQueryFields,
+  metric: 'slow',
+  kind: 'latency',
+  histogram: 'd_bucket{a="b"}',
+};
+const measuredQuery: BoundQuery = { ...commonQueryFields, metric: 'queue', kind: 'measured', query: 'length' };
 
-interface Asked {
+interface RecordedQuery {
   readonly query: string;
   readonly time: number | null;
 }
 
-/** A source over a store that answers 200 with what `answer` gives. */
-const sourceOver = (answer: (asked: Asked) => string | null) => {
-  const asked: Asked[] = [];
+/** Creates a Prometheus provider whose HTTP client returns the responder's body. A null body becomes a 400 error. */
+const createProviderWithResponder = (respond: (request: RecordedQuery) => string | null) => {
+  const requests: RecordedQuery[] = [];
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: 'http://store.example' }, headers: [], ca: null },
     http: {
       get: async (url) => {
         const parameters = new URL(url).searchParams;
-        const one = { query: parameters.get('query') ?? '', time: Number(parameters.get('time') ?? Number.NaN) };
-        asked.push(one);
-        const body = answer(one);
+        const request = { query: parameters.get('query') ?? '', time: Number(parameters.get('time') ?? Number.NaN) };
+        requests.push(request);
+        const body = respond(request);
         return body === null
           ? { kind: 'answer', status: 400, body: '{"status":"error","error":"too many samples"}', retryAfterMs: null }
           : { kind: 'answer', status: 200, body, retryAfterMs: null };
@@ -37,25 +48,25 @@ const sourceOver = (answer: (asked: Asked) => string | null) => {
     },
     cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
   });
-  return { source, asked };
+  return { source, asked: requests };
 };
 
-const sampleOf = async (query: BoundQuery, body: string) => {
-  const { source } = sourceOver(({ query: text }) => (text.startsWith('f') ? matrix() : body));
+const sampleFromResponse = async (query: BoundQuery, body: string) => {
+  const { source } = createProviderWithResponder(({ query: text }) => (text.startsWith('f') ? matrix() : body));
   return (await source.sample([query], 0, 10_000, signal))[0];
 };
 
 describe('replica labels', () => {
-  test('are those that the metric names, whatever others are called', async () => {
+  test('merges series only by the replica labels that the metric configures', async () => {
     const body = matrix(
       { metric: { pod: 'p', prometheus_replica: 'x', replica: '1' }, values: [[1, '1']] },
       { metric: { pod: 'p', prometheus_replica: 'y', replica: '2' }, values: [[2, '2']] },
       { metric: { pod: 'p', prometheus: 'z' }, values: [[3, '3']] },
     );
 
-    const sample = await sampleOf(counted, body);
+    const sample = await sampleFromResponse(countedQuery, body);
 
-    const points = sample?.kind === 'counters' ? sample.requests.map((one) => [one.id, one.points]) : [];
+    const points = sample?.kind === 'counters' ? sample.requests.map((series) => [series.id, series.points]) : [];
     expect(Object.fromEntries(points)).toEqual({
       '[["pod","p"]]': [
         [1_000, 1],
@@ -65,56 +76,72 @@ describe('replica labels', () => {
     });
   });
 
-  test('decide which replica is believed where two have the same time: always the same one', async () => {
+  test('always prefers the same replica if two have a point at the same time', async () => {
     const series = ['b', 'a'].map((replica, index) => ({
       metric: { pod: 'p', replica },
       values: [[1, String(index + 1)]],
     }));
 
     for (const order of [series, [...series].reverse()]) {
-      expect(await sampleOf(counted, matrix(...order))).toMatchObject({ requests: [{ points: [[1_000, 2]] }] });
+      expect(await sampleFromResponse(countedQuery, matrix(...order))).toMatchObject({
+        requests: [{ points: [[1_000, 2]] }],
+      });
     }
   });
 
-  test('do not make several values of one', async () => {
-    const of = (replica: string, value: string, more = {}) => ({ metric: { replica, ...more }, value: [10, value] });
+  test('returns one value for series that differ only in replica labels', async () => {
+    const buildSeries = (replica: string, value: string, extraLabels = {}) => ({
+      metric: { replica, ...extraLabels },
+      value: [10, value],
+    });
 
-    expect(await sampleOf(measured, vector(of('b', '5'), of('a', '4')))).toMatchObject({ kind: 'value', value: 4 });
-    expect(await sampleOf(measured, vector(of('b', '5'), of('a', 'NaN')))).toMatchObject({ kind: 'value', value: 5 });
-    expect(await sampleOf(measured, vector(of('b', '5'), of('a', '4', { pod: 'p' })))).toMatchObject({
+    expect(await sampleFromResponse(measuredQuery, vector(buildSeries('b', '5'), buildSeries('a', '4')))).toMatchObject(
+      { kind: 'value', value: 4 },
+    );
+    expect(
+      await sampleFromResponse(measuredQuery, vector(buildSeries('b', '5'), buildSeries('a', 'NaN'))),
+    ).toMatchObject({ kind: 'value', value: 5 });
+    expect(
+      await sampleFromResponse(measuredQuery, vector(buildSeries('b', '5'), buildSeries('a', '4', { pod: 'p' }))),
+    ).toMatchObject({
       kind: 'no-data',
       why: 'several',
     });
   });
 
-  test('do not make several values of one in a check', async () => {
-    const { source } = sourceOver(() =>
+  test('does not report replicas as several series in the pre-flight check', async () => {
+    const { source } = createProviderWithResponder(() =>
       vector(...['a', 'b'].map((replica) => ({ metric: { replica }, value: [10, '1'] }))),
     );
 
-    expect((await source.check([measured], signal)).findings).toEqual([]);
+    expect((await source.check([measuredQuery], signal)).findings).toEqual([]);
   });
 });
 
-describe('buckets', () => {
-  const bucket = (le: string, value = '1') => ({ metric: { pod: 'p', le }, values: [[5, value]] });
+describe('histogram buckets', () => {
+  const buildBucket = (le: string, value = '1') => ({ metric: { pod: 'p', le }, values: [[5, value]] });
 
-  test('have the bound that their label says, however it is written', async () => {
-    const sample = await sampleOf(latency, matrix(bucket('0.50'), bucket('1e1'), bucket('+Inf'), bucket('')));
+  test("parses a bucket's `le` label in any number format, and drops an empty one", async () => {
+    const sample = await sampleFromResponse(
+      latencyQuery,
+      matrix(buildBucket('0.50'), buildBucket('1e1'), buildBucket('+Inf'), buildBucket('')),
+    );
 
     const buckets = sample?.kind === 'buckets' ? sample.buckets : [];
     expect(buckets.map(({ bound }) => bound).sort((a, b) => a - b)).toEqual([0.5, 10, Number.POSITIVE_INFINITY]);
     expect(buckets.every(({ id }) => id === '[["pod","p"]]')).toBe(true);
   });
 
-  test('of one bound that is written in two ways are one', async () => {
-    expect(await sampleOf(latency, matrix(bucket('1'), bucket('1.0')))).toMatchObject({ buckets: [{ bound: 1 }] });
+  test('merges buckets whose `le` labels spell the same number differently', async () => {
+    expect(await sampleFromResponse(latencyQuery, matrix(buildBucket('1'), buildBucket('1.0')))).toMatchObject({
+      buckets: [{ bound: 1 }],
+    });
   });
 
-  test('are asked for with their sum, from a minute before', async () => {
-    const { source, asked } = sourceOver(() => matrix());
+  test("queries a histogram's buckets and sum from a minute before the poll", async () => {
+    const { source, asked } = createProviderWithResponder(() => matrix());
 
-    await source.sample([latency], 5_000, 10_000, signal);
+    await source.sample([latencyQuery], 5_000, 10_000, signal);
 
     expect(asked).toEqual([
       { query: 'd_bucket{a="b"}[65000ms]', time: 10 },
@@ -122,20 +149,20 @@ describe('buckets', () => {
     ]);
   });
 
-  test('without a new point for five minutes are stale', async () => {
-    const { source } = sourceOver(() => matrix(bucket('+Inf')));
+  test('reports a histogram as stale after five minutes without a new point', async () => {
+    const { source } = createProviderWithResponder(() => matrix(buildBucket('+Inf')));
 
-    expect(await source.sample([latency], 0, 600_000, signal)).toMatchObject([{ kind: 'no-data', why: 'stale' }]);
+    expect(await source.sample([latencyQuery], 0, 600_000, signal)).toMatchObject([{ kind: 'no-data', why: 'stale' }]);
   });
 });
 
-describe('history', () => {
+describe('Prometheus history', () => {
   const MINUTE = 60_000;
 
-  test('is asked for in pieces that meet, from the newest to the oldest', async () => {
-    const { source, asked } = sourceOver(() => matrix());
+  test('queries history in adjacent chunks, from newest to oldest', async () => {
+    const { source, asked } = createProviderWithResponder(() => matrix());
 
-    await source.history([latency], 0, 25 * MINUTE, signal);
+    await source.history([latencyQuery], 0, 25 * MINUTE, signal);
 
     expect(asked).toEqual([
       { query: 'd_bucket{a="b"}[600000ms]', time: 25 * 60 },
@@ -144,8 +171,8 @@ describe('history', () => {
     ]);
   });
 
-  test('is one series of points over the pieces', async () => {
-    const { source } = sourceOver(({ query, time }) =>
+  test('joins history chunks into one series without duplicate points', async () => {
+    const { source } = createProviderWithResponder(({ query, time }) =>
       query.startsWith('f')
         ? matrix()
         : matrix({
@@ -157,7 +184,7 @@ describe('history', () => {
           }),
     );
 
-    const samples = await source.history([counted], 0, 20 * MINUTE, signal);
+    const samples = await source.history([countedQuery], 0, 20 * MINUTE, signal);
 
     expect(samples).toMatchObject([
       {
@@ -175,62 +202,64 @@ describe('history', () => {
     ]);
   });
 
-  test('that fails in one piece is no history', async () => {
-    const { source } = sourceOver(({ time }) =>
+  test('returns an error for the whole history if one chunk fails', async () => {
+    const { source } = createProviderWithResponder(({ time }) =>
       time === 600 ? null : matrix({ metric: {}, values: [[time ?? 0, '1']] }),
     );
 
-    expect(await source.history([counted], 0, 20 * MINUTE, signal)).toMatchObject([
+    expect(await source.history([countedQuery], 0, 20 * MINUTE, signal)).toMatchObject([
       { kind: 'error', code: 'metric-invalid', message: 'too many samples' },
     ]);
   });
 
-  test('of too many points is short rather than long', async () => {
+  test('stops reading history early if it has too many points', async () => {
     const values = Array.from({ length: 1_000 }, (_, index) => [index, '1']);
     const series = Array.from({ length: 300 }, (_, index) => ({ metric: { pod: `p-${index}` }, values }));
     const body = matrix(...series);
-    const { source, asked } = sourceOver(() => body);
+    const { source, asked } = createProviderWithResponder(() => body);
 
-    const samples = await source.history([latency], 0, 600 * MINUTE, signal);
+    const samples = await source.history([latencyQuery], 0, 600 * MINUTE, signal);
 
     expect(samples).toHaveLength(1);
     expect(asked).toHaveLength(2);
   });
 
-  test('of no time at all asks nothing', async () => {
-    const { source, asked } = sourceOver(() => matrix());
+  test('sends no query for an empty history range', async () => {
+    const { source, asked } = createProviderWithResponder(() => matrix());
 
-    expect(await source.history([latency], 10, 10, signal)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
+    expect(await source.history([latencyQuery], 10, 10, signal)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     expect(asked).toEqual([]);
   });
 });
 
-describe('a check of a histogram that is not found', () => {
-  const findingFor = async (histogram: string, answers: Readonly<Record<string, string>>) => {
-    const { source } = sourceOver(({ query }) => answers[query] ?? vector());
-    const { findings } = await source.check([{ ...latency, kind: 'latency', histogram }], signal);
+describe('pre-flight check of a missing histogram', () => {
+  const checkHistogram = async (histogram: string, answers: Readonly<Record<string, string>>) => {
+    const { source } = createProviderWithResponder(({ query }) => answers[query] ?? vector());
+    const { findings } = await source.check([{ ...latencyQuery, kind: 'latency', histogram }], signal);
     return findings;
   };
-  const one = vector({ metric: {}, value: [1, '1'] });
+  const singleSeries = vector({ metric: {}, value: [1, '1'] });
 
-  test('says that the histogram is a native one', async () => {
-    expect(await findingFor('d_bucket{a="b"}', { 'count(histogram_count({__name__="d"}))': one })).toMatchObject([
+  test('explains that a histogram without buckets is a native histogram', async () => {
+    expect(
+      await checkHistogram('d_bucket{a="b"}', { 'count(histogram_count({__name__="d"}))': singleSeries }),
+    ).toMatchObject([
       { code: 'metric-not-found', where: 'metric "slow"', message: expect.stringContaining('d is a native histogram') },
     ]);
   });
 
-  test('names the buckets of a histogram that was named alone', async () => {
-    expect(await findingFor('d{a="b"}', { 'count({__name__="d_bucket"})': one })).toMatchObject([
+  test('suggests the `_bucket` metric if a histogram selector omits the suffix', async () => {
+    expect(await checkHistogram('d{a="b"}', { 'count({__name__="d_bucket"})': singleSeries })).toMatchObject([
       { code: 'metric-not-found', advice: 'Select the buckets: d_bucket.' },
     ]);
   });
 
-  test('says what labels there are instead', async () => {
-    const found = await findingFor('d_bucket{a="b"}', {
-      'count({__name__="d_bucket"})': one,
+  test("names the selector's labels that the histogram does not have", async () => {
+    const findings = await checkHistogram('d_bucket{a="b"}', {
+      'count({__name__="d_bucket"})': singleSeries,
       'topk(3, {__name__="d_bucket"})': vector({ metric: { __name__: 'd_bucket', job: 'shop' }, value: [1, '1'] }),
     });
 
-    expect(found).toMatchObject([{ message: expect.stringContaining('Unknown labels: a.') }]);
+    expect(findings).toMatchObject([{ message: expect.stringContaining('Unknown labels: a.') }]);
   });
 });

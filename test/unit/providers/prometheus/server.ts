@@ -2,35 +2,38 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
 import type { Scripted } from '../../../conformance/metric-source-subject.ts';
 
-const success = (resultType: string, result: unknown): string =>
+const formatSuccessBody = (resultType: string, result: unknown): string =>
   JSON.stringify({ status: 'success', data: { resultType, result } });
-export const vector = (...series: readonly unknown[]): string => success('vector', series);
-export const matrix = (...series: readonly unknown[]): string => success('matrix', series);
+export const vector = (...series: readonly unknown[]): string => formatSuccessBody('vector', series);
+export const matrix = (...series: readonly unknown[]): string => formatSuccessBody('matrix', series);
 
-/** What an instant query at `time` (seconds) answers. The secret is echoed where a store has words of its own. */
+/**
+ * Builds the response to an instant query at `time`, in seconds. Errors and warnings echo the secret. Returns null if
+ * the server should not respond.
+ */
 export const prometheusAnswer = (
   scripted: Scripted,
   time: number,
   secret: string,
 ): { readonly status: number; readonly body: string; readonly headers: Readonly<Record<string, string>> } | null => {
-  const found = (body: string) => ({ status: 200, body, headers: {} });
-  const failure = (status: number, error: string, headers: Readonly<Record<string, string>> = {}) => ({
+  const buildOkResponse = (body: string) => ({ status: 200, body, headers: {} });
+  const buildErrorResponse = (status: number, error: string, headers: Readonly<Record<string, string>> = {}) => ({
     status,
     body: JSON.stringify({ status: 'error', errorType: 'bad_data', error }),
     headers,
   });
   switch (scripted.kind) {
     case 'value':
-      return found(vector({ metric: {}, value: [time, String(scripted.value)] }));
+      return buildOkResponse(vector({ metric: {}, value: [time, String(scripted.value)] }));
     case 'counter':
-      return found(
+      return buildOkResponse(
         matrix({
           metric: { __name__: 'requests_total', pod: 'a-1' },
           values: scripted.points.map(([at, value]) => [at / 1000, String(value)]),
         }),
       );
     case 'series':
-      return found(
+      return buildOkResponse(
         matrix(
           ...scripted.series.map(({ labels, points }) => ({
             metric: { __name__: 'requests_total', ...labels },
@@ -39,30 +42,37 @@ export const prometheusAnswer = (
         ),
       );
     case 'native-histogram':
-      return found(matrix({ metric: { __name__: 'latency' }, histograms: [[time, { count: '1', sum: '1' }]] }));
+      return buildOkResponse(
+        matrix({ metric: { __name__: 'latency' }, histograms: [[time, { count: '1', sum: '1' }]] }),
+      );
     case 'empty':
-      return found(vector());
+      return buildOkResponse(vector());
     case 'nan':
-      return found(vector({ metric: {}, value: [time, 'NaN'] }));
+      return buildOkResponse(vector({ metric: {}, value: [time, 'NaN'] }));
     case 'several':
-      return found(vector({ metric: { pod: 'a' }, value: [time, '1'] }, { metric: { pod: 'b' }, value: [time, '2'] }));
+      return buildOkResponse(
+        vector({ metric: { pod: 'a' }, value: [time, '1'] }, { metric: { pod: 'b' }, value: [time, '2'] }),
+      );
     case 'partial': {
       const answer = prometheusAnswer(scripted.answer, time, secret);
       const warnings = [`receive series from Addr: 10.0.0.1:10901: rpc error: code = Unavailable, sent ${secret}`];
       return answer === null ? null : { ...answer, body: JSON.stringify({ ...JSON.parse(answer.body), warnings }) };
     }
     case 'invalid':
-      return failure(400, `invalid parameter "query": 1:7: parse error: unexpected character near ${secret}`);
+      return buildErrorResponse(
+        400,
+        `invalid parameter "query": 1:7: parse error: unexpected character near ${secret}`,
+      );
     case 'status':
-      return failure(scripted.status, `the store says ${scripted.status} to ${secret}`, scripted.headers);
+      return buildErrorResponse(scripted.status, `the store says ${scripted.status} to ${secret}`, scripted.headers);
     case 'broken':
-      return found('{"status":"success","data":{"resultType":"vector","res');
+      return buildOkResponse('{"status":"success","data":{"resultType":"vector","res');
     case 'silent':
       return null;
   }
 };
 
-/** `query` and `time` of a request to /api/v1/query; 404 for anything else. */
+/** Creates a request handler that answers /api/v1/query from the script, and any other path with 404. */
 export const answerByScript =
   (script: (query: string) => Scripted, secret: string) =>
   (request: IncomingMessage, response: ServerResponse): void => {

@@ -5,18 +5,18 @@ import { counted, latency, measured, NOW, type Page, podNamed, podWorld, request
 
 const SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
 
-const worldOf = (pages: Readonly<Record<string, Page>>) => {
-  const world = podWorld(Object.keys(pages).map((name) => podNamed(name)));
-  for (const [name, page] of Object.entries(pages)) world.pages.set(name, page);
-  return world;
+const createFixtureWithResponses = (responses: Readonly<Record<string, Page>>) => {
+  const fixture = podWorld(Object.keys(responses).map((name) => podNamed(name)));
+  for (const [name, response] of Object.entries(responses)) fixture.pages.set(name, response);
+  return fixture;
 };
 
-const checkOf = (pages: Readonly<Record<string, Page>>, queries = [counted()]) =>
-  createAppPodScraper({ ...worldOf(pages), spec: SPEC }).check(queries, signal);
+const runScrapeCheck = (responses: Readonly<Record<string, Page>>, queries = [counted()]) =>
+  createAppPodScraper({ ...createFixtureWithResponses(responses), spec: SPEC }).check(queries, signal);
 
-describe('a check', () => {
-  test('of pods that have what is asked for finds nothing, and that they may be read each second', async () => {
-    expect(await checkOf({ 's-1': requestsTotal(1, 0) })).toEqual({
+describe('pre-flight check of scraped pods', () => {
+  test('reports no findings if the pods expose the metric, and allows one scrape per second', async () => {
+    expect(await runScrapeCheck({ 's-1': requestsTotal(1, 0) })).toEqual({
       findings: [],
       notices: [],
       scrapeIntervalMs: 1_000,
@@ -24,10 +24,10 @@ describe('a check', () => {
     });
   });
 
-  test('of more than ten pods says how long a turn takes', async () => {
-    const pages = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`s-${index}`, requestsTotal(1)]));
+  test('reports a longer scrape interval if more than ten pods are scraped in turn', async () => {
+    const responses = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`s-${index}`, requestsTotal(1)]));
 
-    expect(await checkOf(pages)).toMatchObject({ findings: [], scrapeIntervalMs: 3_000 });
+    expect(await runScrapeCheck(responses)).toMatchObject({ findings: [], scrapeIntervalMs: 3_000 });
   });
 
   const EXAMPLE = '{code="200", namespace="shop", pod="s-1", container="app"}';
@@ -37,29 +37,36 @@ describe('a check', () => {
     ['missing labels', 'http_requests_total{job="shop", status="200"}', ['job, status', EXAMPLE], ['job', 'instance']],
     ['other values', 'http_requests_total{code="204"}', ['{code="204"}', EXAMPLE], []],
     ['a name that is open', '{__name__=~"x.*"}', ['{__name__=~"x.*"}'], []],
-  ])('tells %s', async (_name, requests, data, advice) => {
-    const { findings } = await checkOf({ 's-1': requestsTotal(1) }, [counted({ requests })]);
+  ])('explains a selector that matches no scraped series: %s', async (_name, requests, messageFragments, advice) => {
+    const { findings } = await runScrapeCheck({ 's-1': requestsTotal(1) }, [counted({ requests })]);
 
-    const found = { rule: 'query-no-data', severity: 'error', code: 'metric-not-found', where: 'metric "errors"' };
-    expect(findings).toEqual([{ ...found, message: naming('`requests`', ...data), advice: naming(...advice) }]);
+    const expectedFields = {
+      rule: 'query-no-data',
+      severity: 'error',
+      code: 'metric-not-found',
+      where: 'metric "errors"',
+    };
+    expect(findings).toEqual([
+      { ...expectedFields, message: naming('`requests`', ...messageFragments), advice: naming(...advice) },
+    ]);
   });
 
-  test('of pods that show nothing at all advises to look at port and path', async () => {
-    const { findings } = await checkOf({ 's-1': '' });
+  test('suggests checking the port and path if the pods expose no metrics', async () => {
+    const { findings } = await runScrapeCheck({ 's-1': '' });
 
     expect(findings).toMatchObject([{ advice: naming('port', 'path') }]);
   });
 
-  test('of a histogram looks for its series', async () => {
-    const source = createAppPodScraper({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
+  test('reports a histogram that the pods do not expose', async () => {
+    const source = createAppPodScraper({ ...createFixtureWithResponses({ 's-1': requestsTotal(1) }), spec: SPEC });
 
     expect((await source.check([latency()], signal)).findings).toMatchObject([
       { rule: 'query-no-data', message: naming('`histogram`'), where: 'metric "slow"' },
     ]);
   });
 
-  test('of a selector that is wrong, and of an expression, says why', async () => {
-    const source = createAppPodScraper({ ...worldOf({ 's-1': requestsTotal(1) }), spec: SPEC });
+  test('rejects an invalid selector, and a PromQL expression that needs Prometheus', async () => {
+    const source = createAppPodScraper({ ...createFixtureWithResponses({ 's-1': requestsTotal(1) }), spec: SPEC });
     const { findings } = await source.check([counted({ failures: 'rate(r[1m])' }), measured], signal);
 
     expect(findings).toMatchObject([
@@ -68,9 +75,9 @@ describe('a check', () => {
     ]);
   });
 
-  test('of pods that refuse is one error, however many queries there are', async () => {
-    const pages = { 's-1': { kind: 'unreachable', message: 'connection refused' } } as const;
-    const { findings, scrapeIntervalMs } = await checkOf(pages, [counted(), counted({ metric: 'more' })]);
+  test('reports unreachable pods once for several queries', async () => {
+    const responses = { 's-1': { kind: 'unreachable', message: 'connection refused' } } as const;
+    const { findings, scrapeIntervalMs } = await runScrapeCheck(responses, [counted(), counted({ metric: 'more' })]);
 
     expect(scrapeIntervalMs).toBeNull();
     expect(findings).toEqual([
@@ -85,8 +92,10 @@ describe('a check', () => {
     ]);
   });
 
-  test('that may not use the pod proxy names verb and resource', async () => {
-    const { findings } = await checkOf({ 's-1': { kind: 'forbidden', message: 'User "ci" cannot get "pods/proxy"' } });
+  test('asks for `get` on `pods/proxy` if the pod proxy is forbidden', async () => {
+    const { findings } = await runScrapeCheck({
+      's-1': { kind: 'forbidden', message: 'User "ci" cannot get "pods/proxy"' },
+    });
 
     expect(findings).toEqual([
       {
@@ -100,70 +109,73 @@ describe('a check', () => {
     ]);
   });
 
-  test('that may not list pods names verb and resource', async () => {
-    const world = worldOf({ 's-1': requestsTotal(1) });
-    world.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
+  test('asks for `list` on `pods` if listing pods is forbidden', async () => {
+    const fixture = createFixtureWithResponses({ 's-1': requestsTotal(1) });
+    fixture.cluster.interfere(() => ({ kind: 'forbidden', message: 'pods: no' }));
 
-    expect((await createAppPodScraper({ ...world, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
+    expect((await createAppPodScraper({ ...fixture, spec: SPEC }).check([counted()], signal)).findings).toMatchObject([
       { rule: 'scrape-forbidden', message: naming('pods: no'), advice: naming('`list` on `pods`') },
     ]);
   });
 
-  test('of pods that do not say where their metrics are is an error that says what was looked for', async () => {
-    const source = createAppPodScraper({ ...worldOf({ 's-1': requestsTotal(1) }), spec: { kind: 'auto' } });
+  test('names the expected annotation if `scrape: auto` cannot find the metrics port', async () => {
+    const source = createAppPodScraper({
+      ...createFixtureWithResponses({ 's-1': requestsTotal(1) }),
+      spec: { kind: 'auto' },
+    });
 
     expect((await source.check([counted()], signal)).findings).toMatchObject([
       { severity: 'error', code: 'metrics-unreachable', message: expect.stringContaining('prometheus.io/port') },
     ]);
   });
 
-  test('warns of pods that do not answer while others do', async () => {
-    const { findings } = await checkOf({ 's-1': requestsTotal(1), 's-2': { status: 404, body: '' } });
+  test('warns if only some pods respond to a scrape', async () => {
+    const { findings } = await runScrapeCheck({ 's-1': requestsTotal(1), 's-2': { status: 404, body: '' } });
 
     expect(findings).toMatchObject([{ rule: 'scrape-partial', message: naming('1 of 2', 's-2', '404') }]);
   });
 
-  test('warns of pods that send so much that they are read in turn', async () => {
-    const page = `${requestsTotal(1)}${'# a long comment\n'.repeat(30_000)}`;
-    const { findings } = await checkOf({ 's-1': page, 's-2': page, 's-3': page, 's-4': page });
+  test("warns if the pods' responses are so large that they are scraped in turn", async () => {
+    const response = `${requestsTotal(1)}${'# a long comment\n'.repeat(30_000)}`;
+    const { findings } = await runScrapeCheck({ 's-1': response, 's-2': response, 's-3': response, 's-4': response });
 
     expect(findings).toMatchObject([{ rule: 'scrape-large-response', message: naming('498 KiB', '2', '4') }]);
   });
 
-  test('does not quote what a pod sent that is no exposition', async () => {
-    const { findings } = await checkOf({ 's-1': 'secret: hunter2' });
+  test("does not quote a pod's response that is not in the Prometheus text format", async () => {
+    const { findings } = await runScrapeCheck({ 's-1': 'secret: hunter2' });
 
     expect(findings).toMatchObject([{ rule: 'scrape-unreachable', message: naming('s-1') }]);
     expect(JSON.stringify(findings)).not.toContain('hunter2');
   });
 });
 
-describe("the router's pods", () => {
+describe("scraping the router's pods", () => {
   const ROUTER = { namespace: 'ingress', service: 'nginx', port: '10254', path: '/metrics' } as const;
-  const service = (selector: object | undefined) => ({
+  const buildService = (selector: object | undefined) => ({
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'nginx', namespace: 'ingress' },
     spec: { selector },
   });
-  const series = (name: string, count: number): string =>
+  const formatNginxSeries = (name: string, count: number): string =>
     `nginx_ingress_controller_requests{namespace="shop",service="${name}",status="200"} ${count}\n`;
-  const requestsOf = (name: string): string =>
+  const buildRequestSelector = (name: string): string =>
     `nginx_ingress_controller_requests{exported_namespace="shop", service="${name}"}`;
-  const worldWith = (selector: object | undefined) => {
+  const createRouterFixture = (selector: object | undefined) => {
     const pod = podNamed('nginx-1', { namespace: 'ingress', app: 'nginx' });
     const other = podNamed('other-1', { namespace: 'ingress', app: 'other' });
-    const world = podWorld([service(selector) as never, pod, other]);
-    world.pages.set('nginx-1', `${series('checkout', 10)}${series('checkout-canary', 3)}`);
-    return world;
+    const fixture = podWorld([buildService(selector) as never, pod, other]);
+    fixture.pages.set('nginx-1', `${formatNginxSeries('checkout', 10)}${formatNginxSeries('checkout-canary', 3)}`);
+    return fixture;
   };
 
-  test('are those behind its Service, read once for both arms, which the selectors tell apart', async () => {
-    const world = worldWith({ app: 'nginx' });
-    const source = createRouterPodScraper({ ...world, spec: ROUTER });
+  test("scrapes the pods behind the router's Service once, and splits the series by version", async () => {
+    const fixture = createRouterFixture({ app: 'nginx' });
+    const source = createRouterPodScraper({ ...fixture, spec: ROUTER });
     const queries = [
-      counted({ requests: requestsOf('checkout') }),
-      counted({ requests: requestsOf('checkout-canary'), arm: 'canary' }),
+      counted({ requests: buildRequestSelector('checkout') }),
+      counted({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' }),
     ];
 
     const samples = await source.sample(queries, NOW, NOW, signal);
@@ -172,17 +184,19 @@ describe("the router's pods", () => {
       { arm: 'stable', requests: [{ pod: 'nginx-1', points: [[NOW, 10]] }] },
       { arm: 'canary', requests: [{ pod: 'nginx-1', points: [[NOW, 3]] }] },
     ]);
-    expect(world.asked.filter((one) => one.startsWith('proxy'))).toEqual(['proxy http:nginx-1:10254/metrics']);
+    expect(fixture.asked.filter((request) => request.startsWith('proxy'))).toEqual([
+      'proxy http:nginx-1:10254/metrics',
+    ]);
   });
 
-  test('begin with zero for a version that had no request when they were read before', async () => {
-    const world = worldWith({ app: 'nginx' });
-    world.pages.set('nginx-1', series('checkout', 10));
-    const source = createRouterPodScraper({ ...world, spec: ROUTER });
-    const canary = counted({ requests: requestsOf('checkout-canary'), arm: 'canary' });
+  test("starts a version's counter at zero if it had no requests in the previous scrape", async () => {
+    const fixture = createRouterFixture({ app: 'nginx' });
+    fixture.pages.set('nginx-1', formatNginxSeries('checkout', 10));
+    const source = createRouterPodScraper({ ...fixture, spec: ROUTER });
+    const canary = counted({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' });
     const before = await source.sample([canary], NOW, NOW, signal);
-    world.at(NOW + 1_000);
-    world.pages.set('nginx-1', `${series('checkout', 10)}${series('checkout-canary', 3)}`);
+    fixture.at(NOW + 1_000);
+    fixture.pages.set('nginx-1', `${formatNginxSeries('checkout', 10)}${formatNginxSeries('checkout-canary', 3)}`);
 
     const after = await source.sample([canary], NOW, NOW, signal);
 
@@ -197,8 +211,8 @@ describe("the router's pods", () => {
   test.each<[string, object | undefined]>([
     ['no selector', undefined],
     ['an empty selector', {}],
-  ])('of a Service with %s cannot be found', async (_name, selector) => {
-    const { findings } = await createRouterPodScraper({ ...worldWith(selector), spec: ROUTER }).check(
+  ])('reports a router Service with %s', async (_name, selector) => {
+    const { findings } = await createRouterPodScraper({ ...createRouterFixture(selector), spec: ROUTER }).check(
       [counted()],
       signal,
     );
@@ -208,8 +222,11 @@ describe("the router's pods", () => {
     ]);
   });
 
-  test('of a Service that does not exist cannot be found', async () => {
-    const source = createRouterPodScraper({ ...worldWith({ app: 'nginx' }), spec: { ...ROUTER, service: 'ngnix' } });
+  test('reports a router Service that does not exist', async () => {
+    const source = createRouterPodScraper({
+      ...createRouterFixture({ app: 'nginx' }),
+      spec: { ...ROUTER, service: 'ngnix' },
+    });
 
     expect((await source.check([counted()], signal)).findings).toMatchObject([
       { code: 'metrics-unreachable', message: expect.stringContaining('"ngnix" not found') },

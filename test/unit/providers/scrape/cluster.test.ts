@@ -7,9 +7,9 @@ import { shopObjects } from '../../../sandbox/shop.ts';
 import { connected } from '../../kube/kubeconfig/fixtures.ts';
 import { counted } from '../pods.ts';
 
-const held = {} as { sandbox: Sandbox };
+const context = {} as { sandbox: Sandbox };
 const { signal } = new AbortController();
-const far: Pick<Http, 'get'> = { get: async () => ({ kind: 'unreachable', message: 'no route to host' }) };
+const unreachableHttp: Pick<Http, 'get'> = { get: async () => ({ kind: 'unreachable', message: 'no route to host' }) };
 const QUERY = counted({
   pods: createListRef(POD, 'shop', 'app=checkout'),
   requests: 'http_requests_total{namespace="shop", pod=~"checkout-.*"}',
@@ -17,27 +17,27 @@ const QUERY = counted({
 });
 
 beforeEach(async () => {
-  held.sandbox = await startSandbox({ pace: { startDelayMs: 20, stopDelayMs: 20 } });
-  held.sandbox.cluster.apply(shopObjects());
-  await held.sandbox.ready('shop', 'checkout');
-  const stop = held.sandbox.traffic.start({ rps: 500, target: 'httproute/checkout' });
-  await held.sandbox.until('requests on each pod', () => held.sandbox.traffic.counters.size === 3);
+  context.sandbox = await startSandbox({ pace: { startDelayMs: 20, stopDelayMs: 20 } });
+  context.sandbox.cluster.apply(shopObjects());
+  await context.sandbox.ready('shop', 'checkout');
+  const stop = context.sandbox.traffic.start({ rps: 500, target: 'httproute/checkout' });
+  await context.sandbox.until('requests on each pod', () => context.sandbox.traffic.counters.size === 3);
   stop();
 });
-afterEach(() => held.sandbox.stop());
+afterEach(() => context.sandbox.stop());
 
-const sourceWith = (kubeconfig: string) => {
+const createScraperWithKubeconfig = (kubeconfig: string) => {
   const cluster = connected({ kubeconfig });
   const spec = { kind: 'port', port: '9102', path: '/metrics' } as const;
-  return createAppPodScraper({ spec, cluster, http: far, clock: { now: Date.now } });
+  return createAppPodScraper({ spec, cluster, http: unreachableHttp, clock: { now: Date.now } });
 };
 
-describe('pods behind an API server', () => {
-  test('are read through its pod proxy, and tell what users asked them', async () => {
-    const { cluster, traffic } = held.sandbox;
+describe('scraping pods through the API server', () => {
+  test('scrapes each pod through the pod proxy, and counts all the requests it served', async () => {
+    const { cluster, traffic } = context.sandbox;
     const before = cluster.calls.length;
 
-    const [sample] = await sourceWith(cluster.kubeconfig()).sample([QUERY], 0, 0, signal);
+    const [sample] = await createScraperWithKubeconfig(cluster.kubeconfig()).sample([QUERY], 0, 0, signal);
 
     const counts = sample?.kind === 'counters' ? sample.requests.map(({ points }) => points.at(-1)?.[1] ?? 0) : [];
     expect(counts.reduce((sum, count) => sum + count, 0)).toBe(
@@ -47,13 +47,13 @@ describe('pods behind an API server', () => {
     expect(calls).toEqual(['list pods', 'get pods/proxy', 'get pods/proxy', 'get pods/proxy']);
   });
 
-  test('cannot be read without the right, which the check names', async () => {
-    const { cluster } = held.sandbox;
+  test('reports the missing `pods/proxy` permission in the pre-flight check', async () => {
+    const { cluster } = context.sandbox;
     const token = cluster.token('ci', [
       { verbs: ['list'], apiGroups: [''], resources: ['pods'], namespaces: ['shop'] },
     ]);
 
-    const { findings } = await sourceWith(cluster.kubeconfig(token)).check([QUERY], signal);
+    const { findings } = await createScraperWithKubeconfig(cluster.kubeconfig(token)).check([QUERY], signal);
 
     expect(findings).toMatchObject([
       {

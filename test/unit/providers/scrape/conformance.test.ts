@@ -5,8 +5,8 @@ import type { VersionRole } from '../../../../src/util/units.ts';
 import { type ScrapeSubject, type Shown, scrapeSourceConformance } from '../../../conformance/scrape-source.ts';
 import { counted, latency, measured, NOW, type PodWorld, podNamed, podsOf, podWorld } from '../pods.ts';
 
-const APP = { kind: 'port', port: '9102', path: '/metrics' } as const;
-const ROUTER = { namespace: 'ingress', service: 'web', port: '9102', path: '/metrics' } as const;
+const APP_SCRAPE_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;
+const ROUTER_SCRAPE_SPEC = { namespace: 'ingress', service: 'web', port: '9102', path: '/metrics' } as const;
 const SERVICE = {
   apiVersion: 'v1',
   kind: 'Service',
@@ -14,9 +14,9 @@ const SERVICE = {
   spec: { selector: { app: 'web' } },
 };
 
-/** Histogram and counter of one version, with labels of its own. */
-const textOf = (shown: Shown[VersionRole], labels: string): string =>
-  Object.entries(shown)
+/** Formats one version's counter and histogram in the Prometheus text format, with extra labels. */
+const formatExposition = (counts: Shown[VersionRole], labels: string): string =>
+  Object.entries(counts)
     .flatMap(([code, count]) => [
       `requests_total{${labels}code="${code}"} ${count}\n`,
       `latency_seconds_bucket{${labels}code="${code}",le="0.5"} ${count}\n`,
@@ -24,67 +24,80 @@ const textOf = (shown: Shown[VersionRole], labels: string): string =>
     ])
     .join('');
 
-const subjectOf = (
-  world: PodWorld,
+const buildScrapeFixture = (
+  podFixture: PodWorld,
   source: MetricsProvider,
-  pods: Readonly<Record<string, (shown: Shown) => string>>,
-  own: (arm: VersionRole) => string,
+  pods: Readonly<Record<string, (counts: Shown) => string>>,
+  formatVersionLabels: (arm: VersionRole) => string,
 ): ScrapeSubject => {
   let now = NOW;
-  const of = (arm: VersionRole) => ({ arm, pods: podsOf(arm) });
+  const buildVersionFields = (arm: VersionRole) => ({ arm, pods: podsOf(arm) });
   return {
     source,
     counted: (arm) =>
       counted({
-        ...of(arm),
-        requests: `requests_total{${own(arm)}}`,
-        failures: `requests_total{${own(arm)}code=~"5.."}`,
+        ...buildVersionFields(arm),
+        requests: `requests_total{${formatVersionLabels(arm)}}`,
+        failures: `requests_total{${formatVersionLabels(arm)}code=~"5.."}`,
       }),
-    latency: (arm) => latency({ ...of(arm), histogram: `latency_seconds_bucket{${own(arm)}}` }),
+    latency: (arm) =>
+      latency({ ...buildVersionFields(arm), histogram: `latency_seconds_bucket{${formatVersionLabels(arm)}}` }),
     measured,
     unknown: counted({ metric: 'unknown', requests: 'nothing_total', failures: 'nothing_total' }),
-    show: (shown) => {
-      for (const [name, text] of Object.entries(pods)) {
-        if (shown === null) world.pages.delete(name);
-        else world.pages.set(name, text(shown));
+    show: (counts) => {
+      for (const [name, render] of Object.entries(pods)) {
+        if (counts === null) podFixture.pages.delete(name);
+        else podFixture.pages.set(name, render(counts));
       }
     },
     answer: (text) => {
-      for (const name of Object.keys(pods)) world.pages.set(name, text);
+      for (const name of Object.keys(pods)) podFixture.pages.set(name, text);
     },
     pass: (ms) => {
       now += ms;
-      world.at(now);
+      podFixture.at(now);
     },
     now: () => now,
   };
 };
 
-const appWorld = (): PodWorld => podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
+const createAppPodFixture = (): PodWorld => podWorld([podNamed('s-1'), podNamed('c-1', { app: 'canary' })]);
 const APP_PODS = {
-  's-1': (shown: Shown) => textOf(shown.stable, ''),
-  'c-1': (shown: Shown) => textOf(shown.canary, ''),
+  's-1': (counts: Shown) => formatExposition(counts.stable, ''),
+  'c-1': (counts: Shown) => formatExposition(counts.canary, ''),
 };
 
-const routerWorld = (): PodWorld => podWorld([SERVICE, podNamed('web-1', { namespace: 'ingress', app: 'web' })]);
-const ofArm = (arm: VersionRole): string => `service="${arm}",`;
+const createRouterPodFixture = (): PodWorld =>
+  podWorld([SERVICE, podNamed('web-1', { namespace: 'ingress', app: 'web' })]);
+const formatServiceLabel = (arm: VersionRole): string => `service="${arm}",`;
 const ROUTER_PODS = {
-  'web-1': ({ stable, canary }: Shown) => `${textOf(stable, ofArm('stable'))}${textOf(canary, ofArm('canary'))}`,
+  'web-1': ({ stable, canary }: Shown) =>
+    `${formatExposition(stable, formatServiceLabel('stable'))}${formatExposition(canary, formatServiceLabel('canary'))}`,
 };
 
 scrapeSourceConformance("the app's pods", () => {
-  const world = appWorld();
-  return subjectOf(world, createAppPodScraper({ ...world, spec: APP }), APP_PODS, () => '');
+  const podFixture = createAppPodFixture();
+  return buildScrapeFixture(
+    podFixture,
+    createAppPodScraper({ ...podFixture, spec: APP_SCRAPE_SPEC }),
+    APP_PODS,
+    () => '',
+  );
 });
 
 scrapeSourceConformance("the router's pods", () => {
-  const world = routerWorld();
-  return subjectOf(world, createRouterPodScraper({ ...world, spec: ROUTER }), ROUTER_PODS, ofArm);
+  const podFixture = createRouterPodFixture();
+  return buildScrapeFixture(
+    podFixture,
+    createRouterPodScraper({ ...podFixture, spec: ROUTER_SCRAPE_SPEC }),
+    ROUTER_PODS,
+    formatServiceLabel,
+  );
 });
 
 scrapeSourceConformance('one of several sources', () => {
-  const world = appWorld();
-  const source = createMetricsProvider({ prometheus: null, scrape: APP, scrapeRouter: null }, world);
+  const podFixture = createAppPodFixture();
+  const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, podFixture);
   if (source === null) throw new Error('a source was named');
-  return subjectOf(world, source, APP_PODS, () => '');
+  return buildScrapeFixture(podFixture, source, APP_PODS, () => '');
 });
