@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { under } from './followed.ts';
 import { BAD, GOOD, inShop } from './shop.ts';
 
-const BY_NAME = `- name: errors
+const ERRORS_BY_WORKLOAD_METRIC = `- name: errors
   query: |
     sum(rate(http_requests_total{workload="{{deployment}}", code=~"5.."}[5m]))
     / sum(rate(http_requests_total{workload="{{deployment}}"}[5m]))
@@ -12,10 +12,10 @@ const BY_NAME = `- name: errors
 const relabel = [{ source_labels: ['pod'], regex: '(.+)-[^-]+-[^-]+', target_label: 'workload' }];
 
 test(
-  'the fix right after a rollback is not judged by what the canary before it did under the same name',
+  'does not count the errors of a rolled-back canary against the next canary of the same name',
   inShop({ rps: 50, prometheus: { scrapeIntervalMs: 1_000, relabel } }, async (shop) => {
-    const bad = await shop.release({ image: BAD, metrics: BY_NAME });
-    const fix = await shop.release({ image: GOOD, metrics: BY_NAME });
+    const bad = await shop.release({ image: BAD, metrics: ERRORS_BY_WORKLOAD_METRIC });
+    const fix = await shop.release({ image: GOOD, metrics: ERRORS_BY_WORKLOAD_METRIC });
 
     expect(bad.outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
     expect(bad.everything).not.toContain('an earlier canary');
@@ -25,9 +25,12 @@ test(
 );
 
 test(
-  'nor is it where Flagger carries the release out',
+  "does not count an earlier canary's errors against the next one when Flagger runs the release",
   under('Flagger', async (shop) => {
-    const metrics = BY_NAME.replaceAll('workload="{{deployment}}"', 'pod=~"{{deployment}}-[^-]+-[^-]+"');
+    const metrics = ERRORS_BY_WORKLOAD_METRIC.replaceAll(
+      'workload="{{deployment}}"',
+      'pod=~"{{deployment}}-[^-]+-[^-]+"',
+    );
     await shop.users();
     const bad = await shop.start({ image: BAD, metrics }).ended;
     const fix = await shop.start({ image: GOOD, metrics }).ended;

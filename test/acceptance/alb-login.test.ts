@@ -4,11 +4,14 @@ import { shopObjects } from '../sandbox/shop.ts';
 import { expectClean, inShop } from './shop.ts';
 import { expectStatus } from './steering.ts';
 
-const PREFIX = 'alb.ingress.kubernetes.io/';
-const ACTION = `${PREFIX}actions.checkout`;
-const LOGIN = { [`${PREFIX}auth-type`]: 'cognito', [`${PREFIX}auth-idp-cognito`]: '{"userPoolARN":"arn"}' };
-/** Each weight has to settle for two minutes. */
-const HOUR = 3_600_000;
+const ALB_PREFIX = 'alb.ingress.kubernetes.io/';
+const ACTION_ANNOTATION = `${ALB_PREFIX}actions.checkout`;
+const AUTH_ANNOTATIONS = {
+  [`${ALB_PREFIX}auth-type`]: 'cognito',
+  [`${ALB_PREFIX}auth-idp-cognito`]: '{"userPoolARN":"arn"}',
+};
+/** The release needs a long timeout, because each ALB weight takes two minutes to settle. */
+const HOUR_MS = 3_600_000;
 
 const INGRESS = {
   apiVersion: 'networking.k8s.io/v1',
@@ -17,8 +20,9 @@ const INGRESS = {
     name: 'checkout',
     namespace: 'shop',
     annotations: {
-      [`${PREFIX}target-type`]: 'ip',
-      [ACTION]: '{"type":"forward","forwardConfig":{"targetGroups":[{"serviceName":"checkout","servicePort":80}]}}',
+      [`${ALB_PREFIX}target-type`]: 'ip',
+      [ACTION_ANNOTATION]:
+        '{"type":"forward","forwardConfig":{"targetGroups":[{"serviceName":"checkout","servicePort":80}]}}',
     },
   },
   spec: {
@@ -39,36 +43,45 @@ const INGRESS = {
   },
 };
 
-/** Annotations of the Service count for one target group only (aws-load-balancer-controller at 225f445, pkg/ingress/enhanced_backend_builder.go). */
-const groupsAndLogin = (annotations: Readonly<Record<string, string>>): readonly [number, string | undefined] => {
-  const groups = JSON.parse(annotations[ACTION] ?? '{}').forwardConfig.targetGroups.length;
-  return [groups, { ...annotations, ...(groups === 1 ? LOGIN : {}) }[`${PREFIX}auth-type`]];
+/**
+ * The Service's annotations apply only while there is a single target group (aws-load-balancer-controller at 225f445,
+ * pkg/ingress/enhanced_backend_builder.go).
+ */
+const getGroupCountAndAuthType = (
+  annotations: Readonly<Record<string, string>>,
+): readonly [number, string | undefined] => {
+  const groupCount = JSON.parse(annotations[ACTION_ANNOTATION] ?? '{}').forwardConfig.targetGroups.length;
+  return [groupCount, { ...annotations, ...(groupCount === 1 ? AUTH_ANNOTATIONS : {}) }[`${ALB_PREFIX}auth-type`]];
 };
 
 test(
-  'a login that the Service sets holds from the first write to the last, and the Ingress is then what it was',
+  'keeps the ALB authentication set on the Service throughout a release, and restores the Ingress',
   inShop({ objects: [] }, async (shop) => {
     const objects = (shopObjects() as readonly KubeObject[])
       .filter(({ kind }) => kind === 'Deployment' || kind === 'Service')
-      .map((one) => (one.kind === 'Service' ? { ...one, metadata: { ...one.metadata, annotations: LOGIN } } : one));
+      .map((object) =>
+        object.kind === 'Service'
+          ? { ...object, metadata: { ...object.metadata, annotations: AUTH_ANNOTATIONS } }
+          : object,
+      );
     shop.cluster.apply([...objects, INGRESS]);
     await shop.ready('shop', 'checkout');
-    const annotations = () =>
+    const readAnnotations = () =>
       shop.cluster.get(INGRESS.apiVersion, INGRESS.kind, 'shop', 'checkout')?.metadata.annotations ?? {};
-    const seen = new Set<string>();
+    const observedStates = new Set<string>();
     shop.cluster.faults.push({
       matches: () => {
-        seen.add(groupsAndLogin(annotations()).join());
+        observedStates.add(getGroupCountAndAuthType(readAnnotations()).join());
         return false;
       },
       answer: { kind: 'reset' },
     });
 
-    const release = await shop.release({ route: 'alb/checkout', prometheus: '' }, { timeoutMs: HOUR });
+    const release = await shop.release({ route: 'alb/checkout', prometheus: '' }, { timeoutMs: HOUR_MS });
 
     expectStatus(release, 'promoted', 'completed', 0);
-    expect([...seen]).toEqual(['1,cognito', '2,cognito']);
-    expect(annotations()).toEqual(INGRESS.metadata.annotations);
+    expect([...observedStates]).toEqual(['1,cognito', '2,cognito']);
+    expect(readAnnotations()).toEqual(INGRESS.metadata.annotations);
     await expectClean(shop);
   }),
   180_000,

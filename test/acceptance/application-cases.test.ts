@@ -7,53 +7,60 @@ import { BAD, expectUntouched, GOOD, STABLE } from './shop.ts';
 import { expectStatus, give } from './steering.ts';
 import { expectNothingLeft, FORMS, type Form, inWholeShop, settingsOf } from './whole.ts';
 
-const OLD = ['1.4.1', '1.4.1', '1.4.1'];
+const OLD_VERSIONS = ['1.4.1', '1.4.1', '1.4.1'];
 
-const replacing =
+const createTextReplacer =
   (name: string, from: string, to: string) =>
   (objects: readonly KubeObject[]): readonly KubeObject[] =>
-    objects.map((one) => (one.metadata.name === name ? JSON.parse(JSON.stringify(one).replaceAll(from, to)) : one));
+    objects.map((object) =>
+      object.metadata.name === name ? JSON.parse(JSON.stringify(object).replaceAll(from, to)) : object,
+    );
 
-const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'web' } };
+const serviceAccount = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'web' } };
 
-const newIn = (form: Form): readonly string[] => ['1.4.2', '1.4.2', form === 'followers' ? '1.4.1' : '1.4.2'];
+const getPromotedVersions = (mode: Form): readonly string[] => [
+  '1.4.2',
+  '1.4.2',
+  mode === 'followers' ? '1.4.1' : '1.4.2',
+];
 
-describe.concurrent.each(FORMS)('a whole release by %s', (form) => {
-  test('migrates once, promotes everything, is then unchanged, and `command: rollback` takes it all back', () =>
-    inWholeShop(form, async (shop) => {
+describe.concurrent.each(FORMS)('a whole release with %s', (mode) => {
+  test('migrates once, promotes everything, is unchanged on a re-run, and is undone by `command: rollback`', () =>
+    inWholeShop(mode, async (shop) => {
       expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
-      expect([shop.versions(), shop.app.migrations]).toEqual([newIn(form), [GOOD]]);
+      expect([shop.versions(), shop.app.migrations]).toEqual([getPromotedVersions(mode), [GOOD]]);
       expectStatus(await shop.deploy(GOOD), 'unchanged', 'already-running', 0);
 
-      const back = await shop.deploy(GOOD, { command: 'rollback', image: '' });
-      expectStatus(back, 'promoted', 'completed', 0);
-      expectFinding(back, 'rollback-incomplete', 'warning', 'Job migrate');
-      if (form === 'apply') expectFinding(back, 'rollback-incomplete', 'warning', 'Secret mail');
-      expect([shop.versions(), shop.app.migrations]).toEqual([OLD, [GOOD]]);
+      const rollback = await shop.deploy(GOOD, { command: 'rollback', image: '' });
+      expectStatus(rollback, 'promoted', 'completed', 0);
+      expectFinding(rollback, 'rollback-incomplete', 'warning', 'Job migrate');
+      if (mode === 'apply') expectFinding(rollback, 'rollback-incomplete', 'warning', 'Secret mail');
+      expect([shop.versions(), shop.app.migrations]).toEqual([OLD_VERSIONS, [GOOD]]);
       expectNothingLeft(shop);
     }));
 });
 
-describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
-  test('a bad release reads copies of the config, and leaves its migration and its new objects', () =>
-    inWholeShop(form, async (shop) => {
+describe.concurrent.each(['apply', 'helm'] as const)('config and worker changes with %s', (mode) => {
+  test('a bad canary reads copies of the config, and its migration and new objects survive the rollback', () =>
+    inWholeShop(mode, async (shop) => {
       shop.app.edit = (objects) => [
-        account,
-        ...replacing('checkout', '"containers"', '"serviceAccountName":"web","containers"')(objects),
+        serviceAccount,
+        ...createTextReplacer('checkout', '"containers"', '"serviceAccountName":"web","containers"')(objects),
       ];
-      const during: string[] = [];
+      const versionsDuringCanary: string[] = [];
       shop.cluster.context.store.listeners.add(({ object }) => {
         const copy =
           object.metadata.name === 'checkout-canary'
             ? /settings-canary-\w+/.exec(JSON.stringify(object.spec))?.[0]
             : undefined;
-        if (copy !== undefined && during.length === 0) during.push(settingsOf(shop, copy), settingsOf(shop));
+        if (copy !== undefined && versionsDuringCanary.length === 0)
+          versionsDuringCanary.push(settingsOf(shop, copy), settingsOf(shop));
       });
       const release = await shop.deploy(BAD, { metrics: ERRORS_METRIC, interval: '30s' });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(during).toEqual(['1.5.0-bad50', '1.4.1']);
-      expect(shop.versions()).toEqual(OLD);
+      expect(versionsDuringCanary).toEqual(['1.5.0-bad50', '1.4.1']);
+      expect(shop.versions()).toEqual(OLD_VERSIONS);
       expect(release.result.warnings.filter((text) => text.includes('Job migrate'))).toHaveLength(1);
       expect(shop.cluster.get('v1', 'ServiceAccount', 'shop', 'web')).not.toBeNull();
       expect(release.summary).toContain('kubectl delete --namespace shop serviceaccount/web');
@@ -61,8 +68,8 @@ describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
       expectNothingLeft(shop);
     }));
 
-  test('a change of config alone gets a canary, and restarts stable and the worker', () =>
-    inWholeShop(form, async (shop) => {
+  test('a config-only change gets a canary, and restarts stable and the worker', () =>
+    inWholeShop(mode, async (shop) => {
       const release = await shop.deploy(STABLE, shop.app.inputs(STABLE, 'tuned'));
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -74,41 +81,41 @@ describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
       expect(revisions).toEqual(['2', '2']);
     }));
 
-  test('a change of the worker alone is applied without a canary', () =>
-    inWholeShop(form, async (shop) => {
-      shop.app.edit = replacing('worker', STABLE, GOOD);
+  test('a worker-only change is applied without a canary', () =>
+    inWholeShop(mode, async (shop) => {
+      shop.app.edit = createTextReplacer('worker', STABLE, GOOD);
       expectStatus(await shop.deploy(STABLE), 'promoted', 'completed', 0);
       expect(shop.versions()).toEqual(['1.4.1', '1.4.2', '1.4.1']);
       expect(shop.cluster.writes().filter(({ name }) => name === 'checkout-canary')).toEqual([]);
     }));
 
-  test('a worker that does not start halts the release, and `command: rollback` takes it back', () =>
-    inWholeShop(form, async (shop) => {
-      shop.app.edit = replacing('worker', GOOD, `${GOOD}-crash`);
+  test('a worker that does not start halts the release, and `command: rollback` undoes it', () =>
+    inWholeShop(mode, async (shop) => {
+      shop.app.edit = createTextReplacer('worker', GOOD, `${GOOD}-crash`);
       const inputs = { 'ready-timeout': '10s' };
       expectStatus(await shop.deploy(GOOD, inputs), 'halted', 'release-incomplete', 1);
       expectNothingLeft(shop);
       expectStatus(await shop.deploy(GOOD, { command: 'rollback' }), 'promoted', 'completed', 0);
-      expect(shop.versions()).toEqual(OLD);
+      expect(shop.versions()).toEqual(OLD_VERSIONS);
     }));
 
-  test('a worker that does not start fails the re-run too', () =>
-    inWholeShop(form, async (shop) => {
-      shop.app.edit = replacing('worker', GOOD, `${GOOD}-crash`);
+  test('a worker that does not start also halts the re-run', () =>
+    inWholeShop(mode, async (shop) => {
+      shop.app.edit = createTextReplacer('worker', GOOD, `${GOOD}-crash`);
       await shop.deploy(GOOD, { 'ready-timeout': '10s' });
       expectStatus(await shop.deploy(GOOD, { 'ready-timeout': '10s' }), 'halted', 'release-incomplete', 1);
     }));
 
-  test('a moving tag that changes nothing is a warning', () =>
-    inWholeShop(form, async (shop) => {
+  test('warns when a release with a mutable tag changes nothing', () =>
+    inWholeShop(mode, async (shop) => {
       await shop.deploy('registry.example/checkout:latest');
-      const again = await shop.deploy('registry.example/checkout:latest');
-      expectStatus(again, 'unchanged', 'already-running', 0);
-      expectFinding(again, 'image-mutable-tag', 'warning', 'checkout:latest');
+      const secondRelease = await shop.deploy('registry.example/checkout:latest');
+      expectStatus(secondRelease, 'unchanged', 'already-running', 0);
+      expectFinding(secondRelease, 'image-mutable-tag', 'warning', 'checkout:latest');
     }));
 
   test('a paused release is resumed only by a job with the same files', () =>
-    inWholeShop(form, async (shop) => {
+    inWholeShop(mode, async (shop) => {
       expectStatus(await shop.deploy(GOOD, { weights: '20, 50', until: '20' }), 'paused', 'paused', 0);
       expectStatus(await give(shop, 'resume'), 'rejected', 'command-refused', 1);
       expectStatus(await shop.deploy(`${GOOD}-other`, { command: 'resume' }), 'rejected', 'command-refused', 1);
@@ -118,41 +125,41 @@ describe.concurrent.each(['apply', 'helm'] as const)('with %s', (form) => {
 });
 
 describe.concurrent('a whole release', () => {
-  test('ends before the canary when its migration fails', () =>
+  test('rolls back before creating the canary if the migration fails', () =>
     inWholeShop('followers', async (shop) => {
       expectStatus(await shop.deploy(`${GOOD}-broken-migration`), 'rolled-back', 'migration-failed', 1);
       expect(shop.cluster.writes().filter(({ name }) => name === 'checkout-canary')).toEqual([]);
-      expect(shop.versions()).toEqual(OLD);
+      expect(shop.versions()).toEqual(OLD_VERSIONS);
     }));
 
-  test('is rolled back when `--atomic` restores stable, and does not show the values in the error', () =>
+  test("rolls back when Helm's `--atomic` restores stable, and hides chart values in the error", () =>
     inWholeShop('helm', async (shop) => {
       Object.assign(shop.app.helm ?? {}, { failure: `bad value ${MAIL_KEY}1.4.2` });
       expectStatus(await shop.deploy(GOOD), 'rolled-back', 'promote-failed', 1);
-      expect(shop.versions()).toEqual(OLD);
+      expect(shop.versions()).toEqual(OLD_VERSIONS);
       expect(shop.app.helm?.history.map(({ status }) => status)).toEqual(['superseded', 'failed', 'deployed']);
       expectNothingLeft(shop);
     }));
 
-  test('prunes only applied objects with the labels, and only on request', () =>
+  test('prunes only when `prune` is set, and only applied objects that match its labels', () =>
     inWholeShop('apply', async (shop) => {
-      const old = (name: string, labels: object, annotations: object): object => ({
+      const buildConfigMap = (name: string, labels: object, annotations: object): object => ({
         apiVersion: 'v1',
         kind: 'ConfigMap',
         metadata: { name, namespace: 'shop', labels, annotations },
         data: { VERSION: name },
       });
-      const applied = { 'kubectl.kubernetes.io/last-applied-configuration': '{"metadata":{}}' };
+      const appliedAnnotation = { 'kubectl.kubernetes.io/last-applied-configuration': '{"metadata":{}}' };
       shop.cluster.apply([
-        old('gone', { part: 'shop' }, applied),
-        old('by-hand', { part: 'shop' }, {}),
-        old('other', {}, applied),
+        buildConfigMap('gone', { part: 'shop' }, appliedAnnotation),
+        buildConfigMap('by-hand', { part: 'shop' }, {}),
+        buildConfigMap('other', {}, appliedAnnotation),
       ]);
-      const left = (): readonly string[] => ['gone', 'by-hand', 'other'].map((name) => settingsOf(shop, name));
+      const readRemaining = (): readonly string[] => ['gone', 'by-hand', 'other'].map((name) => settingsOf(shop, name));
       await shop.deploy(GOOD);
-      expect(left()).toEqual(['gone', 'by-hand', 'other']);
+      expect(readRemaining()).toEqual(['gone', 'by-hand', 'other']);
       expectStatus(await shop.deploy(GOOD, { prune: 'part=shop' }), 'promoted', 'completed', 0);
-      expect(left()).toEqual(['', 'by-hand', 'other']);
+      expect(readRemaining()).toEqual(['', 'by-hand', 'other']);
     }));
 
   test('installs an application that does not exist yet', () =>
@@ -163,62 +170,67 @@ describe.concurrent('a whole release', () => {
       expect([settingsOf(shop, 'settings-2'), shop.app.migrations]).toEqual(['1.4.2', [GOOD]]);
     }));
 
-  test('writes nothing for a plan or for bad input', () =>
+  test('writes nothing to the cluster for `plan` or for invalid input', () =>
     inWholeShop('apply', async (shop) => {
       const plan = await shop.deploy(GOOD, { command: 'plan' });
       expectStatus(plan, 'planned', 'planned', 0);
       for (const name of ['Job migrate', 'ConfigMap settings', 'Secret mail', 'Deployment worker'])
         expect(plan.summary).toContain(name);
-      const rejects = async (inputs: Record<string, string>, rule: string): Promise<void> =>
+      const expectErrorFinding = async (inputs: Record<string, string>, rule: string): Promise<void> =>
         expectFinding(await shop.deploy(GOOD, inputs), rule, 'error');
-      await rejects({ deployment: 'web' }, 'application-deployment-missing');
-      await rejects({ apply: 'nowhere' }, 'apply-unreadable');
-      await rejects({ migrations: 'job/seed' }, 'migration-missing');
-      await rejects({ image: GOOD }, 'conflicting-inputs');
-      await rejects({ apply: '', migrations: '', helm: 'upgrade shop ./chart' }, 'program-not-installed');
-      await rejects({ apply: '', migrations: '', image: GOOD, followers: 'deployment/mailer' }, 'follower-invalid');
+      await expectErrorFinding({ deployment: 'web' }, 'application-deployment-missing');
+      await expectErrorFinding({ apply: 'nowhere' }, 'apply-unreadable');
+      await expectErrorFinding({ migrations: 'job/seed' }, 'migration-missing');
+      await expectErrorFinding({ image: GOOD }, 'conflicting-inputs');
+      await expectErrorFinding({ apply: '', migrations: '', helm: 'upgrade shop ./chart' }, 'program-not-installed');
+      await expectErrorFinding(
+        { apply: '', migrations: '', image: GOOD, followers: 'deployment/mailer' },
+        'follower-invalid',
+      );
       shop.app.edit = (objects) => [
         ...objects,
         { apiVersion: 'example.com/v1', kind: 'Queue', metadata: { name: 'mail' } },
       ];
-      await rejects({}, 'application-kind-unknown');
-      shop.app.edit = replacing('worker', '"replicas"', '"replica"');
-      await rejects({}, 'application-object-refused');
+      await expectErrorFinding({}, 'application-kind-unknown');
+      shop.app.edit = createTextReplacer('worker', '"replicas"', '"replica"');
+      await expectErrorFinding({}, 'application-object-refused');
       expectUntouched(shop);
     }));
 
-  test.each(['apply', 'helm'] as const)('by %s switches a Service with `route: selector`', (form) =>
-    inWholeShop(form, async (shop) => {
-      expectStatus(
-        await shop.deploy(GOOD, { route: 'selector', weights: '', 'keep-stable': '5s' }),
-        'promoted',
-        'completed',
-        0,
-      );
-      expect(shop.versions()).toEqual(['1.4.2', '1.4.2', '1.4.2']);
-      expectNothingLeft(shop);
-    }),
+  test.each(['apply', 'helm'] as const)(
+    'a whole release with %s switches the Service under `route: selector`',
+    (mode) =>
+      inWholeShop(mode, async (shop) => {
+        expectStatus(
+          await shop.deploy(GOOD, { route: 'selector', weights: '', 'keep-stable': '5s' }),
+          'promoted',
+          'completed',
+          0,
+        );
+        expect(shop.versions()).toEqual(['1.4.2', '1.4.2', '1.4.2']);
+        expectNothingLeft(shop);
+      }),
   );
 
-  test('is rolled back after a minute in which the API server does not answer for the migration', () =>
+  test('rolls back if the API server stops responding to polls of the migration Job', () =>
     inWholeShop('followers', async (shop) => {
-      const until = Date.now() + 200_000;
+      const outageEnd = Date.now() + 200_000;
       shop.cluster.faults.push({
-        matches: ({ resource }) => resource === 'jobs' && shop.app.migrations.length > 0 && Date.now() < until,
+        matches: ({ resource }) => resource === 'jobs' && shop.app.migrations.length > 0 && Date.now() < outageEnd,
         answer: { kind: 'silence' },
       });
       expectStatus(await shop.deploy(GOOD), 'rolled-back', 'cluster-unreachable', 1);
-      expect(shop.versions()).toEqual(OLD);
+      expect(shop.versions()).toEqual(OLD_VERSIONS);
     }));
 
-  test('refuses a Helm release that somebody else left pending', () =>
+  test('rejects a Helm release that another operation left pending', () =>
     inWholeShop('helm', async (shop) => {
       shop.app.helm?.history.push({ revision: 2, status: 'pending-upgrade', description: '', config: {}, objects: [] });
       expectFinding(await shop.deploy(GOOD), 'helm-release-pending', 'error', 'pending-upgrade');
       expectUntouched(shop);
     }));
 
-  test('waits up to `lock-wait` for the Helm operation of somebody else', () =>
+  test('waits up to `lock-wait` for another Helm operation to finish', () =>
     inWholeShop('helm', async (shop) => {
       const pending = { revision: 2, status: 'pending-upgrade', description: '', config: {}, objects: [] };
       shop.app.helm?.history.push(pending);

@@ -5,11 +5,11 @@ import { GOOD } from './shop.ts';
 import { entriesOf, give, stateOf, weightsOf } from './steering.ts';
 import { expectNothingLeft, FORMS, type Form, inWholeShop, type Whole } from './whole.ts';
 
-const OTHER = 'registry.example/checkout:1.4.3';
-const LIMIT_MS = 180_000;
+const OTHER_IMAGE = 'registry.example/checkout:1.4.3';
+const TEST_TIMEOUT_MS = 180_000;
 
-/** The stage, and the first write in it at which the runner dies; `helm`: while Helm runs. */
-const POINTS: readonly (readonly [stage: string, write: string, forms: RegExp])[] = [
+/** Each row is a stage and the write at which the runner dies. The write `helm` means while Helm is running. */
+const KILL_POINTS: readonly (readonly [stage: string, write: string, forms: RegExp])[] = [
   ['prepare-application', 'create configmaps', /apply|helm/],
   ['prepare-application', 'create secrets', /apply|helm/],
   ['prepare-application', 'create jobs', /./],
@@ -26,7 +26,7 @@ const POINTS: readonly (readonly [stage: string, write: string, forms: RegExp])[
   ['clean-up-application', 'delete secrets', /apply|helm/],
 ];
 
-const dieAt = async (shop: Whole, stage: string, write: string, isLost: boolean): Promise<void> => {
+const killRunnerAtWrite = async (shop: Whole, stage: string, write: string, isLost: boolean): Promise<void> => {
   const die = new AbortController();
   const isDue = (): boolean => !die.signal.aborted && stateOf(shop)?.stage.name === stage;
   const matches = ({ verb, resource, name, dryRun }: Call): boolean => {
@@ -39,11 +39,11 @@ const dieAt = async (shop: Whole, stage: string, write: string, isLost: boolean)
   shop.cluster.context.store.listeners.add(() => {
     if (write === 'helm' && shop.app.helm?.history.at(-1)?.status === 'pending-upgrade' && isDue()) die.abort();
   });
-  const dead = await shop.deploy(GOOD, {}, { die: die.signal });
-  expect(dead.signal, dead.stdout).toBe('SIGKILL');
+  const killedRun = await shop.deploy(GOOD, {}, { die: die.signal });
+  expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
-const expectReleased = async (shop: Whole, form: Form, image: string): Promise<void> => {
+const expectNextReleaseSucceeds = async (shop: Whole, form: Form, image: string): Promise<void> => {
   const next = await shop.deploy(image);
   const tag = image.split(':')[1];
   expect(next.code, next.stdout).toBe(0);
@@ -54,27 +54,27 @@ const expectReleased = async (shop: Whole, form: Form, image: string): Promise<v
 
 const RECOVERIES = {
   'the same release, which migrates once': async (shop: Whole, form: Form): Promise<void> => {
-    await expectReleased(shop, form, GOOD);
+    await expectNextReleaseSucceeds(shop, form, GOOD);
     expect(shop.app.migrations).toEqual([GOOD]);
   },
-  'another release': (shop: Whole, form: Form): Promise<void> => expectReleased(shop, form, OTHER),
+  'another release': (shop: Whole, form: Form): Promise<void> => expectNextReleaseSucceeds(shop, form, OTHER_IMAGE),
   'a sweep without the files, which says what is due': async (shop: Whole, form: Form): Promise<void> => {
-    const swept = await give(shop, 'sweep', { deployment: '' });
-    const [entry] = entriesOf(swept);
+    const sweep = await give(shop, 'sweep', { deployment: '' });
+    const [entry] = entriesOf(sweep);
     const [web, worker, config] = shop.versions();
-    expect(weightsOf(shop)[1], swept.stdout).toBeNull();
+    expect(weightsOf(shop)[1], sweep.stdout).toBeNull();
     expectNothingLeft(shop);
     // Stable never keeps the config of another version.
     if (form !== 'followers') expect(config).toBe(web);
     if (web !== worker)
-      expect(entry, swept.stdout).toMatchObject({ failed: true, note: expect.stringContaining('Deployment worker') });
-    await expectReleased(shop, form, GOOD);
+      expect(entry, sweep.stdout).toMatchObject({ failed: true, note: expect.stringContaining('Deployment worker') });
+    await expectNextReleaseSucceeds(shop, form, GOOD);
   },
 };
 
 const cases = FORMS.flatMap((form) =>
   diagonal(
-    POINTS.filter(([, , forms]) => forms.test(form)),
+    KILL_POINTS.filter(([, , forms]) => forms.test(form)),
     Object.entries(RECOVERIES).flatMap(([by, recover]) => [true, false].map((isLost) => ({ by, recover, isLost }))),
     ([stage, write], recovery) => ({ form, stage, write, ...recovery }),
   ),
@@ -82,12 +82,12 @@ const cases = FORMS.flatMap((form) =>
 
 describe.concurrent('a whole release whose runner dies', () => {
   test.each(cases)(
-    '$form, at $write in $stage (lost: $isLost), is recovered by $by',
+    'recovers a release with $form killed at $write in $stage (write lost: $isLost) by $by',
     ({ form, stage, write, isLost, recover }) =>
       inWholeShop(form, async (shop) => {
-        await dieAt(shop, stage, write, isLost);
+        await killRunnerAtWrite(shop, stage, write, isLost);
         await recover(shop, form);
       }),
-    LIMIT_MS,
+    TEST_TIMEOUT_MS,
   );
 });

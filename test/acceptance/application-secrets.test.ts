@@ -1,4 +1,4 @@
-// All secrets are made up.
+// All secrets in this file are made up.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -15,19 +15,19 @@ const PASSWORD = 'Zq7-made-up-41xV';
 const ON_PULL_REQUEST = { objects: [], github: { pulls: [{ number: 7, headSha: HEAD }] } };
 const event = pullRequestEvent({ number: 7, headSha: HEAD });
 
-const replace = (objects: readonly KubeObject[], from: string, to: string): KubeObject[] =>
+const replaceInObjects = (objects: readonly KubeObject[], from: string, to: string): KubeObject[] =>
   JSON.parse(JSON.stringify(objects).replaceAll(from, to));
 
-const install = async (shop: Shop, via: 'apply' | 'helm') => {
+const installShopApp = async (shop: Shop, via: 'apply' | 'helm') => {
   const app = installApplication(shop.cluster, via, shopObjects());
   await shop.ready('shop', 'checkout');
   return app;
 };
 
 test(
-  "Helm's error is in the log, and in no report",
+  "prints Helm's error in the log, but in no report",
   inShop(ON_PULL_REQUEST, async (shop) => {
-    const app = await install(shop, 'helm');
+    const app = await installShopApp(shop, 'helm');
     Object.assign(app.helm ?? {}, { failure: 'a word that nobody could know is secret: walrus' });
     const release = await shop
       .release({ ...app.inputs(GOOD), comment: 'true', 'commit-status': 'true' }, { ...app.run, event })
@@ -49,14 +49,14 @@ test(
 );
 
 test(
-  'a value of a Secret in the release is hidden in the log of a crashing canary',
+  'masks the value of a released Secret in the log of a crashing canary',
   inShop(ON_PULL_REQUEST, async (shop) => {
-    const app = await install(shop, 'apply');
+    const app = await installShopApp(shop, 'apply');
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: PASSWORD } };
     const logs = `"annotations":{"sandbox/logs":"cannot log in with ${PASSWORD}"},"labels"`;
     app.edit = (objects) => [
       secret,
-      ...replace(objects, '"template":{"metadata":{"labels"', `"template":{"metadata":{${logs}`),
+      ...replaceInObjects(objects, '"template":{"metadata":{"labels"', `"template":{"metadata":{${logs}`),
     ];
     const inputs = { ...app.inputs(`${GOOD}-crash`), 'ready-timeout': '20s', 'pod-logs': 'comment', comment: 'true' };
     const release = await shop.release(inputs, { ...app.run, event }).finally(app.close);
@@ -66,7 +66,7 @@ test(
   }),
 );
 
-test('the content that a release replaced is encrypted, and `command: rollback` restores it', () =>
+test('encrypts the ConfigMap content that a release replaced, and `command: rollback` restores it', () =>
   inWholeShop('apply', async (shop) => {
     await shop.deploy(GOOD, shop.app.inputs(GOOD, PASSWORD));
     await shop.deploy(`${GOOD}-next`);
@@ -80,7 +80,7 @@ test('the content that a release replaced is encrypted, and `command: rollback` 
     expect(settingsOf(shop)).toBe(PASSWORD);
   }));
 
-test('without permission for the key, the release warns, and `command: rollback` still works', () =>
+test('warns if it cannot access the rollback key, and `command: rollback` still works', () =>
   inWholeShop('apply', async (shop) => {
     shop.cluster.faults.push({
       matches: ({ name }) => name === 'checkout-rollback-key',
@@ -96,10 +96,11 @@ test('without permission for the key, the release warns, and `command: rollback`
     expect(settingsOf(shop)).toBe('1.4.1');
   }));
 
-test("a probe's header is not in the saved state, and reaches stable", () =>
+test("keeps a probe's header out of the saved state, but applies it to stable", () =>
   inWholeShop('apply', async (shop) => {
     const probe = { httpGet: { path: '/', port: 8080, httpHeaders: [{ name: 'Authorization', value: PASSWORD }] } };
-    shop.app.edit = (objects) => replace(objects, '"envFrom"', `"startupProbe":${JSON.stringify(probe)},"envFrom"`);
+    shop.app.edit = (objects) =>
+      replaceInObjects(objects, '"envFrom"', `"startupProbe":${JSON.stringify(probe)},"envFrom"`);
     await shop.deploy(GOOD, { weights: '20, 50', until: '20' });
     expect(JSON.stringify(shop.object('ConfigMap', 'canary-rollout-checkout'))).not.toContain(PASSWORD);
 
@@ -107,7 +108,7 @@ test("a probe's header is not in the saved state, and reaches stable", () =>
     expect(JSON.stringify(shop.object('Deployment', 'checkout').spec)).toContain(PASSWORD);
   }));
 
-test('a generated password is generated once, also if another job promotes the release', () =>
+test("generates a chart's random password only once, even if another job promotes the release", () =>
   inWholeShop('helm', async (shop) => {
     let renderings = 0;
     shop.app.edit = (objects) => {
@@ -116,14 +117,17 @@ test('a generated password is generated once, also if another job promotes the r
     };
     const readPassword = (): unknown => shop.cluster.get('v1', 'Secret', 'shop', 'db')?.['data'];
     await shop.deploy(GOOD, { weights: '20, 50', until: '20' });
-    const first = readPassword();
+    const firstPassword = readPassword();
 
     expectStatus(await shop.deploy(GOOD, { command: 'resume' }), 'promoted', 'completed', 0);
-    expect([readPassword(), shop.app.helm?.history.at(-1)?.objects[0]?.['data']]).toEqual([first, first]);
+    expect([readPassword(), shop.app.helm?.history.at(-1)?.objects[0]?.['data']]).toEqual([
+      firstPassword,
+      firstPassword,
+    ]);
     expectNothingLeft(shop, ['db', 'mail']);
   }));
 
-test.each(['apply', 'migrations'])('an object in `%s` cannot leave the namespace of the workflow', (input) =>
+test.each(['apply', 'migrations'])("rejects an object in `%s` that is outside the workflow's namespace", (input) =>
   inWholeShop('apply', async (shop) => {
     const spec = {
       template: { spec: { restartPolicy: 'Never', containers: [{ name: 'job', image: 'registry.example/other:1' }] } },

@@ -1,13 +1,15 @@
-// Two whole releases for `npm test`. The other cases and the kill points are in `npm run test:slow`.
+// `npm test` runs these two whole releases. The other cases and the kill points run in `npm run test:slow`.
 import { expect, test } from 'vitest';
 import { GOOD } from './shop.ts';
 import { expectStatus } from './steering.ts';
 import { expectNothingLeft, inWholeShop } from './whole.ts';
 
-test.each(['apply', 'helm'] as const)('a release by %s migrates once, and promotes web, worker and config', (form) =>
-  inWholeShop(form, async (shop) => {
-    expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
-    expect([shop.versions(), shop.app.migrations]).toEqual([['1.4.2', '1.4.2', '1.4.2'], [GOOD]]);
-    expectNothingLeft(shop);
-  }),
+test.each(['apply', 'helm'] as const)(
+  'a release with %s migrates once, and promotes the web Deployment, the worker and the config',
+  (mode) =>
+    inWholeShop(mode, async (shop) => {
+      expectStatus(await shop.deploy(GOOD), 'promoted', 'completed', 0);
+      expect([shop.versions(), shop.app.migrations]).toEqual([['1.4.2', '1.4.2', '1.4.2'], [GOOD]]);
+      expectNothingLeft(shop);
+    }),
 );

@@ -4,21 +4,21 @@ import { AWAITING_APPROVAL, AWAITING_HUBOT_OR_MONA, REFUSED_ANONYMOUS } from './
 import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
 import { annotate, as, begin, expectStatus, give, imageOfStable, spoilCanary, stateOf, weightsOf } from './steering.ts';
 
-/** The first step needs somebody's word. */
-const STEPS = {
+/** The first step needs an approval. */
+const APPROVAL_STEPS = {
   weights: '',
   interval: '',
   steps: '- { weight: 20, interval: 1s, approval: true }\n- { weight: 60, interval: 1s }\n',
 } as const;
 
-describe.concurrent('a step that must be approved', () => {
+describe.concurrent('a step that needs approval', () => {
   test(
-    'waits with its weight, is judged meanwhile, and goes on when somebody approves',
+    'holds the weight and keeps analysing until the step is approved',
     inShop({ rps: 100 }, async (shop) => {
-      const release = begin(shop, { ...STEPS, metrics: ERRORS_METRIC });
+      const release = begin(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
       await release.said(AWAITING_APPROVAL);
-      const asked = shop.prometheus.requests.length;
-      await shop.until('more samples', () => shop.prometheus.requests.length > asked);
+      const queryCount = shop.prometheus.requests.length;
+      await shop.until('more samples', () => shop.prometheus.requests.length > queryCount);
       const [weights, status] = [weightsOf(shop), await give(shop, 'status')];
       const approval = await give(shop, 'resume');
       const ended = await release.ended;
@@ -36,18 +36,18 @@ describe.concurrent('a step that must be approved', () => {
   );
 
   test(
-    'takes the word of its approvers, and of nobody else',
+    'accepts an approval only from a user in `approvers`',
     inShop({ rps: 20 }, async (shop) => {
-      const release = begin(shop, { ...STEPS, approvers: 'hubot, Mona' });
+      const release = begin(shop, { ...APPROVAL_STEPS, approvers: 'hubot, Mona' });
       await release.said(AWAITING_HUBOT_OR_MONA);
       const [stranger, promotion] = [await give(shop, 'resume', {}, 'tessa'), await give(shop, 'promote', {}, 'tessa')];
       const [phase, weights] = [stateOf(shop)?.phase, weightsOf(shop)];
       const approver = await give(shop, 'resume', {}, 'MONA');
       const ended = await release.ended;
 
-      for (const refused of [stranger, promotion]) {
-        expectStatus(refused, 'rejected', 'command-refused', 1);
-        expect(refused.outputs['reason']).toMatch(/tessa is not an approver \(hubot, mona\)/);
+      for (const rejection of [stranger, promotion]) {
+        expectStatus(rejection, 'rejected', 'command-refused', 1);
+        expect(rejection.outputs['reason']).toMatch(/tessa is not an approver \(hubot, mona\)/);
       }
       expect([phase, weights]).toEqual(['progressing', [80, 20]]);
       expectStatus(approver, 'accepted', 'handed-over', 0);
@@ -57,29 +57,29 @@ describe.concurrent('a step that must be approved', () => {
   );
 
   test(
-    'is not approved by who started the rollout where that is not allowed, nor by somebody without a name',
+    "rejects an anonymous approval, and the initiator's if `self-approval` is false",
     inShop({ rps: 20 }, async (shop) => {
-      const release = begin(shop, { ...STEPS, 'self-approval': 'false' }, as('tessa'));
+      const release = begin(shop, { ...APPROVAL_STEPS, 'self-approval': 'false' }, as('tessa'));
       await release.said(AWAITING_APPROVAL);
-      const own = await give(shop, 'resume', {}, 'Tessa');
+      const selfApproval = await give(shop, 'resume', {}, 'Tessa');
       await annotate(shop, 'resume');
       await release.said(REFUSED_ANONYMOUS);
-      const waits = weightsOf(shop);
+      const weightsWhileWaiting = weightsOf(shop);
       await give(shop, 'resume', {}, 'mona');
       const ended = await release.ended;
 
-      expectStatus(own, 'rejected', 'command-refused', 1);
-      expect(own.outputs['reason']).toMatch(/started the rollout, and self-approval is disabled/);
-      expect(waits).toEqual([80, 20]);
+      expectStatus(selfApproval, 'rejected', 'command-refused', 1);
+      expect(selfApproval.outputs['reason']).toMatch(/started the rollout, and self-approval is disabled/);
+      expect(weightsWhileWaiting).toEqual([80, 20]);
       expectStatus(ended, 'promoted', 'completed', 0);
       await expectClean(shop);
     }),
   );
 
   test(
-    'is rolled back when nobody approves in time',
+    'rolls back when `approval-timeout` expires',
     inShop({ rps: 20 }, async (shop) => {
-      const release = await shop.release({ ...STEPS, 'approval-timeout': '2s' });
+      const release = await shop.release({ ...APPROVAL_STEPS, 'approval-timeout': '2s' });
 
       expectStatus(release, 'rolled-back', 'approval-timeout', 1);
       expect(release.result.steps.map(({ weight }) => weight)).toEqual([20]);
@@ -90,9 +90,9 @@ describe.concurrent('a step that must be approved', () => {
   );
 
   test(
-    'is rolled back when the canary turns bad while it waits',
+    'rolls back if the canary starts failing while it waits for approval',
     inShop({ rps: 200 }, async (shop) => {
-      const release = begin(shop, { ...STEPS, metrics: ERRORS_METRIC });
+      const release = begin(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
       await release.said(AWAITING_APPROVAL);
       spoilCanary(shop);
       const ended = await release.ended;

@@ -4,16 +4,17 @@ import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Release, Shop } from './shop.ts';
 import { BAD, expectClean, HEAD, inShop, of, STABLE, specOf, weightsIn } from './shop.ts';
 
-const SLOW = 'registry.example/checkout:1.5.0-slow80';
-const MEAN = (part: string): string => `sum(rate(http_request_duration_seconds_${part}{pod=~"{{pods}}"}[{{window}}]))`;
+const SLOW_IMAGE = 'registry.example/checkout:1.5.0-slow80';
+const buildDurationRateQuery = (part: string): string =>
+  `sum(rate(http_request_duration_seconds_${part}{pod=~"{{pods}}"}[{{window}}]))`;
 
-const latency = (limits: string): string => `- name: mean latency
-  query: ${MEAN('sum')} / ${MEAN('count')}
+const buildLatencyMetric = (limits: string): string => `- name: mean latency
+  query: ${buildDurationRateQuery('sum')} / ${buildDurationRateQuery('count')}
   every: 1s
   unit: s
 ${limits}`;
 
-/** Whatever the reason was: stable has it all again, and nobody was lost on the way. */
+/** Asserts that stable has all traffic again, that the route is restored, and that no request was lost. */
 const expectRolledBack = async (shop: Shop, release: Release, before: unknown): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'final-weight': '0' });
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
@@ -26,7 +27,7 @@ const expectRolledBack = async (shop: Shop, release: Release, before: unknown): 
 
 describe.concurrent('a release that fails requests', () => {
   test(
-    'is rolled back, fails the step and says what failed',
+    'rolls back a canary with errors, fails the workflow step and reports the failed metric',
     inShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD }] } }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release(
@@ -56,27 +57,27 @@ describe.concurrent('a release that fails requests', () => {
   );
 
   test(
-    'sends the request that returns the traffic before anything else',
+    'returns traffic to stable with the first write of a rollback',
     inShop({ post: true, rps: 200 }, async (shop) => {
       const release = await shop.release({ image: BAD, metrics: ERRORS_METRIC });
       const writes = shop.cluster.writes().filter(({ resource }) => !['configmaps', 'leases'].includes(resource));
-      const shifted = writes.findIndex((call) =>
+      const shiftIndex = writes.findIndex((call) =>
         weightsIn(call).some(({ path, value }) => path.endsWith('/1/weight') && value !== 0),
       );
 
       expect(release.outputs['status']).toBe('rolled-back');
-      expect(shifted).toBeGreaterThan(0);
-      expect(weightsIn(writes[shifted + 1] as (typeof writes)[number])).toMatchObject([
+      expect(shiftIndex).toBeGreaterThan(0);
+      expect(weightsIn(writes[shiftIndex + 1] as (typeof writes)[number])).toMatchObject([
         { path: '/spec/rules/0/backendRefs/0/weight' },
         { path: '/spec/rules/0/backendRefs/1/weight', value: 0 },
       ]);
-      const [deleted] = of(writes, 'delete', 'deployments');
-      expect(deleted?.name).toBe('checkout-canary');
+      const [firstDelete] = of(writes, 'delete', 'deployments');
+      expect(firstDelete?.name).toBe('checkout-canary');
     }),
   );
 
   test(
-    'does not fail the step where the workflow says so',
+    'does not fail the workflow step if `fail-on-rollback` is false',
     inShop({ post: true, rps: 200 }, async (shop) => {
       const release = await shop.release({ image: BAD, metrics: ERRORS_METRIC, 'fail-on-rollback': 'false' });
 
@@ -86,12 +87,16 @@ describe.concurrent('a release that fails requests', () => {
   );
 });
 
-describe.concurrent('a measured metric', () => {
+describe.concurrent('a `query` metric', () => {
   test(
-    'above its limit rolls the release back',
+    'rolls back when a query exceeds its `max`',
     inShop({ rps: 100 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      const release = await shop.release({ image: SLOW, interval: '4s', metrics: latency('  max: 0.05\n') });
+      const release = await shop.release({
+        image: SLOW_IMAGE,
+        interval: '4s',
+        metrics: buildLatencyMetric('  max: 0.05\n'),
+      });
 
       await expectRolledBack(shop, release, before);
       expect(release.outputs).toMatchObject({ 'reason-code': 'metric-failed', 'failed-metric': 'mean latency' });
@@ -100,10 +105,14 @@ describe.concurrent('a measured metric', () => {
   );
 
   test(
-    'that grows too far above stable rolls the release back',
+    "rolls back when a query exceeds stable's value by more than `max-increase`",
     inShop({ rps: 100 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      const release = await shop.release({ image: SLOW, interval: '4s', metrics: latency('  max-increase: 50%\n') });
+      const release = await shop.release({
+        image: SLOW_IMAGE,
+        interval: '4s',
+        metrics: buildLatencyMetric('  max-increase: 50%\n'),
+      });
 
       await expectRolledBack(shop, release, before);
       expect(release.outputs).toMatchObject({ 'reason-code': 'metric-failed', 'failed-metric': 'mean latency' });
@@ -112,10 +121,10 @@ describe.concurrent('a measured metric', () => {
   );
 
   test(
-    'may fail as often as its failure limit says, and no more',
+    'tolerates `failure-limit` failed measurements, and rolls back at the next',
     inShop({ rps: 100 }, async (shop) => {
-      const metrics = latency('  max: 0.05\n  failure-limit: 1\n');
-      const release = await shop.release({ image: SLOW, interval: '20s', metrics });
+      const metrics = buildLatencyMetric('  max: 0.05\n  failure-limit: 1\n');
+      const release = await shop.release({ image: SLOW_IMAGE, interval: '20s', metrics });
 
       expect(release.outputs).toMatchObject({ status: 'rolled-back', 'failed-metric': 'mean latency' });
       expect(release.outputs['reason']).toContain('(2 failed measurements, 1 tolerated)');
@@ -123,9 +132,12 @@ describe.concurrent('a measured metric', () => {
   );
 
   test(
-    'within its limits lets the release pass',
+    'promotes when a query stays within its thresholds',
     inShop({ rps: 100 }, async (shop) => {
-      const release = await shop.release({ metrics: latency('  max: 0.05\n  max-increase: 400%\n'), interval: '2s' });
+      const release = await shop.release({
+        metrics: buildLatencyMetric('  max: 0.05\n  max-increase: 400%\n'),
+        interval: '2s',
+      });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(release.result.steps[0]?.metrics).toMatchObject([{ name: 'mean latency', verdict: 'pass' }]);

@@ -3,8 +3,8 @@ import { expectFinding } from './findings.ts';
 import { expectClean, expectRejected, type Inputs, inShop, type Release, type Shop } from './shop.ts';
 import { expectStatus, weightsOf } from './steering.ts';
 
-/** The canary's replicas at the moment when each weight was in force. */
-const sizes = async (shop: Shop, inputs: Inputs): Promise<[Record<string, unknown>, Release]> => {
+/** Runs a release, and returns the canary's replica count at the start of each weight. */
+const runAndRecordCanarySizes = async (shop: Shop, inputs: Inputs): Promise<[Record<string, unknown>, Release]> => {
   const byWeight: Record<string, unknown> = {};
   const onLine = (): void => {
     const [, weight] = weightsOf(shop);
@@ -17,26 +17,26 @@ const sizes = async (shop: Shop, inputs: Inputs): Promise<[Record<string, unknow
   return [byWeight, release];
 };
 
-describe.concurrent('the size of the canary, next to 4 stable pods', () => {
+describe.concurrent("the canary's size when stable has 4 pods", () => {
   test(
-    'has a minimum, and grows with the weight',
+    'starts the canary at `min-canary-replicas`, and scales it with the weight',
     inShop({ app: { replicas: 4 } }, async (shop) => {
-      const [byWeight] = await sizes(shop, { 'min-canary-replicas': '3' });
+      const [byWeight] = await runAndRecordCanarySizes(shop, { 'min-canary-replicas': '3' });
       expect(byWeight).toMatchObject({ 10: 3, 90: 4, 100: 4 });
     }),
   );
 
   test(
-    'is fixed until it gets all traffic, with a warning where that overloads it',
+    'keeps `canary-replicas` until the canary gets all traffic, and warns if that is too few',
     inShop({ app: { replicas: 4 } }, async (shop) => {
-      const [byWeight, release] = await sizes(shop, { 'canary-replicas': '2', interval: '45s' });
+      const [byWeight, release] = await runAndRecordCanarySizes(shop, { 'canary-replicas': '2', interval: '45s' });
       expect(byWeight).toMatchObject({ 10: 2, 90: 2, 100: 4 });
       expectFinding(release, 'canary-undersized', 'warning', '90%');
     }),
   );
 
   test(
-    'cannot be set where the pods are the weight',
+    'rejects `canary-replicas` with `route: replicas`',
     inShop({}, async (shop) => {
       const release = await shop.release({ route: 'replicas', 'canary-replicas': '2' });
       expectRejected(shop, release, 'invalid-config');

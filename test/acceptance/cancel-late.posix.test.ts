@@ -5,7 +5,7 @@ import { expectStatus, give, imageOfStable } from './steering.ts';
 
 describe.concurrent('a run that is cancelled late', () => {
   test(
-    'past the point of no return halts with the canary serving, and is finished by `promote`',
+    'a cancellation past the point of no return halts with the canary serving, and `promote` finishes it',
     inShop({ post: true, rps: 100 }, async (shop) => {
       const cancel = new AbortController();
       const onLine = when(AWAITING_STABLE, () => cancel.abort());
@@ -36,21 +36,21 @@ describe.concurrent('a run that is cancelled late', () => {
 
 describe.concurrent('a runner that dies', () => {
   test(
-    'during a step harms nobody: the next run rolls its release back first, then releases its own',
+    'after a runner dies during a step, the next run rolls that release back and then promotes its own',
     inShop({ rps: 100 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
       const die = new AbortController();
       const onLine = when(HOLDING, () => die.abort());
-      const dead = await shop.release(
+      const killedRun = await shop.release(
         { image: 'registry.example/checkout:1.4.9', interval: '60s' },
         { onLine, die: die.signal },
       );
-      const at = shop.cluster.writes().length;
+      const writeCount = shop.cluster.writes().length;
       const release = await shop.release();
 
-      expect(dead.signal).toBe('SIGKILL');
+      expect(killedRun.signal).toBe('SIGKILL');
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      const shifts = writesSince(shop, at)
+      const shifts = writesSince(shop, writeCount)
         .map(canaryWeight)
         .filter((weight) => weight !== undefined);
       expect(shifts.slice(0, 2)).toEqual([0, 50]);

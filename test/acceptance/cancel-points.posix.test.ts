@@ -4,16 +4,17 @@ import { expectClean, GOOD, inShop, STABLE } from './shop.ts';
 import { atFirstWriteOf, STAGES, TWO_WEIGHTS } from './stages.ts';
 import { imageOfStable, lastVersions, lastWord, weightsOf } from './steering.ts';
 
-describe.concurrent('a run that is cancelled with a write on its way', () => {
-  test.each(everySecond(STAGES.filter(([, where]) => where === 'back')))(
-    'in %s returns to stable and leaves nothing, before the point of no return',
+describe.concurrent('a run that is cancelled with a write in flight', () => {
+  test.each(everySecond(STAGES.filter(([, direction]) => direction === 'back')))(
+    'a cancellation in %s, before the point of no return, rolls back and cleans up',
     (stage) =>
       inShop({ post: true, rps: 50 }, async (shop) => {
         const cancel = new AbortController();
         atFirstWriteOf(shop, stage, false, () => cancel.abort());
         const release = await shop.release(TWO_WEIGHTS, { cancel: cancel.signal });
 
-        // A busy machine may kill main right after it has cleaned up: then nothing is left that its post step could tell.
+        // On a busy machine, the main step may be killed right after its cleanup. The post step then has no status to
+        // report.
         expect(['aborted', undefined], release.stdout).toContain(lastWord(release).outputs['status']);
         expect(weightsOf(shop)[1]).toBeNull();
         expect(imageOfStable(shop)).toBe(STABLE);
@@ -22,8 +23,8 @@ describe.concurrent('a run that is cancelled with a write on its way', () => {
       })(),
   );
 
-  test.each(everySecond(STAGES.filter(([, where]) => where === 'on')))(
-    'in %s leaves users with the new version, past the point of no return',
+  test.each(everySecond(STAGES.filter(([, direction]) => direction === 'on')))(
+    'a cancellation in %s, past the point of no return, keeps users on the new version',
     (stage) =>
       inShop({ post: true, rps: 50 }, async (shop) => {
         const cancel = new AbortController();

@@ -3,25 +3,25 @@ import { HOLDING } from './log-lines.ts';
 import type { Shop } from './shop.ts';
 import { canaryWeight, expectClean, inShop, STABLE, specOf, when, writesSince } from './shop.ts';
 
-const imageOfStable = (shop: Shop, image: string): void =>
+const expectStableImage = (shop: Shop, image: string): void =>
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
     template: { spec: { containers: [{ image }] } },
   });
 
 describe.concurrent('a run that is cancelled', () => {
   test(
-    'during a step returns the traffic before anything else and ends as aborted',
+    'a cancellation during a step first returns traffic to stable, and ends as aborted',
     inShop({ post: true, rps: 100 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
       const cancel = new AbortController();
-      const at = { writes: 0, time: 0 };
+      const atCancel = { writes: 0, time: 0 };
       const onLine = when(HOLDING, () => {
-        at.writes = shop.cluster.writes().length;
-        at.time = Date.now();
+        atCancel.writes = shop.cluster.writes().length;
+        atCancel.time = Date.now();
         cancel.abort();
       });
       const release = await shop.release({ interval: '60s' }, { onLine, cancel: cancel.signal });
-      const [wayBack, ...rest] = writesSince(shop, at.writes);
+      const [rollbackWrite, ...laterWrites] = writesSince(shop, atCancel.writes);
 
       expect(release.outputs, release.stdout).toMatchObject({
         status: 'aborted',
@@ -30,18 +30,18 @@ describe.concurrent('a run that is cancelled', () => {
         'steps-completed': '0',
       });
       expect([release.code, release.signal, release.post?.code]).toEqual([1, null, 0]);
-      expect([wayBack?.resource, wayBack && canaryWeight(wayBack)]).toEqual(['httproutes', 0]);
-      expect(rest.filter((call) => Number(canaryWeight(call) ?? 0) > 0)).toEqual([]);
+      expect([rollbackWrite?.resource, rollbackWrite && canaryWeight(rollbackWrite)]).toEqual(['httproutes', 0]);
+      expect(laterWrites.filter((call) => Number(canaryWeight(call) ?? 0) > 0)).toEqual([]);
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      imageOfStable(shop, STABLE);
+      expectStableImage(shop, STABLE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
-      console.log(`SIGINT to the request that returns the traffic: ${(wayBack?.at ?? 0) - at.time} ms`);
+      console.log(`SIGINT to the request that returns the traffic: ${(rollbackWrite?.at ?? 0) - atCancel.time} ms`);
     }),
   );
 
   test(
-    'before anything was written is rejected, with nothing touched',
+    'a cancellation before the first write ends as rejected, and changes nothing',
     inShop({ post: true }, async (shop) => {
       const cancel = new AbortController();
       shop.cluster.faults.push({
@@ -49,7 +49,7 @@ describe.concurrent('a run that is cancelled', () => {
           if (dryRun) cancel.abort();
           return dryRun;
         },
-        // No answer: the checks cannot be over before the signal is there.
+        // The dry run gets no response, so that pre-flight cannot finish before the signal arrives.
         answer: { kind: 'silence' },
       });
       const release = await shop.release({}, { cancel: cancel.signal });
@@ -61,7 +61,7 @@ describe.concurrent('a run that is cancelled', () => {
   );
 
   test(
-    'before it said a word does nothing in its post step either',
+    'the post step does nothing if the run is cancelled before it logs anything',
     inShop({ post: true }, async (shop) => {
       const release = await shop.release({}, { cancel: AbortSignal.abort() });
 
@@ -72,7 +72,7 @@ describe.concurrent('a run that is cancelled', () => {
   );
 
   test(
-    'and killed while it still drains is finished by the post step',
+    'the post step finishes the rollback if a cancelled run is killed while draining',
     inShop({ post: true, rps: 100 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
       const cancel = new AbortController();
@@ -88,7 +88,7 @@ describe.concurrent('a run that is cancelled', () => {
       expect(release.post?.code).toBe(1);
       expect(release.post?.summary).toMatch(/`1\.4\.2` aborted at 50%/);
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
-      imageOfStable(shop, STABLE);
+      expectStableImage(shop, STABLE);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),

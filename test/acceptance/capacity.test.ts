@@ -7,19 +7,19 @@ import { expectStatus, imageOfStable } from './steering.ts';
 
 type Spec = Readonly<Record<string, unknown>>;
 
-/** Stable's Deployment as somebody else wrote it, before the first release. */
-const change = async (shop: Shop, spec: Spec): Promise<void> => {
+/** Changes stable's spec before the first release, as its owner would. */
+const updateStableSpec = async (shop: Shop, spec: Spec): Promise<void> => {
   const stable = shop.object('Deployment', 'checkout');
   shop.cluster.apply([{ ...stable, spec: { ...(stable.spec as Spec), ...spec } } as never]);
   await shop.ready('shop', 'checkout');
 };
 
-const podSpecWith = (shop: Shop, fields: Spec): Spec => {
+const buildSpecWithPodFields = (shop: Shop, fields: Spec): Spec => {
   const { template } = specOf(shop.object('Deployment', 'checkout')) as { template: { metadata: Spec; spec: Spec } };
   return { template: { ...template, spec: { ...template.spec, ...fields } } };
 };
 
-const quota = (hard: Spec, used: Spec): object => ({
+const buildQuota = (hard: Spec, used: Spec): object => ({
   apiVersion: 'v1',
   kind: 'ResourceQuota',
   metadata: { name: 'team', namespace: 'shop' },
@@ -27,18 +27,18 @@ const quota = (hard: Spec, used: Spec): object => ({
   status: { hard, used },
 });
 
-const node = (name: string): object => ({
+const buildNode = (name: string): object => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name },
   status: { conditions: [{ type: 'Ready', status: 'True' }], allocatable: { cpu: '1', memory: '1Gi', pods: '4' } },
 });
 
-describe.concurrent("stable's own strategy", () => {
+describe.concurrent("stable's update strategy", () => {
   test(
-    'is refused where it stops every pod, and both words and numbers tell why',
+    'rejects the Recreate strategy, and suggests `allow: Recreate`',
     inShop({}, async (shop) => {
-      await change(shop, { strategy: { type: 'Recreate' }, minReadySeconds: 0 });
+      await updateStableSpec(shop, { strategy: { type: 'Recreate' }, minReadySeconds: 0 });
       const release = await shop.release();
 
       expectRejected(shop, release, 'unsafe-strategy');
@@ -48,9 +48,9 @@ describe.concurrent("stable's own strategy", () => {
   );
 
   test(
-    'is used all the same where that is allowed, because the canary has all traffic then',
+    'promotes with `allow: Recreate` and loses no request, because the canary has all traffic by then',
     inShop({}, async (shop) => {
-      await change(shop, { strategy: { type: 'Recreate' } });
+      await updateStableSpec(shop, { strategy: { type: 'Recreate' } });
       shop.traffic.start({ rps: 30, target: 'httproute/checkout' });
       await shop.measured();
       const release = await shop.release({ allow: 'Recreate' });
@@ -65,9 +65,9 @@ describe.concurrent("stable's own strategy", () => {
   );
 
   test(
-    'may not be allowed where stable serves while it is updated',
+    'ignores `allow: Recreate` if stable serves traffic during its update',
     inShop({}, async (shop) => {
-      await change(shop, { strategy: { type: 'Recreate' } });
+      await updateStableSpec(shop, { strategy: { type: 'Recreate' } });
       const release = await shop.release({ 'promote-at': 'last-step', allow: 'Recreate' });
 
       expectRejected(shop, release, 'unsafe-strategy');
@@ -77,11 +77,11 @@ describe.concurrent("stable's own strategy", () => {
   );
 });
 
-describe.concurrent('what the cluster has room for', () => {
+describe.concurrent('cluster capacity', () => {
   test(
-    'refuses a plan whose peak exceeds a quota, with the numbers',
+    'rejects a release whose peak pod count exceeds a ResourceQuota, and shows the numbers',
     inShop({}, async (shop) => {
-      shop.cluster.apply([quota({ pods: '6' }, { pods: '3' })]);
+      shop.cluster.apply([buildQuota({ pods: '6' }, { pods: '3' })]);
       const release = await shop.release();
 
       expectRejected(shop, release, 'policy-mismatch');
@@ -91,9 +91,9 @@ describe.concurrent('what the cluster has room for', () => {
   );
 
   test(
-    'is told by a plan: requests at the peak, a quota that is allowed, and nodes',
+    '`plan` reports peak resource requests, an allowed quota overrun and insufficient node capacity',
     inShop({}, async (shop) => {
-      shop.cluster.apply([quota({ pods: '6' }, { pods: '3' }), node('node-1')]);
+      shop.cluster.apply([buildQuota({ pods: '6' }, { pods: '3' }), buildNode('node-1')]);
       const release = await shop.release({ command: 'plan', allow: 'ResourceQuota/team' });
 
       expectStatus(release, 'planned', 'planned', 0);
@@ -105,7 +105,7 @@ describe.concurrent('what the cluster has room for', () => {
 });
 
 test(
-  'a volume that one node can mount is refused by its name',
+  'rejects a ReadWriteOnce claim, and names it in the suggested `allow`',
   inShop({}, async (shop) => {
     shop.cluster.apply([
       {
@@ -115,9 +115,9 @@ test(
         spec: { accessModes: ['ReadWriteOnce'] },
       },
     ]);
-    await change(
+    await updateStableSpec(
       shop,
-      podSpecWith(shop, { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
+      buildSpecWithPodFields(shop, { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
     );
     const release = await shop.release();
 
@@ -128,7 +128,7 @@ test(
 );
 
 test(
-  'a StatefulSet that is named is said to be one',
+  'reports that `deployment` names a StatefulSet',
   inShop(
     {
       objects: [
@@ -145,16 +145,16 @@ test(
   ),
 );
 
-// What Knative makes of a Service: few accounts may read that one.
-const revisionOf = (service: string) => {
+// Builds the objects that Knative generates for a Service. Few ServiceAccounts may read the Knative Service itself.
+const buildKnativeRevisionObjects = (service: string) => {
   const [deployment, ...others] = shopObjects({ name: `${service}-00007-deployment` }) as [{ metadata: Spec }];
   const labels = { 'serving.knative.dev/service': service, 'serving.knative.dev/revision': `${service}-00007` };
   return [{ ...deployment, metadata: { ...deployment.metadata, labels } }, ...others];
 };
 
 test(
-  'a Knative Service that is named without its kind is said to be one, with how it is released',
-  inShop({ objects: revisionOf('checkout') }, async (shop) => {
+  'suggests `ksvc/NAME` if `deployment` names a Knative Service without its kind',
+  inShop({ objects: buildKnativeRevisionObjects('checkout') }, async (shop) => {
     const release = await shop.release();
 
     expectRejected(shop, release, 'deployment-not-found');

@@ -4,19 +4,19 @@ import { HOLDING } from './log-lines.ts';
 import type { Release, Shop, ShopOptions } from './shop.ts';
 import { expectClean, HEAD, inShop, when } from './shop.ts';
 
-const OPTIONS: ShopOptions = { github: { pulls: [{ number: 7, headSha: HEAD }], roles: { mona: 'write' } } };
+const SHOP_OPTIONS: ShopOptions = { github: { pulls: [{ number: 7, headSha: HEAD }], roles: { mona: 'write' } } };
 
-const expectUntrusted = (shop: Shop, release: Release, calls: number): void => {
+const expectUntrusted = (shop: Shop, release: Release, callCount: number): void => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'untrusted-event' });
   expect(release.code).toBe(1);
   expect(release.result.reason).toMatch(/mallory .*`read`.*manually/);
-  expect(shop.cluster.calls.slice(calls)).toEqual([]);
+  expect(shop.cluster.calls.slice(callCount)).toEqual([]);
 };
 
-describe.concurrent('a workflow that runs on another one', () => {
+describe.concurrent('a workflow triggered by `workflow_run`', () => {
   test(
-    'releases what a push has built, whoever pushed it',
-    inShop(OPTIONS, async (shop) => {
+    'releases if the triggering workflow ran on a push, regardless of the actor',
+    inShop(SHOP_OPTIONS, async (shop) => {
       const event = workflowRunEvent({ event: 'push', actor: 'github-merge-queue[bot]' });
       const release = await shop.release({}, { event });
 
@@ -26,30 +26,33 @@ describe.concurrent('a workflow that runs on another one', () => {
   );
 
   test(
-    'releases nothing for a stranger, whose comment began it or who stands at the beginning of a chain',
-    inShop(OPTIONS, async (shop) => {
+    'rejects a `workflow_run` that a user without write access caused by a comment or a workflow chain',
+    inShop(SHOP_OPTIONS, async (shop) => {
       for (const event of ['issue_comment', 'workflow_run'])
         expectUntrusted(shop, await shop.release({}, { event: workflowRunEvent({ event, actor: 'mallory' }) }), 0);
     }),
   );
 
   test(
-    'passes on commands of those who may write, and of nobody else',
-    inShop(OPTIONS, async (shop) => {
+    'accepts commands through `workflow_run` only from users with write access',
+    inShop(SHOP_OPTIONS, async (shop) => {
       const { promise: holds, resolve } = Promise.withResolvers<void>();
       const ended = shop.release({ interval: '120s' }, { onLine: when(HOLDING, resolve) });
       await Promise.race([holds, ended]);
-      const by = (actor: string): Promise<Release> =>
+      const promoteAs = (actor: string): Promise<Release> =>
         shop.release(
           { command: 'promote', image: '' },
           { event: workflowRunEvent({ event: 'issue_comment', actor }), env: { GITHUB_TRIGGERING_ACTOR: actor } },
         );
-      const refused = await by('mallory');
-      const obeyed = await by('mona');
+      const untrustedRun = await promoteAs('mallory');
+      const trustedRun = await promoteAs('mona');
       const release = await ended;
 
-      expect(refused.outputs, refused.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'untrusted-event' });
-      expect(obeyed.outputs, obeyed.stdout).toMatchObject({ status: 'accepted', 'reason-code': 'handed-over' });
+      expect(untrustedRun.outputs, untrustedRun.stdout).toMatchObject({
+        status: 'rejected',
+        'reason-code': 'untrusted-event',
+      });
+      expect(trustedRun.outputs, trustedRun.stdout).toMatchObject({ status: 'accepted', 'reason-code': 'handed-over' });
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(release.everything).not.toContain('mallory');
       await expectClean(shop);

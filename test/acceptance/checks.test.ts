@@ -10,26 +10,26 @@ const CHECKS = `
   within: 2s
 `;
 
-const isCanary = (pod: KubeObject): boolean => pod.metadata.name.startsWith('checkout-canary-');
+const isCanaryPod = (pod: KubeObject): boolean => pod.metadata.name.startsWith('checkout-canary-');
 
-/** What the app answers on the port of its users; null: nothing is heard. */
-const answering = (shop: Shop, of: (pod: KubeObject, path: string) => string | number | null): void => {
-  shop.cluster.podPages.unshift((pod, port, path) => (port === 8080 ? of(pod, path) : null));
+/** Sets the app's responses on its serving port. A response of null means that the pod does not respond. */
+const mockAppResponses = (shop: Shop, respond: (pod: KubeObject, path: string) => string | number | null): void => {
+  shop.cluster.podPages.unshift((pod, port, path) => (port === 8080 ? respond(pod, path) : null));
 };
-const wellAnswered = (path: string): string | number => (path.startsWith('/api/orders') ? '{"orders":[]}' : 'ok');
+const getHealthyResponse = (path: string): string | number => (path.startsWith('/api/orders') ? '{"orders":[]}' : 'ok');
 
-const asked = ({ cluster }: Shop): readonly string[] =>
+const listCanaryCheckPaths = ({ cluster }: Shop): readonly string[] =>
   cluster.calls
     .filter(({ resource, path }) => resource === 'pods/proxy' && path.includes('checkout-canary-'))
     .map(({ path }) => path.replace(/.*\/proxy/, ''));
 
-/** Weights above 0 that the route got so far. */
-const shifted = ({ cluster }: Shop): number =>
+/** Counts the route patches so far that gave the canary a weight above 0. */
+const countTrafficShifts = ({ cluster }: Shop): number =>
   cluster.writes().filter((call) => !call.dryRun && Number(canaryWeight(call) ?? 0) > 0).length;
 
-const expectRolledBack = async (shop: Shop, release: Release, why: RegExp): Promise<void> => {
+const expectRolledBack = async (shop: Shop, release: Release, reasonPattern: RegExp): Promise<void> => {
   expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'check-failed' });
-  expect(release.outputs['reason']).toMatch(why);
+  expect(release.outputs['reason']).toMatch(reasonPattern);
   expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
     template: { spec: { containers: [{ image: STABLE }] } },
   });
@@ -37,14 +37,14 @@ const expectRolledBack = async (shop: Shop, release: Release, why: RegExp): Prom
   await expectClean(shop);
 };
 
-describe.concurrent('the checks of the user', () => {
+describe.concurrent('the `checks` input', () => {
   test(
-    'are asked of the canary before its first user, and again at each weight',
+    'runs the checks against the canary before it gets traffic, and again at each weight',
     inShop({ rps: 50 }, async (shop) => {
-      const before: number[] = [];
-      answering(shop, (pod, path) => {
-        if (isCanary(pod)) before.push(shifted(shop));
-        return wellAnswered(path);
+      const shiftsAtEachCheck: number[] = [];
+      mockAppResponses(shop, (pod, path) => {
+        if (isCanaryPod(pod)) shiftsAtEachCheck.push(countTrafficShifts(shop));
+        return getHealthyResponse(path);
       });
       const release = await shop.release({ checks: CHECKS, weights: '20, 50' });
 
@@ -52,30 +52,32 @@ describe.concurrent('the checks of the user', () => {
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
         template: { spec: { containers: [{ image: GOOD }] } },
       });
-      expect(asked(shop)).toEqual([...Array(3)].flatMap(() => ['/healthz', '/api/orders?limit=1']));
-      expect(before).toEqual([0, 0, 1, 1, 2, 2]);
+      expect(listCanaryCheckPaths(shop)).toEqual([...Array(3)].flatMap(() => ['/healthz', '/api/orders?limit=1']));
+      expect(shiftsAtEachCheck).toEqual([0, 0, 1, 1, 2, 2]);
     }),
   );
 
   test(
-    'keep a canary that fails one from ever getting a user',
+    'sends no traffic to a canary that fails a check',
     inShop({ rps: 50 }, async (shop) => {
-      answering(shop, (pod, path) => (isCanary(pod) && path === '/healthz' ? 500 : wellAnswered(path)));
+      mockAppResponses(shop, (pod, path) => (isCanaryPod(pod) && path === '/healthz' ? 500 : getHealthyResponse(path)));
       const route = specOf(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release({ checks: CHECKS });
 
       await expectRolledBack(shop, release, /\/healthz: got status 500, expected 200 to 399/);
-      expect(shifted(shop)).toBe(0);
+      expect(countTrafficShifts(shop)).toBe(0);
       expect(shop.traffic.report().versions['2.0.0']).toBeUndefined();
       expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
     }),
   );
 
   test(
-    'take the traffic back when one fails only under users, and never show what was answered',
+    'rolls back if a check fails only under traffic, and never prints the response body',
     inShop({ rps: 50 }, async (shop) => {
-      answering(shop, (pod, path) =>
-        isCanary(pod) && shifted(shop) > 0 && path.startsWith('/api') ? 'token=hunter2' : wellAnswered(path),
+      mockAppResponses(shop, (pod, path) =>
+        isCanaryPod(pod) && countTrafficShifts(shop) > 0 && path.startsWith('/api')
+          ? 'token=hunter2'
+          : getHealthyResponse(path),
       );
       const release = await shop.release({ checks: CHECKS, weights: '20, 50' });
 
@@ -85,11 +87,11 @@ describe.concurrent('the checks of the user', () => {
   );
 
   test(
-    'are asked again where a pod is only slow to begin',
+    'retries a check while the pod is still warming up',
     inShop({ rps: 50 }, async (shop) => {
       const state = { failures: 2 };
-      answering(shop, (pod, path) => {
-        if (!isCanary(pod) || state.failures === 0) return wellAnswered(path);
+      mockAppResponses(shop, (pod, path) => {
+        if (!isCanaryPod(pod) || state.failures === 0) return getHealthyResponse(path);
         state.failures -= 1;
         return 503;
       });
@@ -100,9 +102,9 @@ describe.concurrent('the checks of the user', () => {
   );
 
   test(
-    'that stable fails as well are told before anything is written',
+    '`plan` warns about a check that stable fails too, and writes nothing',
     inShop({ rps: 50 }, async (shop) => {
-      answering(shop, () => 404);
+      mockAppResponses(shop, () => 404);
       const release = await shop.release({ checks: '/helthz', command: 'plan' });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
@@ -113,9 +115,9 @@ describe.concurrent('the checks of the user', () => {
   );
 
   test(
-    'are asked of the new pods where the number of pods is the weight',
+    "runs the checks against the canary's pods with `route: replicas`",
     inShop({ rps: 50 }, async (shop) => {
-      answering(shop, (pod, path) => (isCanary(pod) ? 500 : wellAnswered(path)));
+      mockAppResponses(shop, (pod, path) => (isCanaryPod(pod) ? 500 : getHealthyResponse(path)));
       const release = await shop.release({ checks: '/healthz', route: 'replicas', weights: '20' });
 
       await expectRolledBack(shop, release, /\/healthz: got status 500/);
@@ -123,14 +125,15 @@ describe.concurrent('the checks of the user', () => {
   );
 
   test(
-    'wait for an API server that is away, which says nothing about the canary',
+    'does not fail a check because the API server is temporarily unavailable',
     inShop({ rps: 50 }, async (shop) => {
-      answering(shop, (_pod, path) => wellAnswered(path));
-      const isOfCanary = (path: string): boolean => path.includes('/pods/checkout-canary-') && path.includes('/proxy');
+      mockAppResponses(shop, (_pod, path) => getHealthyResponse(path));
+      const isCanaryProxyPath = (path: string): boolean =>
+        path.includes('/pods/checkout-canary-') && path.includes('/proxy');
       const fault = { until: 0 };
       shop.cluster.faults.push({
         matches: ({ path }) => {
-          if (isOfCanary(path) && fault.until === 0) fault.until = Date.now() + 8_000;
+          if (isCanaryProxyPath(path) && fault.until === 0) fault.until = Date.now() + 8_000;
           return Date.now() < fault.until;
         },
         answer: { kind: 'status', code: 503, reason: 'ServiceUnavailable', message: 'by order of the test' },

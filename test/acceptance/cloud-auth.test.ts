@@ -11,13 +11,16 @@ const metrics = `
   failures: http_requests_total{pod=~"{{pods}}", code=~"5.."}
 `;
 
-/** The shop's Prometheus behind a login whose tokens last so long. */
-const guarded = async (shop: Shop, login: string, lastsMs?: number) => {
-  const clouds = createClouds(Date.now, lastsMs);
+/** Serves the shop's Prometheus behind a cloud login whose tokens expire after `tokenLifetimeMs`. */
+const servePrometheusBehindLogin = async (shop: Shop, login: string, tokenLifetimeMs?: number) => {
+  const clouds = createClouds(Date.now, tokenLifetimeMs);
   const origin = await serve(async (request) => {
-    const own = clouds.answer(request) ?? (clouds.admits(request) ? null : ([401, ''] as const));
+    const authResponse = clouds.answer(request) ?? (clouds.admits(request) ? null : ([401, ''] as const));
     return (
-      own ?? [200, await (await fetch(`${shop.prometheus.url}${request.url.pathname}${request.url.search}`)).text()]
+      authResponse ?? [
+        200,
+        await (await fetch(`${shop.prometheus.url}${request.url.pathname}${request.url.search}`)).text(),
+      ]
     );
   });
   const inputs = { metrics, scrape: 'off', prometheus: origin, 'prometheus-login': `${login} endpoint=${origin}` };
@@ -25,9 +28,9 @@ const guarded = async (shop: Shop, login: string, lastsMs?: number) => {
 };
 
 test(
-  'a release that outlasts its tokens is promoted, and each of them is masked',
+  'renews cloud tokens that expire during a release, and masks each of them',
   inShop({ rps: 20 }, async (shop) => {
-    const { clouds, inputs, env } = await guarded(shop, `google provider=${PROVIDER}`, 15_000);
+    const { clouds, inputs, env } = await servePrometheusBehindLogin(shop, `google provider=${PROVIDER}`, 15_000);
     const release = await shop.release({ ...inputs, interval: '30s', 'no-data-timeout': '10s' }, { env });
 
     expectStatus(release, 'promoted', 'completed', 0);
@@ -37,20 +40,20 @@ test(
 );
 
 test(
-  'a bad release is refused without `id-token: write`, and rolled back with it',
+  'rejects a release without `id-token: write`, and rolls back a bad one with it',
   inShop({ rps: 20 }, async (shop) => {
-    const { inputs, env } = await guarded(shop, `aws role=${ROLE} region=eu-west-1`);
-    const bad = { ...inputs, image: BAD, interval: '30s' };
-    const refused = await shop.release(bad);
+    const { inputs, env } = await servePrometheusBehindLogin(shop, `aws role=${ROLE} region=eu-west-1`);
+    const badInputs = { ...inputs, image: BAD, interval: '30s' };
+    const rejectedRelease = await shop.release(badInputs);
 
-    expectRejected(shop, refused, 'metrics-unreachable');
-    expect(refused.stdout).toContain('id-token: write');
-    expectStatus(await shop.release(bad, { env }), 'rolled-back', 'metric-failed', 1);
+    expectRejected(shop, rejectedRelease, 'metrics-unreachable');
+    expect(rejectedRelease.stdout).toContain('id-token: write');
+    expectStatus(await shop.release(badInputs, { env }), 'rolled-back', 'metric-failed', 1);
   }),
 );
 
 test(
-  'credentials that end before the plan does are refused, and others that may are warned of',
+  'rejects metrics credentials that expire before the planned end, and warns if they might',
   inShop({ rps: 20 }, async (shop) => {
     const env = {
       AWS_ACCESS_KEY_ID: 'id-of-job',
@@ -59,13 +62,13 @@ test(
     };
     const header = `Authorization: Bearer ${jwtOf({ exp: Date.now() / 1000 + 1_800 })}`;
     const login = `aws region=eu-west-1 expires=${new Date(Date.now() + 1_800_000).toISOString()}`;
-    for (const given of [{ 'prometheus-login': login }, { 'prometheus-headers': header }]) {
-      const inputs = { ...given, metrics, scrape: 'off' };
+    for (const credentials of [{ 'prometheus-login': login }, { 'prometheus-headers': header }]) {
+      const inputs = { ...credentials, metrics, scrape: 'off' };
       expectRejected(shop, await shop.release({ ...inputs, interval: '70m' }, { env }), 'credentials-expire');
 
-      const short = await shop.release({ ...inputs, interval: '5m', command: 'plan' }, { env });
-      expect(short.outputs['status']).toBe('planned');
-      expectFinding(short, 'provider-credentials-expiry', 'warning');
+      const shortPlan = await shop.release({ ...inputs, interval: '5m', command: 'plan' }, { env });
+      expect(shortPlan.outputs['status']).toBe('planned');
+      expectFinding(shortPlan, 'provider-credentials-expiry', 'warning');
     }
   }),
 );

@@ -5,21 +5,21 @@ import { expectFinding } from './findings.ts';
 import type { Shop } from './shop.ts';
 import { expectRejected, expectUntouched, GOOD, inShop } from './shop.ts';
 
-type Change = (object: KubeObject) => object;
+type ObjectEdit = (object: KubeObject) => object;
 
-/** The shop with one of its objects changed, outside the audit. */
-const change = (shop: Shop, kind: 'Deployment' | 'HTTPRoute', by: Change): void =>
-  shop.cluster.apply([by(structuredClone(shop.object(kind, 'checkout')))]);
+/** Edits one of the shop's objects directly, so that the edit is not recorded as a write. */
+const editShopObject = (shop: Shop, kind: 'Deployment' | 'HTTPRoute', edit: ObjectEdit): void =>
+  shop.cluster.apply([edit(structuredClone(shop.object(kind, 'checkout')))]);
 
 const withSpec =
-  (fields: object): Change =>
+  (fields: object): ObjectEdit =>
   (object) => ({ ...object, spec: { ...(object.spec as object), ...fields } });
 
-const rules = (...backends: (readonly object[])[]): object => ({
+const buildRouteRules = (...backends: (readonly object[])[]): object => ({
   rules: backends.map((backendRefs) => ({ backendRefs })),
 });
 
-const service = (name: string, selector: object): object => ({
+const buildService = (name: string, selector: object): object => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace: 'shop' },
@@ -28,7 +28,7 @@ const service = (name: string, selector: object): object => ({
 
 describe.concurrent('the stable Deployment', () => {
   test(
-    'that does not exist is named with the nearest one that does',
+    'rejects a missing Deployment, and suggests the closest name',
     inShop({}, async (shop) => {
       const release = await shop.release({ deployment: 'chekout' });
 
@@ -40,9 +40,9 @@ describe.concurrent('the stable Deployment', () => {
   );
 
   test(
-    'that is paused is refused with the command that resumes it',
+    'rejects a paused Deployment, and prints the command that resumes it',
     inShop({}, async (shop) => {
-      change(shop, 'Deployment', withSpec({ paused: true }));
+      editShopObject(shop, 'Deployment', withSpec({ paused: true }));
       const release = await shop.release();
 
       expectRejected(shop, release, 'stable-not-healthy');
@@ -52,9 +52,9 @@ describe.concurrent('the stable Deployment', () => {
   );
 
   test(
-    'that is scaled to zero is refused',
+    'rejects a Deployment that is scaled to zero',
     inShop({}, async (shop) => {
-      change(shop, 'Deployment', withSpec({ replicas: 0 }));
+      editShopObject(shop, 'Deployment', withSpec({ replicas: 0 }));
       await shop.ready('shop', 'checkout');
       const release = await shop.release();
 
@@ -64,10 +64,10 @@ describe.concurrent('the stable Deployment', () => {
   );
 
   test(
-    'that has just been given one more pod is waited for',
+    'waits for a stable that has just been scaled up',
     inShop({}, async (shop) => {
       shop.cluster.pace.startDelayMs = 20_000;
-      change(shop, 'Deployment', withSpec({ replicas: 4 }));
+      editShopObject(shop, 'Deployment', withSpec({ replicas: 4 }));
       const release = await shop.release();
 
       expect(release.outputs['status']).toBe('promoted');
@@ -76,7 +76,7 @@ describe.concurrent('the stable Deployment', () => {
   );
 
   test(
-    'that stays in the middle of a rollout is refused with its numbers',
+    'rejects a stable that is stuck in a rolling update, and shows its pod counts',
     inShop({ pace: { startDelayMs: 100 } }, async (shop) => {
       shop.cluster.pace.startDelayMs = 60_000;
       shop.cluster.apply(shopObjects({ image: 'registry.example/checkout:1.4.0' }));
@@ -88,7 +88,7 @@ describe.concurrent('the stable Deployment', () => {
   );
 
   test(
-    'that runs the image already and is ready stays unchanged',
+    'ends as unchanged if stable is ready and already runs the image',
     inShop({}, async (shop) => {
       const release = await shop.release({ image: 'registry.example/checkout:1.4.1' });
 
@@ -106,7 +106,7 @@ describe.concurrent('the stable Deployment', () => {
 
 describe.concurrent('the Service', () => {
   test(
-    'that selects pods of several Deployments is refused',
+    'rejects a Service that selects the pods of several Deployments',
     inShop({}, async (shop) => {
       const [other] = shopObjects({ name: 'search', route: null }) as KubeObject[];
       const labels = { app: 'search', tier: 'web' };
@@ -116,12 +116,12 @@ describe.concurrent('the Service', () => {
         { ...other, spec: { replicas: 1, selector: { matchLabels: { app: 'search' } }, template } },
         ...shopObjects({ route: null }).map((object) => structuredClone(object)),
       ]);
-      change(shop, 'Deployment', (object) => {
+      editShopObject(shop, 'Deployment', (object) => {
         const spec = structuredClone(object.spec) as { template: { metadata: { labels: object } } };
         spec.template.metadata.labels = { ...spec.template.metadata.labels, tier: 'web' };
         return { ...object, spec: spec as never };
       });
-      shop.cluster.apply([service('checkout', { tier: 'web' })]);
+      shop.cluster.apply([buildService('checkout', { tier: 'web' })]);
       await shop.ready('shop', 'search');
       await shop.ready('shop', 'checkout');
       const release = await shop.release();
@@ -132,10 +132,10 @@ describe.concurrent('the Service', () => {
   );
 
   test(
-    'is not guessed where the route leads to several that select the stable pods',
+    "rejects a route with several Services that select stable's pods",
     inShop({}, async (shop) => {
-      shop.cluster.apply([service('checkout-admin', { app: 'checkout' })]);
-      change(shop, 'HTTPRoute', (object) => {
+      shop.cluster.apply([buildService('checkout-admin', { app: 'checkout' })]);
+      editShopObject(shop, 'HTTPRoute', (object) => {
         const { rules, ...spec } = object.spec as unknown as { rules: object[] };
         const admin = { backendRefs: [{ name: 'checkout-admin', port: 80 }] };
         return { ...object, spec: { ...spec, rules: [...rules, admin] } as never };
@@ -150,7 +150,7 @@ describe.concurrent('the Service', () => {
 
 describe.concurrent('the route', () => {
   test(
-    'that does not exist is refused',
+    'rejects a route that does not exist',
     inShop({}, async (shop) => {
       const release = await shop.release({ route: 'httproute/chekout' });
 
@@ -160,10 +160,10 @@ describe.concurrent('the route', () => {
   );
 
   test(
-    'whose weights are split already is refused',
+    'rejects a route that already has a canary backend',
     inShop({}, async (shop) => {
       const backends = ['checkout', 'checkout-canary'].map((name) => ({ name, port: 80, weight: 50 }));
-      change(shop, 'HTTPRoute', withSpec(rules(backends)));
+      editShopObject(shop, 'HTTPRoute', withSpec(buildRouteRules(backends)));
       const release = await shop.release();
 
       expect(release.outputs).toMatchObject({ status: 'rejected' });
@@ -173,14 +173,14 @@ describe.concurrent('the route', () => {
   );
 
   test(
-    'that gives stable nothing is refused',
+    'rejects a route that gives stable a weight of 0',
     inShop({}, async (shop) => {
-      shop.cluster.apply([service('blue', { app: 'blue' })]);
-      change(
+      shop.cluster.apply([buildService('blue', { app: 'blue' })]);
+      editShopObject(
         shop,
         'HTTPRoute',
         withSpec(
-          rules([
+          buildRouteRules([
             { name: 'checkout', port: 80, weight: 0 },
             { name: 'blue', port: 80, weight: 1 },
           ]),
@@ -194,12 +194,12 @@ describe.concurrent('the route', () => {
   );
 
   test(
-    'that its gateway does not accept is refused with the reason of the gateway',
+    "rejects a route that its gateway has not accepted, and quotes the gateway's reason",
     inShop({}, async (shop) => {
-      const refused = shopObjects().at(-1) as KubeObject;
-      shop.cluster.delete(refused.apiVersion, 'HTTPRoute', 'shop', 'checkout');
+      const route = shopObjects().at(-1) as KubeObject;
+      shop.cluster.delete(route.apiVersion, 'HTTPRoute', 'shop', 'checkout');
       const annotations = { 'sandbox/not-accepted': 'NoMatchingListenerHostname' };
-      shop.cluster.apply([{ ...refused, metadata: { ...refused.metadata, annotations } }]);
+      shop.cluster.apply([{ ...route, metadata: { ...route.metadata, annotations } }]);
       await shop.until('the status', () => JSON.stringify(shop.object('HTTPRoute', 'checkout')).includes('parents'));
       const release = await shop.release();
 
@@ -209,7 +209,7 @@ describe.concurrent('the route', () => {
   );
 
   test(
-    'is found where it is the only one, and asked for where there are several',
+    'auto-detects a single route, and asks for `route` if there are several',
     inShop({}, async (shop) => {
       const plan = await shop.release({ route: '', command: 'plan' });
       expect(plan.outputs).toMatchObject({ status: 'planned' });
@@ -225,7 +225,7 @@ describe.concurrent('the route', () => {
 
 describe.concurrent('the cluster', () => {
   test(
-    'that does not answer is told apart, with its address',
+    'reports an unreachable API server with its address',
     inShop({}, async (shop) => {
       await shop.cluster.stop();
       const release = await shop.release();
@@ -240,11 +240,11 @@ describe.concurrent('the cluster', () => {
   test.each([
     ['run', 'promoted'],
     ['plan', 'rejected'],
-  ])('that fails for the first 10 s of a %s makes it end as %s', (command, status) =>
+  ])('if the API server fails for the first 10 s, `%s` ends as %s', (command, status) =>
     inShop({}, async (shop) => {
-      const until = Date.now() + 10_000;
+      const outageEnd = Date.now() + 10_000;
       const answer = { kind: 'status', code: 503, reason: 'ServiceUnavailable', message: 'starting' } as const;
-      shop.cluster.faults.push({ matches: () => Date.now() < until, answer });
+      shop.cluster.faults.push({ matches: () => Date.now() < outageEnd, answer });
       const release = await shop.release({ command });
 
       expect(release.outputs['status'], release.stdout).toBe(status);
@@ -253,7 +253,7 @@ describe.concurrent('the cluster', () => {
   );
 
   test(
-    'that does not know the token is told apart',
+    'reports an unauthorised token without printing it',
     inShop({}, async (shop) => {
       shop.cluster.revokeToken(shop.cluster.adminToken);
       const release = await shop.release();
@@ -266,7 +266,7 @@ describe.concurrent('the cluster', () => {
   );
 
   test(
-    'that refuses a right is answered with the Role to apply',
+    'rejects missing RBAC permissions, and prints the Role to apply',
     inShop({}, async (shop) => {
       const verbs = ['get', 'list', 'watch', 'create'];
       const token = shop.cluster.token('deployer', [{ apiGroups: ['*'], resources: ['*'], verbs }]);
@@ -280,7 +280,7 @@ describe.concurrent('the cluster', () => {
   );
 
   test(
-    'that cannot be told from no kubeconfig at all is refused',
+    'rejects a run without a kubeconfig',
     inShop({}, async (shop) => {
       const release = await shop.release({}, { env: { KUBECONFIG: '' } });
 

@@ -5,28 +5,30 @@ import { expectClean, expectUntouched, GOOD, inShop, of, STABLE, weightsIn } fro
 import { annotate, begin, entriesOf, expectStatus, give, imageOfStable, LOCK, stateOf, weightsOf } from './steering.ts';
 
 const PAUSE_MS = 3_000;
-const COMMAND = 'canary-rollout.github.io/command';
+const COMMAND_ANNOTATION = 'canary-rollout.github.io/command';
 
-/** A weight that is held is looked at every second. */
-const LOOKS_IN_TWO_S = 2;
+/** The route is polled once a second while a weight is held. */
+const POLLS_IN_TWO_SECONDS = 2;
 
-const looksOf = (shop: Shop): number =>
+const countRoutePolls = (shop: Shop): number =>
   shop.cluster.calls.filter(({ verb, resource }) => verb === 'get' && resource === 'httproutes').length;
 
-const annotationOf = (shop: Shop): string | undefined => shop.object('ConfigMap', LOCK).metadata.annotations?.[COMMAND];
+const readCommandAnnotation = (shop: Shop): string | undefined =>
+  shop.object('ConfigMap', LOCK).metadata.annotations?.[COMMAND_ANNOTATION];
 
-const writersOf = (shop: Shop): ReadonlySet<string> => new Set(shop.cluster.writes().map(({ userAgent }) => userAgent));
+const listWriterUserAgents = (shop: Shop): ReadonlySet<string> =>
+  new Set(shop.cluster.writes().map(({ userAgent }) => userAgent));
 
 describe.concurrent('a command from another job', () => {
   test(
-    'pauses the release where it is, and resumes it',
+    '`pause` holds the release at its weight, and `resume` continues it',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { interval: '20s' });
       await release.said(HOLDING);
       const pause = await give(shop, 'pause');
       const paused = [stateOf(shop)?.paused?.by, weightsOf(shop)];
-      const over = Date.now() + PAUSE_MS;
-      await shop.until('some time', () => Date.now() > over);
+      const pauseEnd = Date.now() + PAUSE_MS;
+      await shop.until('some time', () => Date.now() > pauseEnd);
       const resume = await give(shop, 'resume');
       const ended = await release.ended;
 
@@ -44,7 +46,7 @@ describe.concurrent('a command from another job', () => {
   );
 
   test(
-    'aborts the release, and the exit follows fail-on-rollback',
+    '`abort` aborts the release, and the exit code follows `fail-on-rollback`',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { interval: '60s', 'fail-on-rollback': 'false' });
       await release.said(HOLDING);
@@ -61,7 +63,7 @@ describe.concurrent('a command from another job', () => {
   );
 
   test(
-    'promotes the release at once, every later stage verified',
+    '`promote` skips the remaining steps, but still shifts traffic through each promotion stage',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { weights: '20, 60', interval: '20s' });
       await release.said(HOLDING);
@@ -83,7 +85,7 @@ describe.concurrent('a command from another job', () => {
   );
 
   test(
-    'is rejected where nothing is open, and writes nothing',
+    'rejects a command if no rollout is in progress, and writes nothing',
     inShop({}, async (shop) => {
       const releases = await Promise.all(['pause', 'resume', 'promote', 'abort'].map((name) => give(shop, name)));
 
@@ -93,9 +95,9 @@ describe.concurrent('a command from another job', () => {
   );
 
   test(
-    'that asks how things stand lists what is open, and writes nothing',
+    '`status` lists the rollouts in progress, and writes nothing',
     inShop({ rps: 20 }, async (shop) => {
-      const none = await give(shop, 'status', { deployment: '' });
+      const emptyStatus = await give(shop, 'status', { deployment: '' });
       const release = begin(shop, { interval: '60s' });
       await release.said(HOLDING);
       const statuses = await Promise.all([
@@ -103,12 +105,12 @@ describe.concurrent('a command from another job', () => {
         give(shop, 'status', { deployment: '' }),
         give(shop, 'status', { deployment: '', namespace: '*' }),
       ]);
-      const [id, writers] = [stateOf(shop)?.plan.target.rolloutId, writersOf(shop)];
+      const [id, writers] = [stateOf(shop)?.plan.target.rolloutId, listWriterUserAgents(shop)];
       await give(shop, 'abort');
       await release.ended;
 
-      expectStatus(none, 'accepted', 'listed', 0);
-      expect([none.outputs['reason'], entriesOf(none)]).toEqual(['No rollout is in progress', []]);
+      expectStatus(emptyStatus, 'accepted', 'listed', 0);
+      expect([emptyStatus.outputs['reason'], entriesOf(emptyStatus)]).toEqual(['No rollout is in progress', []]);
       for (const status of statuses) {
         expectStatus(status, 'accepted', 'listed', 0);
         expect(entriesOf(status)).toMatchObject([
@@ -129,24 +131,24 @@ describe.concurrent('a command from another job', () => {
   );
 });
 
-describe.concurrent('an annotation by kubectl', () => {
+describe.concurrent('a command sent with `kubectl annotate`', () => {
   test(
-    'alone pauses the release within two seconds, and resumes and aborts it',
+    'an annotation pauses the release within two seconds, and can also resume and abort it',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { interval: '60s' });
       await release.said(HOLDING);
-      const before = looksOf(shop);
+      const before = countRoutePolls(shop);
       expect(await annotate(shop, 'pause')).toBe(200);
       await release.said(PAUSE_REQUESTED);
-      const looks = looksOf(shop) - before;
-      await shop.until('the annotation taken away', () => annotationOf(shop) === undefined);
+      const polls = countRoutePolls(shop) - before;
+      await shop.until('the annotation taken away', () => readCommandAnnotation(shop) === undefined);
       const paused = stateOf(shop);
       await annotate(shop, 'resume');
       await release.said(RESUME_REQUESTED);
       await annotate(shop, `abort@${paused?.plan.target.rolloutId}`);
       const ended = await release.ended;
 
-      expect(looks).toBeLessThanOrEqual(LOOKS_IN_TWO_S);
+      expect(polls).toBeLessThanOrEqual(POLLS_IN_TWO_SECONDS);
       expect(paused?.asked).toMatchObject([{ name: 'pause', refused: null }]);
       expectStatus(ended, 'aborted', 'aborted-by-user', 1);
       expect(ended.outputs['reason']).toBe('Aborted by a cluster user');
@@ -155,7 +157,7 @@ describe.concurrent('an annotation by kubectl', () => {
   );
 
   test(
-    'that names another rollout, or is no command, does nothing',
+    'ignores an annotation that names another rollout or is not a command',
     inShop({ rps: 20 }, async (shop) => {
       const release = begin(shop, { interval: '3s' });
       await release.said(HOLDING);

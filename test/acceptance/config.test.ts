@@ -6,7 +6,7 @@ import { expectFinding } from './findings.ts';
 import type { Inputs, Release, Shop } from './shop.ts';
 import { expectRejected, inShop } from './shop.ts';
 
-/** A checkout with these files, gone afterwards. */
+/** Runs the body in a temporary workspace that contains these files. */
 const inWorkspace = async (
   files: Readonly<Record<string, string>>,
   body: (workspace: string) => Promise<void>,
@@ -24,17 +24,17 @@ const inWorkspace = async (
   }
 };
 
-const messages = ({ annotations }: Release): string[] =>
+const listErrorMessages = ({ annotations }: Release): string[] =>
   annotations.filter(({ level }) => level === 'error').map(({ message }) => message);
 
-/** Nobody was asked anything, and the run says why. */
-const expectInvalid = (shop: Shop, release: Release): void => {
+/** Asserts that the run was rejected as `invalid-config` before any request to the cluster or Prometheus. */
+const expectInvalidConfig = (shop: Shop, release: Release): void => {
   expectRejected(shop, release, 'invalid-config');
   expect(shop.cluster.calls).toEqual([]);
   expect(shop.prometheus.requests).toEqual([]);
 };
 
-const CONFIG = `deployment: checkout
+const INVALID_CONFIG = `deployment: checkout
 weights: 5, 10
 weights: 10, 20
 interval: 60
@@ -49,17 +49,17 @@ watchdog-image: registry.example/dog:1
 
 describe.concurrent('configuration errors', () => {
   test(
-    'are told all at once, at their line and column, and nobody is asked anything',
+    'reports all configuration errors at once, with line and column, before any request',
     inShop({}, (shop) =>
-      inWorkspace({ 'workspace/.github/canary.yml': CONFIG }, async (workspace) => {
+      inWorkspace({ 'workspace/.github/canary.yml': INVALID_CONFIG }, async (workspace) => {
         const inputs = { deployment: '', weights: '', interval: '', image: '', namespace: '', 'ready-timeout': 'soon' };
         const release = await shop.release(inputs, { workspace });
-        const places = release.annotations
+        const locations = release.annotations
           .filter(({ level, properties }) => level === 'error' && properties['file'] !== undefined)
           .map(({ properties: { file, line, col } }) => `${file}:${line}:${col}`);
 
-        expectInvalid(shop, release);
-        expect(places).toEqual([
+        expectInvalidConfig(shop, release);
+        expect(locations).toEqual([
           '.github/canary.yml:3:1',
           '.github/canary.yml:4:11',
           '.github/canary.yml:6:5',
@@ -83,7 +83,7 @@ describe.concurrent('configuration errors', () => {
     ),
   );
 
-  // What is allowed is told for each input; every text of them is held by the tests of the configuration itself.
+  // Each input's error lists its valid values. The unit tests of the configuration cover the exact wording.
   test.each([
     [
       {
@@ -113,19 +113,19 @@ describe.concurrent('configuration errors', () => {
       { weights: '100.5', metrics: '- name: a\n  name: b\n  query: sum(up{pod=~"{{nope}}"})\n  max: 1\n' },
       [/at most 100|100\s?%/, /Duplicate key/, /Unknown placeholder `{{nope}}`/],
     ],
-  ])('in the inputs %j are told with what is allowed', async (inputs, expected) => {
+  ])('reports the valid values for the invalid inputs %j', async (inputs, expected) => {
     await inShop({}, async (shop) => {
       const release = await shop.release(inputs as Inputs);
 
-      expectInvalid(shop, release);
-      for (const pattern of expected) expect(messages(release).join('\n')).toMatch(pattern);
+      expectInvalidConfig(shop, release);
+      for (const pattern of expected) expect(listErrorMessages(release).join('\n')).toMatch(pattern);
     })();
   });
 });
 
 describe.concurrent('the config file', () => {
   test(
-    'gives what the inputs do not, and an input wins',
+    'reads settings from the config file, and lets an input override them',
     inShop({}, (shop) =>
       inWorkspace({ 'workspace/release.yml': 'deployment: nobody\nweights: 10, 30\n' }, async (workspace) => {
         const inputs = { command: 'plan', config: 'release.yml', weights: '' };
@@ -138,14 +138,14 @@ describe.concurrent('the config file', () => {
   );
 
   test.each(['../outside.yml', '/etc/passwd', 'folder/../../outside.yml', 'https://example.com/canary.yml'])(
-    'is not read outside the workspace: %s',
+    'rejects a config path outside the workspace: %s',
     async (config) => {
       await inShop({}, (shop) =>
         inWorkspace({ 'outside.yml': 'deployment: stolen-name\n' }, async (workspace) => {
           const release = await shop.release({ config, deployment: '' }, { workspace });
 
-          expectInvalid(shop, release);
-          expect(messages(release).join('\n')).toMatch(/(?:inside|in|relative to) the workspace/);
+          expectInvalidConfig(shop, release);
+          expect(listErrorMessages(release).join('\n')).toMatch(/(?:inside|in|relative to) the workspace/);
           expect(release.everything).not.toContain('stolen-name');
         }),
       )();
@@ -153,26 +153,26 @@ describe.concurrent('the config file', () => {
   );
 
   test(
-    'that a link is outside the workspace is not read',
+    'rejects a config path that leaves the workspace through a symlink',
     inShop({}, (shop) =>
       inWorkspace({ 'outside/canary.yml': 'deployment: stolen-name\n' }, async (workspace) => {
-        // A link to a folder needs no rights on Windows, where it is a junction.
+        // On Windows, a link to a folder is a junction, which needs no privileges.
         symlinkSync(join(workspace, '../outside'), join(workspace, 'linked'), 'junction');
         const release = await shop.release({ config: 'linked/canary.yml', deployment: '' }, { workspace });
 
-        expectInvalid(shop, release);
-        expect(messages(release).join('\n')).toContain('is outside the workspace');
+        expectInvalidConfig(shop, release);
+        expect(listErrorMessages(release).join('\n')).toContain('is outside the workspace');
         expect(release.everything).not.toContain('stolen-name');
       }),
     ),
   );
 
   test(
-    'that is named and does not exist is a mistake',
+    'rejects a `config` file that does not exist',
     inShop({}, async (shop) => {
       const release = await shop.release({ config: 'release.yml' });
 
-      expectInvalid(shop, release);
+      expectInvalidConfig(shop, release);
       expectFinding(release, 'invalid-config-file', 'error', 'release.yml', 'checked out');
     }),
   );

@@ -11,36 +11,40 @@ interface Backend {
   readonly weight?: number;
 }
 
-interface Rule {
+interface HttpRouteRule {
   readonly filters?: readonly object[];
   readonly matches?: readonly object[];
   readonly backendRefs: readonly Backend[];
 }
 
 interface RouteSpec {
-  readonly rules: readonly Rule[];
+  readonly rules: readonly HttpRouteRule[];
 }
 
-/** Somebody else changes the rules of the route, whatever is in them now. */
-const changeRules = (shop: Shop, by: (rules: readonly Rule[]) => readonly Rule[], route = 'checkout'): void => {
+/** Edits the route's current rules, as another writer would. */
+const editRouteRules = (
+  shop: Shop,
+  edit: (rules: readonly HttpRouteRule[]) => readonly HttpRouteRule[],
+  route = 'checkout',
+): void => {
   const object = shop.object('HTTPRoute', route);
   const spec = object.spec as unknown as RouteSpec;
-  shop.cluster.apply([{ ...object, spec: { ...spec, rules: by(spec.rules) } as unknown as Json }]);
+  shop.cluster.apply([{ ...object, spec: { ...spec, rules: edit(spec.rules) } as unknown as Json }]);
 };
 
-const setWeights = (rules: readonly Rule[]): readonly Rule[] =>
+const withOverwrittenWeights = (rules: readonly HttpRouteRule[]): readonly HttpRouteRule[] =>
   rules.map((rule) => ({
     ...rule,
     backendRefs: rule.backendRefs.map((backend, index) => ({ ...backend, weight: index === 0 ? 10 : 90 })),
   }));
 
-const removeEntry = (rules: readonly Rule[]): readonly Rule[] =>
+const withoutCanaryBackend = (rules: readonly HttpRouteRule[]): readonly HttpRouteRule[] =>
   rules.map((rule) => ({ ...rule, backendRefs: rule.backendRefs.filter(({ name }) => name === 'checkout') }));
 
-const rulesOf = (shop: Shop): readonly Rule[] =>
+const readRouteRules = (shop: Shop): readonly HttpRouteRule[] =>
   (shop.object('HTTPRoute', 'checkout').spec as unknown as RouteSpec).rules;
 
-const changeDeployment = (shop: Shop): void => {
+const editStableTemplate = (shop: Shop): void => {
   const object = structuredClone(shop.object('Deployment', 'checkout')) as KubeObject & {
     spec: { template: { spec: { containers: { env?: object[] }[] } } };
   };
@@ -48,18 +52,18 @@ const changeDeployment = (shop: Shop): void => {
   shop.cluster.apply([object]);
 };
 
-const FILTER = {
+const HEADER_FILTER = {
   type: 'RequestHeaderModifier',
   requestHeaderModifier: { add: [{ name: 'x-by', value: 'somebody' }] },
 };
-const ADDED: Rule = {
+const ADDED_RULE: HttpRouteRule = {
   matches: [{ path: { type: 'PathPrefix', value: '/new' } }],
   backendRefs: [{ name: 'checkout', port: 80, weight: 1 }],
 };
 
-describe.concurrent('somebody else', () => {
+describe.concurrent('another writer during a release', () => {
   test(
-    'who changes the route between our look and our write is not overwritten: it is planned again',
+    'retries a patch that conflicts with a concurrent route edit, and keeps that edit',
     inShop({ rps: 50 }, async (shop) => {
       const state = { changed: false };
       shop.cluster.faults.push({
@@ -67,7 +71,7 @@ describe.concurrent('somebody else', () => {
           const isShift = call.resource === 'httproutes' && weightsIn(call).some(({ value }) => value === 50);
           if (isShift && !call.dryRun && !state.changed) {
             state.changed = true;
-            changeRules(shop, (rules) => rules.map((rule) => ({ ...rule, filters: [FILTER] })));
+            editRouteRules(shop, (rules) => rules.map((rule) => ({ ...rule, filters: [HEADER_FILTER] })));
           }
           return false;
         },
@@ -80,17 +84,17 @@ describe.concurrent('somebody else', () => {
         .writes()
         .filter((call) => call.resource === 'httproutes' && weightsIn(call).some(({ value }) => value === 50));
       expect(shifts.map(({ code }) => code)).toEqual([422, 200]);
-      expect(rulesOf(shop)).toMatchObject([{ filters: [FILTER], backendRefs: [{ name: 'checkout' }] }]);
-      expect(rulesOf(shop)[0]?.backendRefs).toHaveLength(1);
+      expect(readRouteRules(shop)).toMatchObject([{ filters: [HEADER_FILTER], backendRefs: [{ name: 'checkout' }] }]);
+      expect(readRouteRules(shop)[0]?.backendRefs).toHaveLength(1);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
   test(
-    'who changes our weights while they are held has the release rolled back',
+    'rolls back if another writer changes the weights during a step',
     inShop({ rps: 50 }, async (shop) => {
-      const onLine = when(HOLDING, () => changeRules(shop, setWeights));
+      const onLine = when(HOLDING, () => editRouteRules(shop, withOverwrittenWeights));
       const release = await shop.release({ interval: '30s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({
@@ -98,19 +102,19 @@ describe.concurrent('somebody else', () => {
         'reason-code': 'route-changed',
         'final-weight': '0',
       });
-      expect(rulesOf(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
+      expect(readRouteRules(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
       await expectClean(shop);
     }),
   );
 
   test.each([
-    ['changes our weights', 'after the last look of a step', SETTING_WEIGHT_50, setWeights],
-    ['removes our entry', 'before it has a weight', SETTING_WEIGHT_20, removeEntry],
-  ] as const)('who %s %s is named, and not overwritten', (_what, _when, line, change) =>
+    ['changes our weights', 'after the last look of a step', SETTING_WEIGHT_50, withOverwrittenWeights],
+    ['removes our entry', 'before it has a weight', SETTING_WEIGHT_20, withoutCanaryBackend],
+  ] as const)('rolls back without overwriting the change if another writer %s %s', (_what, _when, line, change) =>
     inShop({ rps: 50 }, async (shop) => {
       const changed: { writes?: number } = {};
       const onLine = when(line, () => {
-        changeRules(shop, change);
+        editRouteRules(shop, change);
         changed.writes = shop.cluster.writes().length;
       });
       const release = await shop.release({ weights: '20, 50', interval: '2s' }, { onLine });
@@ -121,33 +125,36 @@ describe.concurrent('somebody else', () => {
         'final-weight': '0',
       });
       expect(release.outputs['reason']).toMatch(/^The route was changed by .* during the rollout: /);
-      const after = shop.cluster.writes().slice(changed.writes).flatMap(weightsIn);
-      expect(after.filter(({ value }) => value === 20 || value === 50)).toEqual([]);
-      expect(rulesOf(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
+      const laterWeights = shop.cluster.writes().slice(changed.writes).flatMap(weightsIn);
+      expect(laterWeights.filter(({ value }) => value === 20 || value === 50)).toEqual([]);
+      expect(readRouteRules(shop)[0]?.backendRefs.map(({ name }) => name)).toEqual(['checkout']);
       await expectClean(shop);
     })(),
   );
 
   test(
-    'who adds a rule to the route during the release keeps it, untouched',
+    'keeps a route rule that is added during the release, and warns about it',
     inShop({ rps: 50 }, async (shop) => {
-      const before = rulesOf(shop);
-      const onLine = when(HOLDING, () => changeRules(shop, (rules) => [...rules, ADDED]));
+      const before = readRouteRules(shop);
+      const onLine = when(HOLDING, () => editRouteRules(shop, (rules) => [...rules, ADDED_RULE]));
       const release = await shop.release({ weights: '20, 50', interval: '6s' }, { onLine });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(rulesOf(shop)[1]).toMatchObject(ADDED);
-      expect(rulesOf(shop)[0]).toEqual(before[0]);
+      expect(readRouteRules(shop)[1]).toMatchObject(ADDED_RULE);
+      expect(readRouteRules(shop)[0]).toEqual(before[0]);
       expect(release.result.warnings.join('\n')).toContain('was added during the rollout. Its traffic stays on stable');
       await expectClean(shop);
     }),
   );
 
   test(
-    'who changes the stable Deployment during a step has the release rolled back, and the change kept',
+    "rolls back if stable's template is edited during a step, and keeps the edit",
     inShop({ rps: 50 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      const release = await shop.release({ interval: '30s' }, { onLine: when(HOLDING, () => changeDeployment(shop)) });
+      const release = await shop.release(
+        { interval: '30s' },
+        { onLine: when(HOLDING, () => editStableTemplate(shop)) },
+      );
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'stable-changed' });
       expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
@@ -159,9 +166,9 @@ describe.concurrent('somebody else', () => {
   );
 });
 
-describe.concurrent('two releases', () => {
+describe.concurrent('two concurrent releases', () => {
   test(
-    'of one Deployment: the second is rejected with the run that holds the lock',
+    'rejects a second release of the same Deployment, and links to the run that holds the lock',
     inShop({}, async (shop) => {
       const stop = new AbortController();
       const second: { release?: ReturnType<Shop['release']> } = {};
@@ -183,7 +190,7 @@ describe.concurrent('two releases', () => {
   );
 
   test(
-    'of two Deployments on one route go side by side, and both put it back',
+    'releases two Deployments on one route at the same time, and restores the route',
     inShop(
       {
         objects: [

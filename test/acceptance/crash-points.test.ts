@@ -6,20 +6,23 @@ import { expectClean, GOOD, inShop, STABLE, specOf } from './shop.ts';
 import { atFirstWriteOf, STAGES, TWO_WEIGHTS } from './stages.ts';
 import { annotate, begin, entriesOf, expectStatus, give, imageOfStable } from './steering.ts';
 
-/** The lease of a dead run is watched for its whole 30 s. */
-const DEAD_MS = 180_000;
+/** Taking over from a dead run means watching its Lease for the full 30 s. */
+const DEAD_RUN_TIMEOUT_MS = 180_000;
 
-const sweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
+const runSweep = (shop: Shop): Promise<Release> => give(shop, 'sweep', { deployment: '', namespace: 'shop' });
 
-/** Dies as the first write of the stage leaves it: what was saved says that it was sent, and nobody got it. */
-const diesAt = async (shop: Shop, stage: string): Promise<void> => {
+/**
+ * Kills the runner as it sends the stage's first write. The saved state records the write, but the API server never
+ * applies it.
+ */
+const killRunnerInStage = async (shop: Shop, stage: string): Promise<void> => {
   const die = new AbortController();
   atFirstWriteOf(shop, stage, true, () => die.abort());
-  const dead = await shop.release(TWO_WEIGHTS, { die: die.signal });
-  expect(dead.signal, dead.stdout).toBe('SIGKILL');
+  const killedRun = await shop.release(TWO_WEIGHTS, { die: die.signal });
+  expect(killedRun.signal, killedRun.stdout).toBe('SIGKILL');
 };
 
-const inPeace = (body: (shop: Shop) => Promise<void>) =>
+const withRecoveryChecks = (body: (shop: Shop) => Promise<void>) =>
   inShop({ rps: 50 }, async (shop) => {
     const route = specOf(shop.object('HTTPRoute', 'checkout'));
     await body(shop);
@@ -29,52 +32,54 @@ const inPeace = (body: (shop: Shop) => Promise<void>) =>
   });
 
 describe.concurrent('a runner that dies', () => {
-  const turns = STAGES.map(([stage, where], index) => ({ stage, where, isSwept: index % 2 === 0 }));
-  const swept = everySecond(turns.filter(({ isSwept }) => isSwept));
-  const resumed = everySecond(turns.filter(({ isSwept }) => !isSwept));
+  const crashCases = STAGES.map(([stage, where], index) => ({ stage, where, isSwept: index % 2 === 0 }));
+  const sweepCases = everySecond(crashCases.filter(({ isSwept }) => isSwept));
+  const rerunCases = everySecond(crashCases.filter(({ isSwept }) => !isSwept));
 
-  test.each(swept)(
-    'at the first write of $stage has its release brought $where by a sweep, and nobody is lost',
+  test.each(sweepCases)(
+    'after a crash at the first write of $stage, a sweep takes the release $where and loses no request',
     ({ stage, where }) =>
-      inPeace(async (shop) => {
-        await diesAt(shop, stage);
-        const swept = await sweep(shop);
+      withRecoveryChecks(async (shop) => {
+        await killRunnerInStage(shop, stage);
+        const sweepRun = await runSweep(shop);
 
-        expectStatus(swept, 'accepted', 'swept', 0);
-        expect(entriesOf(swept), swept.stdout).toMatchObject([{ phase: where === 'on' ? 'promoted' : 'rolled-back' }]);
+        expectStatus(sweepRun, 'accepted', 'swept', 0);
+        expect(entriesOf(sweepRun), sweepRun.stdout).toMatchObject([
+          { phase: where === 'on' ? 'promoted' : 'rolled-back' },
+        ]);
         expect(imageOfStable(shop)).toBe(where === 'on' ? GOOD : STABLE);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
-  test.each(resumed)(
-    'at the first write of $stage has its release finished by the next run, and nobody is lost',
+  test.each(rerunCases)(
+    'after a crash at the first write of $stage, the next run finishes the release and loses no request',
     ({ stage }) =>
-      inPeace(async (shop) => {
-        await diesAt(shop, stage);
+      withRecoveryChecks(async (shop) => {
+        await killRunnerInStage(shop, stage);
         const next = await shop.release(TWO_WEIGHTS);
 
         expect(next.code, next.stdout).toBe(0);
         expect(imageOfStable(shop)).toBe(GOOD);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 
   test.each(['restore-route', 'remove-canary', 'remove-service', 'unclaim'])(
-    'while it rolls back, at the first write of %s, leaves the rest to a sweep',
+    'a sweep finishes a rollback whose runner died at the first write of %s',
     (stage) =>
-      inPeace(async (shop) => {
+      withRecoveryChecks(async (shop) => {
         const die = new AbortController();
         atFirstWriteOf(shop, `rolling-back/${stage}`, true, () => die.abort());
         const run = begin(shop, { interval: '60s' }, { die: die.signal });
         await run.said(HOLDING);
         await annotate(shop, 'abort');
         expect((await run.ended).signal).toBe('SIGKILL');
-        const swept = await sweep(shop);
+        const sweepRun = await runSweep(shop);
 
-        expectStatus(swept, 'accepted', 'swept', 0);
+        expectStatus(sweepRun, 'accepted', 'swept', 0);
         expect(imageOfStable(shop)).toBe(STABLE);
       })(),
-    DEAD_MS,
+    DEAD_RUN_TIMEOUT_MS,
   );
 });

@@ -10,15 +10,15 @@ import { REFUSED_OTHER_RELEASE } from './log-lines.ts';
 import { BAD, canaryWeight, expectClean, expectRejected, GOOD, STABLE } from './shop.ts';
 import { entriesOf, expectStatus, imageOfStable } from './steering.ts';
 
-describe('before anything is written', () => {
+describe('pre-flight checks under Flagger or Argo Rollouts', () => {
   test(
-    "the engine's inputs are mistakes that name its object, and `engine: none` refuses",
+    'rejects inputs that the Flagger Canary owns and `engine: none`, and writes nothing',
     under('Flagger', async (shop) => {
-      const given = await shop.start({ weights: '10', route: 'httproute/checkout' }).ended;
-      expectStatus(given, 'rejected', 'invalid-config', 1);
-      expect(rulesIn(given)).toEqual(['input-owned-by-controller', 'input-owned-by-controller']);
+      const release = await shop.start({ weights: '10', route: 'httproute/checkout' }).ended;
+      expectStatus(release, 'rejected', 'invalid-config', 1);
+      expect(rulesIn(release)).toEqual(['input-owned-by-controller', 'input-owned-by-controller']);
       for (const input of ['`weights`', '`route`'])
-        expectFinding(given, 'input-owned-by-controller', 'error', 'Canary shop/checkout', input);
+        expectFinding(release, 'input-owned-by-controller', 'error', 'Canary shop/checkout', input);
       expectFinding(
         await shop.start({ until: '25' }).ended,
         'controller-until-weight',
@@ -34,23 +34,23 @@ describe('before anything is written', () => {
   );
 
   test(
-    'missing rights are named with their Role',
+    'reports missing RBAC permissions for Argo Rollouts with their Role',
     under('Argo', async (shop) => {
-      const as = (apiGroups: string[], verbs: string[]) => ({
+      const buildRbacInputs = (apiGroups: string[], verbs: string[]) => ({
         kubeconfig: shop.cluster.kubeconfig(shop.cluster.token('deployer', [{ apiGroups, resources: ['*'], verbs }])),
       });
-      const blind = await shop.start(
-        as(['', 'apps', 'coordination.k8s.io', 'discovery.k8s.io', 'autoscaling', 'keda.sh'], ['*']),
+      const withoutArgoAccess = await shop.start(
+        buildRbacInputs(['', 'apps', 'coordination.k8s.io', 'discovery.k8s.io', 'autoscaling', 'keda.sh'], ['*']),
       ).ended;
-      expectFinding(blind, 'rbac-missing', 'warning', 'Argo Rollouts');
-      expect(blind.summary).toContain('rollouts/status');
-      const reader = await shop.start(as(['*'], ['get', 'list'])).ended;
-      expectFinding(reader, 'rbac-missing', 'error', 'rollouts: patch; rollouts/status: patch.');
+      expectFinding(withoutArgoAccess, 'rbac-missing', 'warning', 'Argo Rollouts');
+      expect(withoutArgoAccess.summary).toContain('rollouts/status');
+      const withReadOnlyAccess = await shop.start(buildRbacInputs(['*'], ['get', 'list'])).ended;
+      expectFinding(withReadOnlyAccess, 'rbac-missing', 'error', 'rollouts: patch; rollouts/status: patch.');
     }),
   );
 
   test(
-    "a Deployment that shares a Rollout's name is not taken for it",
+    'does not mistake a Deployment for the Argo Rollout of the same name',
     under('Argo', async (shop) => {
       shop.cluster.apply(shopObjects({ replicas: 0 }));
       expectStatus(await shop.start().ended, 'rejected', 'stable-not-healthy', 1);
@@ -64,7 +64,7 @@ describe('before anything is written', () => {
   );
 
   test(
-    'a metric that would count both versions as one is refused',
+    'rejects a metric whose selector matches both stable and the canary',
     under('Argo', async (shop) => {
       await shop.users();
       const release = await shop.start({ metrics: ERRORS_METRIC.replaceAll('{{pods}}', '{{deployment}}-.*') }).ended;
@@ -74,9 +74,9 @@ describe('before anything is written', () => {
   );
 });
 
-describe('a followed release', () => {
+describe('a release that Argo Rollouts runs', () => {
   test(
-    'takes the template of a Rollout from a manifest',
+    "takes an Argo Rollout's pod template from `manifest`",
     under('Argo', async (shop) => {
       const workspace = mkdtempSync(join(tmpdir(), 'followed-'));
       onTestFinished(() => rmSync(workspace, { recursive: true }));
@@ -85,15 +85,15 @@ describe('a followed release', () => {
         join(workspace, 'app.json'),
         JSON.stringify(merged(app, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' })),
       );
-      const release = () => shop.start({ image: '', manifest: 'app.json' }, { workspace }).ended;
-      expect((await release()).outputs).toMatchObject({ status: 'promoted', 'steps-completed': '2' });
+      const runRelease = () => shop.start({ image: '', manifest: 'app.json' }, { workspace }).ended;
+      expect((await runRelease()).outputs).toMatchObject({ status: 'promoted', 'steps-completed': '2' });
       expect(templateIn(shop.engine.holder()).metadata?.annotations).toMatchObject({ colour: 'green' });
-      expectStatus(await release(), 'unchanged', 'already-running', 0);
+      expectStatus(await runRelease(), 'unchanged', 'already-running', 0);
     }),
   );
 
   test(
-    'is kept by a cancel, joined by the next run, left at `timeout` and judged again by `resume`',
+    'an Argo release survives a cancellation and a `timeout`, and `resume` analyses it again',
     under('Argo with workloadRef', async (shop) => {
       await shop.users();
       expectStatus(await (await shop.underWay({ 'on-cancel': 'keep' })).cancel(), 'paused', 'paused', 0);
@@ -108,7 +108,7 @@ describe('a followed release', () => {
   );
 
   test(
-    'that ended before the job with `resume` gives that job its outcome',
+    '`resume` reports the outcome of an Argo release that ended before the job started',
     under('Argo', async (shop) => {
       await shop.start({ image: BAD, until: '20' }).ended;
       await pass(40_000);
@@ -121,7 +121,7 @@ describe('a followed release', () => {
   );
 
   test(
-    'hears kubectl, but no line that was meant for another release',
+    'obeys a command annotation on the Rollout, unless it names another release',
     under('Argo', async (shop) => {
       const running = await shop.underWay();
       const annotate = (command: string): void =>
@@ -137,7 +137,7 @@ describe('a followed release', () => {
   );
 
   test(
-    'halts where no controller takes it up, and a sweep tells what came of it when GitHub can be told',
+    'halts if the controller is down, and a later sweep reports the outcome once GitHub accepts it',
     under('Argo', async (shop) => {
       shop.engine.isDown = true;
       expectStatus(await shop.start({ 'ready-timeout': '10s' }).ended, 'halted', 'engine-failed', 1);
@@ -153,20 +153,20 @@ describe('a followed release', () => {
   );
 
   test(
-    'is aborted when our metrics have no data for `no-data-timeout`, across steps',
+    'rolls back an Argo release whose metrics have no data for `no-data-timeout`, across steps',
     under('Argo', async (shop) => {
       await shop.users();
       const metrics = ERRORS_METRIC.replaceAll('pod=~', `pod=~"checkout-${hashOf(shop.engine.holder())}-.*", pod=~`);
       expectStatus(await shop.start({ metrics, 'no-data-timeout': '30s' }).ended, 'rolled-back', 'metric-no-data', 1);
-      const unjudged = await shop.start({ metrics }).ended;
-      expect(unjudged.result.warnings).toContain(
+      const unanalysedRelease = await shop.start({ metrics }).ended;
+      expect(unanalysedRelease.result.warnings).toContain(
         'The release was promoted before metric "errors" had enough data for an analysis',
       );
     }),
   );
 
   test(
-    'that no job of ours began can be aborted, whatever stands in the place of a note',
+    'aborts an Argo release that the action did not start, even if its release annotation is corrupt',
     under('Argo', async (shop) => {
       change(shop.cluster, shop.engine.object(), {
         metadata: { annotations: { 'canary-rollout.github.io/release': '{"id":' } },
@@ -180,9 +180,11 @@ describe('a followed release', () => {
   );
 });
 
-describe('a Canary and its primary that an uninstalled Flagger has left', () => {
-  /** The user has scaled the Deployment up again, and applied a route and a Service that selects the pods of `app`. */
-  const leaveBehind = async (shop: Followed, app: string): Promise<void> => {
+describe('a Canary and primary left by an uninstalled Flagger', () => {
+  /**
+   * Stops Flagger, scales the Deployment up again, and applies a route and a Service that selects the pods of `app`.
+   */
+  const simulateUninstalledFlagger = async (shop: Followed, app: string): Promise<void> => {
     shop.engine.isDown = true;
     shop.cluster.delete('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop', 'checkout');
     shop.cluster.delete('v1', 'Service', 'shop', 'checkout-canary');
@@ -193,15 +195,15 @@ describe('a Canary and its primary that an uninstalled Flagger has left', () => 
     await shop.until('the gateway', () => (shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length ?? 0) > 0);
     await shop.users();
   };
-  const NATIVE = { weights: '20, 50', interval: '10s', metrics: ERRORS_METRIC };
+  const NATIVE_INPUTS = { weights: '20, 50', interval: '10s', metrics: ERRORS_METRIC };
 
   test(
-    'are ignored where the Service selects the Deployment again: it is released natively, step by step',
+    "ignores Flagger's leftovers and releases natively if the Service selects the Deployment again",
     under('Flagger', async (shop) => {
-      await leaveBehind(shop, 'checkout');
-      const leftovers = () => [shop.engine.object(), shop.object('Deployment', 'checkout-primary')];
-      const before = structuredClone(leftovers());
-      const release = await shop.release(NATIVE, { timeoutMs: 600_000 });
+      await simulateUninstalledFlagger(shop, 'checkout');
+      const readLeftovers = () => [shop.engine.object(), shop.object('Deployment', 'checkout-primary')];
+      const before = structuredClone(readLeftovers());
+      const release = await shop.release(NATIVE_INPUTS, { timeoutMs: 600_000 });
 
       expectStatus(release, 'promoted', 'completed', 0);
       expect(release.result.steps).toMatchObject([
@@ -211,17 +213,17 @@ describe('a Canary and its primary that an uninstalled Flagger has left', () => 
       const weights = shop.cluster.writes().map(canaryWeight);
       expect(weights.filter((weight) => weight !== undefined).slice(0, 3)).toEqual([20, 50, 100]);
       expect(imageOfStable(shop)).toBe(GOOD);
-      expect(leftovers()).toEqual(before);
+      expect(readLeftovers()).toEqual(before);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
   test(
-    'still own the Deployment where the Service selects the primary',
+    "treats the Deployment as Flagger's while the Service still selects the primary",
     under('Flagger', async (shop) => {
-      await leaveBehind(shop, 'checkout-primary');
-      const release = await shop.release(NATIVE);
+      await simulateUninstalledFlagger(shop, 'checkout-primary');
+      const release = await shop.release(NATIVE_INPUTS);
 
       expectRejected(shop, release, 'invalid-config');
       expectFinding(release, 'input-owned-by-controller', 'error', 'Canary shop/checkout');

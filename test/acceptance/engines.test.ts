@@ -7,25 +7,34 @@ import { FOLLOWING } from './log-lines.ts';
 import { BAD, GOOD, STABLE } from './shop.ts';
 import { entriesOf, expectStatus, lastWord } from './steering.ts';
 
-const ENGINES = (['Flagger', 'Argo', 'Argo with workloadRef'] as const).slice(0, process.env['FULL'] === '1' ? 3 : 1);
-const NEXT = 'registry.example/checkout:1.4.3';
-const ON_NEXT = { event: pullRequestEvent({ number: 8, headSha: OTHER_HEAD }), env: { GITHUB_RUN_ID: '10' } };
+const CONTROLLERS = (['Flagger', 'Argo', 'Argo with workloadRef'] as const).slice(
+  0,
+  process.env['FULL'] === '1' ? 3 : 1,
+);
+const NEXT_IMAGE = 'registry.example/checkout:1.4.3';
+const NEXT_PULL_REQUEST_RUN = {
+  event: pullRequestEvent({ number: 8, headSha: OTHER_HEAD }),
+  env: { GITHUB_RUN_ID: '10' },
+};
 
-describe.each(ENGINES)('a release that %s carries out', (name) => {
+describe.each(CONTROLLERS)('a release that %s runs', (name) => {
   test(
-    "fails the job with the engine's reason, and the next one is not blamed for it",
+    "fails the job with the controller's reason, and does not blame the next release for it",
     under(name, async (shop) => {
-      const bad = await shop.start({ image: BAD }).ended;
-      expectStatus(bad, 'rolled-back', 'metric-failed', 1);
-      expect(bad.outputs).toMatchObject({ 'final-weight': '0', 'failed-metric': expect.stringContaining('success') });
+      const badRelease = await shop.start({ image: BAD }).ended;
+      expectStatus(badRelease, 'rolled-back', 'metric-failed', 1);
+      expect(badRelease.outputs).toMatchObject({
+        'final-weight': '0',
+        'failed-metric': expect.stringContaining('success'),
+      });
       expect(shop.comment()).toMatch(/🔴.*rolled back at 20.*(success rate 50|assessed Failed)/);
-      const good = await shop.start().ended;
-      expectStatus(good, 'promoted', 'completed', 0);
-      expect(good.result.steps.map(({ weight, verdict }) => `${weight} ${verdict}`)).toEqual([
+      const goodRelease = await shop.start().ended;
+      expectStatus(goodRelease, 'promoted', 'completed', 0);
+      expect(goodRelease.result.steps.map(({ weight, verdict }) => `${weight} ${verdict}`)).toEqual([
         '20 passed',
         '50 passed',
       ]);
-      expect(good.annotations).toEqual([]);
+      expect(goodRelease.annotations).toEqual([]);
       expect(shop.cluster.writes().filter(({ verb }) => verb !== 'patch')).toEqual([]);
       expectStatus(await shop.start().ended, 'unchanged', 'already-running', 0);
       expectOver(shop, GOOD);
@@ -33,7 +42,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'is paused, listed, resumed and promoted by other jobs',
+    "other jobs can pause, list, resume and promote a controller's release",
     under(name, async (shop) => {
       const running = await shop.underWay();
       expectStatus(await shop.give('resume'), 'rejected', 'command-refused', 1);
@@ -49,7 +58,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'is aborted by a comment on its own pull request, and on no other',
+    "aborts a controller's release only for a comment on that release's pull request",
     under(name, async (shop) => {
       const running = await shop.underWay();
       const abortOn = (issue: number) =>
@@ -66,7 +75,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'is aborted by a cancel, also before the engine has noticed it',
+    "a cancellation aborts a controller's release, even before the controller has noticed it",
     under(name, async (shop) => {
       const running = shop.start({}, { skipPost: false });
       await running.said(FOLLOWING);
@@ -78,7 +87,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'is aborted by our judge where it is within the limits and worse than stable',
+    "rolls back a canary that is within the controller's thresholds but worse than stable",
     under(name, async (shop) => {
       await shop.users();
       const release = await shop.start({ image: 'registry.example/checkout:2-bad25', metrics: ERRORS_METRIC }).ended;
@@ -90,7 +99,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'goes on after `until`, and a sweep brings its end to the pull request once',
+    'the controller continues after `until`, and a sweep reports the outcome on the pull request once',
     under(name, async (shop) => {
       expectStatus(await shop.start({ image: BAD, until: '20' }).ended, 'paused', 'paused', 0);
       await pass(90_000);
@@ -103,18 +112,18 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'whose runner died while it was paused is ended by the next one, which tells its pull request',
+    'a new release supersedes a paused one whose runner died, and reports that on its pull request',
     under(name, async (shop) => {
       await (await shop.underWay()).die();
       await shop.give('pause');
-      expectStatus(await shop.start({ image: NEXT }, ON_NEXT).ended, 'promoted', 'completed', 0);
+      expectStatus(await shop.start({ image: NEXT_IMAGE }, NEXT_PULL_REQUEST_RUN).ended, 'promoted', 'completed', 0);
       expect(shop.comment(7)).toMatch(/superseded: Replaced by a release of .*1\.4\.3/);
-      expectOver(shop, NEXT);
+      expectOver(shop, NEXT_IMAGE);
     }),
   );
 
   test(
-    'is not called promoted when somebody sets the image back',
+    "reports a controller's release as superseded, not promoted, when the image is reverted",
     under(name, async (shop) => {
       const running = await shop.underWay();
       shop.setImage(STABLE);
@@ -123,7 +132,7 @@ describe.each(ENGINES)('a release that %s carries out', (name) => {
   );
 
   test(
-    'under GitOps waits for its image, past the failure before it, and writes nothing',
+    'under GitOps, waits for its own image despite an earlier failure, and writes nothing',
     under(name, async (shop) => {
       change(shop.cluster, shop.engine.holder(), {
         metadata: { labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } },

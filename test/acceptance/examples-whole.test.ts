@@ -1,4 +1,4 @@
-// examples/helm and examples/apply, as written. Helm is a mock: test/e2e/real-node/shapes.ts has the real one.
+// Runs examples/helm and examples/apply unmodified. Helm is a mock here; test/e2e/real-node/shapes.ts uses real Helm.
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,19 +17,19 @@ import { imageIn } from './whole.ts';
 
 const OLD_IMAGE = 'ghcr.io/acme/checkout:1.4.1';
 
-/** The chart has no other syntax than `{{ .Values.PATH }}`. */
-const render = (set: Readonly<Record<string, string>>): readonly KubeObject[] => {
+/** Renders the example chart, whose only template syntax is `{{ .Values.PATH }}`. */
+const renderExampleChart = (overrides: Readonly<Record<string, string>>): readonly KubeObject[] => {
   const chart = join(readExample('helm').path, 'chart');
   const values = parse(readFileSync(join(chart, 'values.yaml'), 'utf8'));
-  const value = (_: string, path: string): string =>
-    set[path] ?? path.split('.').reduce((all, key) => all[key], values);
+  const resolveValue = (_: string, path: string): string =>
+    overrides[path] ?? path.split('.').reduce((parent, key) => parent[key], values);
   return globSync(join(chart, 'templates/*.yaml'))
-    .map((file) => readFileSync(file, 'utf8').replaceAll(/\{\{ \.Values\.([\w.]+) \}\}/g, value))
+    .map((file) => readFileSync(file, 'utf8').replaceAll(/\{\{ \.Values\.([\w.]+) \}\}/g, resolveValue))
     .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as KubeObject));
 };
 
-/** As the first `kubectl apply` or `helm install` leaves them, once the migration is over. */
-const installed = ({ name, manifests }: Example): readonly KubeObject[] =>
+/** Returns the example's objects as the first `kubectl apply` or `helm install` leaves them after the migration. */
+const buildInstalledObjects = ({ name, manifests }: Example): readonly KubeObject[] =>
   manifests
     .filter(({ kind }) => kind !== 'Job')
     .map((object) => {
@@ -38,41 +38,41 @@ const installed = ({ name, manifests }: Example): readonly KubeObject[] =>
       return { ...object, metadata: { ...object.metadata, namespace: 'shop', annotations } };
     });
 
-const play = (name: string, behaviour: string) => {
+const runExampleRelease = (name: string, behaviour: string) => {
   const example = readExample(name);
-  const scenario = SCENARIOS.find((one) => one.name === behaviour);
+  const scenario = SCENARIOS.find((candidate) => candidate.name === behaviour);
   if (scenario === undefined) throw new Error(`There is no scenario ${behaviour}`);
   return withExample(
-    { ...example, manifests: installed(example) },
+    { ...example, manifests: buildInstalledObjects(example) },
     scenario,
     async ({ sandbox: { cluster }, trigger }) => {
       const workspace = mkdtempSync(join(tmpdir(), 'canary-example-'));
       cpSync(example.path, workspace, { recursive: true });
-      const helm = name === 'helm' ? mockHelm(cluster, render, {}) : null;
-      const remove = helm && provideProgram(process.env['PATH'] ?? '', 'helm', helm.program);
+      const helm = name === 'helm' ? mockHelm(cluster, renderExampleChart, {}) : null;
+      const removeHelm = helm && provideProgram(process.env['PATH'] ?? '', 'helm', helm.program);
       const migrations: string[] = [];
       runJobs(cluster, migrations);
       const [run] = await trigger(pushEvent(COMMIT), { workspace }).finally(() => {
-        remove?.();
+        removeHelm?.();
         rmSync(workspace, { recursive: true });
       });
       const { findings } = JSON.parse(run?.outputs['result'] ?? 'null') as Result;
-      const found = {
+      const outcome = {
         status: run?.outputs['status'],
         warnings: findings.filter(({ severity }) => severity !== 'note').map(({ rule }) => rule),
         images: cluster.list('apps/v1', 'Deployment', 'shop').map(imageIn),
         migrations,
       };
-      return { found, revisions: helm?.history.length, log: run?.stdout };
+      return { found: outcome, revisions: helm?.history.length, log: run?.stdout };
     },
   );
 };
 
 describe.each(['helm', 'apply'])('examples/%s', (name) => {
-  test('migrates once, then promotes web and worker', async () => {
-    const { found, revisions, log } = await play(name, 'equal');
+  test('the example migrates once, then promotes the web and worker Deployments', async () => {
+    const { found: outcome, revisions, log } = await runExampleRelease(name, 'equal');
 
-    expect(found, log).toEqual({
+    expect(outcome, log).toEqual({
       status: 'promoted',
       warnings: [],
       images: [NEW_IMAGE, NEW_IMAGE],
@@ -81,19 +81,17 @@ describe.each(['helm', 'apply'])('examples/%s', (name) => {
     expect(revisions).toBe(name === 'helm' ? 2 : undefined);
   });
 
-  test('leaves web and worker on the old version when 5% of the requests fail', async () => {
-    const { found, revisions, log } = await play(name, '500-for-5%');
+  test('keeps the web and worker Deployments on the old version when 5% of requests fail', async () => {
+    const { found: outcome, revisions, log } = await runExampleRelease(name, '500-for-5%');
 
-    expect(found, log).toMatchObject({ status: 'rolled-back', images: [OLD_IMAGE, OLD_IMAGE] });
+    expect(outcome, log).toMatchObject({ status: 'rolled-back', images: [OLD_IMAGE, OLD_IMAGE] });
     expect(revisions).toBe(name === 'helm' ? 1 : undefined);
   });
 });
 
-test('examples/helm/manifests.yaml is what the chart renders', () => {
-  const sorted = (objects: readonly KubeObject[]): readonly KubeObject[] =>
-    objects.toSorted((one, other) =>
-      `${one.kind} ${one.metadata.name}`.localeCompare(`${other.kind} ${other.metadata.name}`),
-    );
+test('examples/helm/manifests.yaml matches the rendered chart', () => {
+  const sortObjects = (objects: readonly KubeObject[]): readonly KubeObject[] =>
+    objects.toSorted((a, b) => `${a.kind} ${a.metadata.name}`.localeCompare(`${b.kind} ${b.metadata.name}`));
 
-  expect(sorted(readExample('helm').manifests)).toEqual(sorted(render({})));
+  expect(sortObjects(readExample('helm').manifests)).toEqual(sortObjects(renderExampleChart({})));
 });

@@ -4,37 +4,41 @@ import { openSandboxWorld } from '../e2e/faults/sandbox-world.ts';
 import { scheduleOf, scheduleText } from '../e2e/faults/schedule.ts';
 import { dossierOf, problemsOf, runTrial } from '../e2e/faults/trial.ts';
 
-/** Chosen for what they bring together in little time; `npm run e2e -- schedules --full` draws hundreds. */
+/** These seeds combine many faults in a short run. `npm run e2e -- schedules --full` runs hundreds of seeds. */
 const SEEDS = ['1', '11', '34', '53'];
 
-/** One for each way in which a fault decides the outcome; `npm run e2e -- faults --full` tries them all. */
-const CELLS = ['api 422 while committed', 'metrics missing arm while progressing'];
+/**
+ * The sample has one case for each way in which a fault decides the outcome. `npm run e2e -- faults --full` runs all
+ * cases.
+ */
+const SAMPLED_CASES = ['api 422 while committed', 'metrics missing arm while progressing'];
 
-describe.concurrent('a server in trouble', () => {
-  test.each(CASES.filter((one) => CELLS.includes(nameOf(one))).map((one) => [nameOf(one), one] as const))(
-    'has the outcome that is promised: %s',
-    async (_name, one) => {
-      const { world, close } = await openSandboxWorld(1);
-      try {
-        const tried = await runCase(world, one, { gitHubIsDead: false });
+describe.concurrent('a failing API server or metrics provider', () => {
+  test.each(
+    CASES.filter((faultCase) => SAMPLED_CASES.includes(nameOf(faultCase))).map(
+      (faultCase) => [nameOf(faultCase), faultCase] as const,
+    ),
+  )('ends with the expected outcome under a server fault: %s', async (_name, faultCase) => {
+    const { world: environment, close } = await openSandboxWorld(1);
+    try {
+      const trial = await runCase(environment, faultCase, { gitHubIsDead: false });
 
-        expect(wrongIn(world, one, tried), dossierOf(tried)).toEqual([]);
-      } finally {
-        await close();
-      }
-    },
-  );
+      expect(wrongIn(environment, faultCase, trial), dossierOf(trial)).toEqual([]);
+    } finally {
+      await close();
+    }
+  });
 });
 
 describe.concurrent('random faults', () => {
   test.each(SEEDS.map((seed) => [seed, scheduleText(scheduleOf(seed))]))(
-    'never keep a release from a safe end: seed %s: %s',
+    'a release ends safely under the random faults of seed %s: %s',
     async (seed) => {
-      const { world, close } = await openSandboxWorld(1);
+      const { world: environment, close } = await openSandboxWorld(1);
       try {
-        const tried = await runTrial(world, scheduleOf(seed));
+        const trial = await runTrial(environment, scheduleOf(seed));
 
-        expect(problemsOf(world, tried), dossierOf(tried)).toEqual([]);
+        expect(problemsOf(environment, trial), dossierOf(trial)).toEqual([]);
       } finally {
         await close();
       }

@@ -2,21 +2,25 @@ import { describe, expect, test } from 'vitest';
 import { expectFinding } from './findings.ts';
 import { expectRejected, expectUntouched, inShop } from './shop.ts';
 
-const GROUPS = ['', 'apps', 'autoscaling', 'discovery.k8s.io', 'coordination.k8s.io', 'keda.sh'];
-const EVERYWHERE = { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'watch', 'create', 'delete'] };
-const OWN = { apiGroups: GROUPS, resources: ['*'], verbs: ['list', 'patch'] };
-const routes = (resource: string, ...verbs: readonly string[]) => ({
+const WORKLOAD_API_GROUPS = ['', 'apps', 'autoscaling', 'discovery.k8s.io', 'coordination.k8s.io', 'keda.sh'];
+const ALL_GROUPS_RULE = { apiGroups: ['*'], resources: ['*'], verbs: ['get', 'watch', 'create', 'delete'] };
+const WORKLOAD_RULE = { apiGroups: WORKLOAD_API_GROUPS, resources: ['*'], verbs: ['list', 'patch'] };
+const buildGatewayPolicyRule = (resource: string, ...verbs: readonly string[]) => ({
   apiGroups: ['gateway.networking.k8s.io'],
   resources: [resource],
   verbs: [...verbs],
 });
 
-describe.concurrent('a route that is not named', () => {
+describe.concurrent('route auto-detection', () => {
   test(
-    'is found beside kinds that may not be listed, with a warning, in few requests',
+    'finds the route in few requests, and warns about route kinds that it may not list',
     inShop({ rps: 50 }, async (shop) => {
-      const token = shop.cluster.token('deployer', [EVERYWHERE, OWN, routes('httproutes', 'list', 'patch')]);
-      const before = shop.cluster.calls.length;
+      const token = shop.cluster.token('deployer', [
+        ALL_GROUPS_RULE,
+        WORKLOAD_RULE,
+        buildGatewayPolicyRule('httproutes', 'list', 'patch'),
+      ]);
+      const callCount = shop.cluster.calls.length;
       const release = await shop.release({ command: 'plan', route: '', kubeconfig: shop.cluster.kubeconfig(token) });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'planned' });
@@ -28,20 +32,25 @@ describe.concurrent('a route that is not named', () => {
         'grpcroutes.gateway.networking.k8s.io',
         'namespace shop',
       );
-      const asked = shop.cluster.calls.slice(before).filter(({ user }) => user === 'deployer');
-      const paths = asked.map(({ path }) => path.split('?')[0] ?? '');
-      // Once to find the workload's owner, once to find the route.
+      const deployerCalls = shop.cluster.calls.slice(callCount).filter(({ user }) => user === 'deployer');
+      const paths = deployerCalls.map(({ path }) => path.split('?')[0] ?? '');
+      // API discovery runs twice: once to find the workload's owner, and once to find the route.
       expect(paths.filter((path) => path === '/apis')).toHaveLength(2);
-      expect(asked.filter(({ verb, resource }) => verb === 'list' && resource === 'httproutes')).toHaveLength(1);
+      expect(deployerCalls.filter(({ verb, resource }) => verb === 'list' && resource === 'httproutes')).toHaveLength(
+        1,
+      );
       expectUntouched(shop);
     }),
   );
 
   test(
-    'needs the right to write it, and nothing on the kinds of other routers',
+    'requires permission to patch the detected route, but not the kinds of other routers',
     inShop({ rps: 50 }, async (shop) => {
-      const found = [routes('httproutes', 'list'), routes('grpcroutes', 'list')];
-      const token = shop.cluster.token('deployer', [EVERYWHERE, OWN, ...found]);
+      const listOnlyRules = [
+        buildGatewayPolicyRule('httproutes', 'list'),
+        buildGatewayPolicyRule('grpcroutes', 'list'),
+      ];
+      const token = shop.cluster.token('deployer', [ALL_GROUPS_RULE, WORKLOAD_RULE, ...listOnlyRules]);
       const release = await shop.release({ route: '', kubeconfig: shop.cluster.kubeconfig(token) });
 
       expectRejected(shop, release, 'forbidden');
@@ -53,7 +62,7 @@ describe.concurrent('a route that is not named', () => {
 });
 
 test(
-  'a kind of route that is refused is answered with the way out',
+  'rejects the route kind of an archived router, and explains why',
   inShop({}, async (shop) => {
     const release = await shop.release({ route: 'osm/checkout' });
 

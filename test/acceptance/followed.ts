@@ -18,35 +18,47 @@ export const PLAYERS = {
 
 export interface Followed extends Shop {
   readonly engine: Player;
-  /** A run for the pull request 7. */
+  /** Starts a run for pull request 7. */
   start(inputs?: Inputs, run?: Partial<RunOptions>): Running;
-  /** Once it holds its first weight. */
+  /** Starts a run, and resolves when the controller has reached its first weight. */
   underWay(inputs?: Inputs, run?: Partial<RunOptions>): Promise<Running>;
-  /** Another run, of no pull request. */
+  /** Sends a command from another run, which belongs to no pull request. */
   give(command: string, inputs?: Inputs, run?: Partial<RunOptions>): Promise<Release>;
   comment(issue?: number): string;
-  /** As kubectl or a delivery tool does. */
+  /** Changes the image directly, as kubectl or a delivery tool does. */
   setImage(image: string): void;
+  /** Starts user traffic, and waits 15 seconds. */
   users(): Promise<void>;
 }
 
 export const OTHER_HEAD = 'abad1dea'.repeat(5);
-const PULLS = [
+const PULL_REQUESTS = [
   { number: 7, headSha: HEAD },
   { number: 8, headSha: OTHER_HEAD },
 ];
-const BARE: Inputs = { route: '', weights: '', interval: '', drain: '', comment: 'auto', 'commit-status': 'auto' };
+const CONTROLLER_INPUTS: Inputs = {
+  route: '',
+  weights: '',
+  interval: '',
+  drain: '',
+  comment: 'auto',
+  'commit-status': 'auto',
+};
 const timeoutMs = 1_000_000;
 const LAST_RELEASE = 'canary-rollout.github.io/last-release';
 
 export const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-const followedIn = (shop: Shop, engine: Player): Followed => {
+const createControllerShop = (shop: Shop, controller: Player): Followed => {
   const start: Followed['start'] = (inputs, run) =>
-    begin(shop, { ...BARE, ...inputs }, { timeoutMs, event: pullRequestEvent({ number: 7, headSha: HEAD }), ...run });
+    begin(
+      shop,
+      { ...CONTROLLER_INPUTS, ...inputs },
+      { timeoutMs, event: pullRequestEvent({ number: 7, headSha: HEAD }), ...run },
+    );
   return {
     ...shop,
-    engine,
+    engine: controller,
     start,
     underWay: async (inputs, run) => {
       const running = start(inputs, run);
@@ -55,7 +67,7 @@ const followedIn = (shop: Shop, engine: Player): Followed => {
     },
     give: (command, inputs, run) =>
       shop.release(
-        { ...BARE, command, image: '', ...inputs },
+        { ...CONTROLLER_INPUTS, command, image: '', ...inputs },
         {
           timeoutMs,
           event: pushEvent('c0ffee00'.repeat(5)),
@@ -66,8 +78,8 @@ const followedIn = (shop: Shop, engine: Player): Followed => {
     comment: (number = 7) =>
       shop.github.comments.find(({ issue, body }) => issue === number && body.startsWith('<!--'))?.body ?? '',
     setImage: (image) => {
-      const containers = templateIn(engine.holder()).spec.containers.map((one) => ({ ...one, image }));
-      change(shop.cluster, engine.holder(), { spec: { template: { spec: { containers } } } });
+      const containers = templateIn(controller.holder()).spec.containers.map((container) => ({ ...container, image }));
+      change(shop.cluster, controller.holder(), { spec: { template: { spec: { containers } } } });
     },
     users: async () => {
       shop.traffic.start({ rps: 20, target: 'httproute/checkout' });
@@ -76,18 +88,25 @@ const followedIn = (shop: Shop, engine: Player): Followed => {
   };
 };
 
-/** A test's body in a shop whose app a controller has. */
+/** Wraps a test body in a shop whose app is managed by a mock Flagger or Argo Rollouts controller. */
 export const under = (name: keyof typeof PLAYERS, body: (shop: Followed) => Promise<void>): (() => Promise<void>) =>
   inShop(
-    { objects: [], github: { pulls: PULLS, roles: { mona: 'write' } }, prometheus: { scrapeIntervalMs: 3_000 } },
+    {
+      objects: [],
+      github: { pulls: PULL_REQUESTS, roles: { mona: 'write' } },
+      prometheus: { scrapeIntervalMs: 3_000 },
+    },
     async (shop) => {
-      const engine = PLAYERS[name](shop.cluster);
+      const controller = PLAYERS[name](shop.cluster);
       await pass(1_000);
-      await body(followedIn(shop, engine));
+      await body(createControllerShop(shop, controller));
     },
   );
 
-/** Only the record of the last promotion is left: no note, and nothing that a command has switched. And stable runs this image. */
+/**
+ * Asserts that stable runs this image, that only the last-release annotation remains, and that no flag set by a command
+ * is still on.
+ */
 export const expectOver = ({ engine }: Followed, image: string): void => {
   expect(Object.keys(engine.object().metadata.annotations ?? {}).filter((key) => key !== LAST_RELEASE)).toEqual([]);
   expect(Object.values(engine.object().spec ?? {})).not.toContain(true);

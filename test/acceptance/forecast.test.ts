@@ -4,7 +4,7 @@ import { ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectUntouched, HEAD, openShop } from './shop.ts';
 
-interface Foretold {
+interface ForecastOutput {
   readonly placebo: { readonly releases: number; readonly rolledBack: number } | null;
   readonly metrics: readonly {
     readonly name: string;
@@ -14,9 +14,10 @@ interface Foretold {
   }[];
 }
 
-const foretoldIn = ({ result }: Release): Foretold => (result as unknown as { readonly foresight: Foretold }).foresight;
+const getForecast = ({ result }: Release): ForecastOutput =>
+  (result as unknown as { readonly foresight: ForecastOutput }).foresight;
 
-describe('a plan with a past', () => {
+describe('`plan` with metrics history', () => {
   let shop: Shop;
   let release: Release;
 
@@ -27,7 +28,7 @@ describe('a plan with a past', () => {
       prometheus: { scrapeIntervalMs: 1_000 },
       github: { pulls: [{ number: 7, headSha: HEAD }] },
     });
-    // The time until the plan asks comes to it: together 20 minutes, rounded.
+    // The history keeps growing until `plan` queries it, and then rounds to 20 minutes.
     shop.past({ app: 'checkout', ms: 20 * 60_000 - 20_000, rps: 100 });
     release = await shop.release(
       { command: 'plan', weights: '5, 20, 50', interval: '60s', metrics: ERRORS_METRIC, comment: 'true' },
@@ -37,7 +38,7 @@ describe('a plan with a past', () => {
 
   afterAll(() => shop.stop());
 
-  test('tells in the pull request what the past foretells', () => {
+  test('posts the forecast and backtest on the pull request', () => {
     const [comment] = shop.github.comments.map(({ body }) => body);
 
     expect(release.code).toBe(0);
@@ -47,21 +48,21 @@ describe('a plan with a past', () => {
     expect(comment).toMatch(/would cost about 2\d requests in 5s/);
   });
 
-  test('tells it in the summary, on the console and in the result too', () => {
+  test('includes the backtest in the summary, the log and `result`', () => {
     expect(release.summary).toContain('A/A runs');
     expect(release.stdout).toContain('A/A runs');
-    expect(foretoldIn(release).placebo?.releases).toBe(18);
+    expect(getForecast(release).placebo?.releases).toBe(18);
   });
 
-  test('measured traffic and failures as they were', () => {
-    const [errors] = foretoldIn(release).metrics;
+  test("measures stable's request rate and error rate from its history", () => {
+    const [errors] = getForecast(release).metrics;
 
     expect(errors?.name).toBe('errors');
     expect(errors?.requestsPerSecond).toBeCloseTo(100, -1);
     expect(errors?.failureRatio).toBeCloseTo(0.01, 2);
   });
 
-  test('writes nothing', () => {
+  test('`plan` writes nothing to the cluster', () => {
     expectUntouched(shop);
   });
 });

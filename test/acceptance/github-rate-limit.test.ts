@@ -7,41 +7,42 @@ import { expectClean, HEAD, inShop, type Release, type Shop, type ShopOptions } 
 import { begin, type Running, spoilCanary, weightsOf } from './steering.ts';
 
 const MINUTE = 60_000;
-const REPORTS = { comment: 'auto', 'commit-status': 'auto' };
-const CHECK = { checks: '- workflow: t.yml\n  within: 3m' };
-const RUN = { event: pushEvent(HEAD), timeoutMs: 180 * MINUTE };
-const TEXT = `run-name: t \${{ inputs.check-id }}\non: { workflow_dispatch: { inputs: { check-id: {}, weight: {} } } }`;
+const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto' };
+const WORKFLOW_CHECK_INPUTS = { checks: '- workflow: t.yml\n  within: 3m' };
+const RUN_OPTIONS = { event: pushEvent(HEAD), timeoutMs: 180 * MINUTE };
+const WORKFLOW_YAML = `run-name: t \${{ inputs.check-id }}\non: { workflow_dispatch: { inputs: { check-id: {}, weight: {} } } }`;
 
-const world = (
-  plays: (run: PlayedRun) => Partial<PlayedRun> = () => ({}),
+const buildShopOptions = (
+  customizeRun: (run: PlayedRun) => Partial<PlayedRun> = () => ({}),
   github: ShopOptions['github'] = {},
 ): ShopOptions => ({
   prometheus: { scrapeIntervalMs: 3_000 },
   github: {
     pulls: [{ number: 7, headSha: HEAD }],
     roles: { mona: 'write' },
-    workflows: [{ file: 't.yml', text: TEXT, plays }],
+    workflows: [{ file: 't.yml', text: WORKFLOW_YAML, plays: customizeRun }],
     ...github,
   },
 });
 
-const refused = ({ github }: Shop): readonly GitHubRequest[] => github.requests.filter(({ code }) => code === 403);
+const listForbiddenRequests = ({ github }: Shop): readonly GitHubRequest[] =>
+  github.requests.filter(({ code }) => code === 403);
 
-const dispatches = ({ github }: Shop): readonly number[] =>
+const listDispatchStatusCodes = ({ github }: Shop): readonly number[] =>
   github.requests.filter(({ path }) => path.endsWith('/dispatches')).map(({ code }) => code);
 
 describe('a release with five weights, a comment, a commit status and a workflow check', () => {
-  test.each(['60s', '12m'])('uses at most a twentieth of 1,000 requests with an interval of %s', (interval) =>
+  test.each(['60s', '12m'])("uses at most 50 of GitHub's 1,000 hourly requests with an interval of %s", (interval) =>
     inShop(
-      { ...world(() => ({ queuedMs: 8_000, takesMs: 2 * MINUTE }), { requestsPerHour: 1_000 }), rps: 4 },
+      { ...buildShopOptions(() => ({ queuedMs: 8_000, takesMs: 2 * MINUTE }), { requestsPerHour: 1_000 }), rps: 4 },
       async (shop) => {
         const steps = { weights: '5, 10, 20, 50, 80', interval, metrics: '- preset: auto', 'min-requests': '5' };
-        const release = await shop.release({ ...REPORTS, ...CHECK, ...steps }, RUN);
+        const release = await shop.release({ ...REPORTING_INPUTS, ...WORKFLOW_CHECK_INPUTS, ...steps }, RUN_OPTIONS);
 
         const { rateLimit, requests, runs, statuses } = shop.github;
         expect([release.outputs['status'], runs.length, statuses.at(-1)?.state]).toEqual(['promoted', 6, 'success']);
         expect(rateLimit.counted()).toBeLessThanOrEqual(1_000 / 20);
-        // The secondary limit: 500 requests an hour that generate content.
+        // GitHub's secondary rate limit allows 500 content-generating requests an hour.
         expect(requests.filter(({ method }) => method !== 'GET').length).toBeLessThanOrEqual(500 / 20);
         for (const weight of [5, 10, 20, 50, 80])
           expect(statuses.some(({ description }) => description.includes(`: ${weight}% of traffic`))).toBe(true);
@@ -50,17 +51,17 @@ describe('a release with five weights, a comment, a commit status and a workflow
   );
 });
 
-describe('a workflow is dispatched', () => {
+describe('dispatches of a workflow check', () => {
   // The first 422 is the pre-flight check of `actions: write`, on a ref that cannot exist.
   test.each([
     ['once for each check', {}, [422, 200, 200, 200]],
     ['twice only the first time when its file cannot be read', { lacks: ['contents'] }, [422, 422, 200, 200, 200]],
     ['twice only the first time on Enterprise Server', { hasRunDetails: false }, [422, 422, 204, 204, 204]],
-  ] as const)('%s', (_, github, codes) =>
-    inShop(world(undefined, github), async (shop) => {
-      const release = await shop.release({ ...CHECK, weights: '20, 50' }, RUN);
+  ] as const)("dispatches the check's workflow %s", (_, github, codes) =>
+    inShop(buildShopOptions(undefined, github), async (shop) => {
+      const release = await shop.release({ ...WORKFLOW_CHECK_INPUTS, weights: '20, 50' }, RUN_OPTIONS);
 
-      expect([release.outputs['status'], dispatches(shop)]).toEqual(['promoted', codes]);
+      expect([release.outputs['status'], listDispatchStatusCodes(shop)]).toEqual(['promoted', codes]);
     })(),
   );
 });
@@ -70,11 +71,11 @@ describe('an exhausted rate limit', () => {
     ['before the release', null],
     ['while the first check runs', FIRST_WORKFLOW_RUNNING],
     ['while a weight is held', SECOND_WORKFLOW_RUNNING],
-  ])('%s delays a check beyond `within`, and the release is promoted', (_, line) =>
-    inShop(world(), async (shop) => {
-      const running = begin(shop, { ...REPORTS, ...CHECK, weights: '20, 50' }, RUN);
+  ])('a rate limit reached %s delays a check beyond `within`, and the release is promoted', (_, line) =>
+    inShop(buildShopOptions(), async (shop) => {
+      const running = begin(shop, { ...REPORTING_INPUTS, ...WORKFLOW_CHECK_INPUTS, weights: '20, 50' }, RUN_OPTIONS);
       if (line !== null) await running.said(line);
-      const from = Date.now();
+      const start = Date.now();
       shop.github.rateLimit.drain(20 * MINUTE);
       const release = await running.ended;
 
@@ -82,19 +83,19 @@ describe('an exhausted rate limit', () => {
       expect(shop.github.runs.map(({ inputs }) => inputs['weight'])).toEqual(['0', '20', '50']);
       expect(shop.github.statuses.at(-1)?.state).toBe('success');
       expect(release.stdout).toMatch(/t\.yml is delayed: GitHub's rate limit/);
-      // Only what was on its way when the first refusal came.
-      const times = refused(shop).map(({ at }) => at);
+      // Only the requests that were in flight at the first 403 are rejected.
+      const times = listForbiddenRequests(shop).map(({ at }) => at);
       expect(Math.max(...times) - Math.min(...times)).toBeLessThan(1_000);
-      expect(Date.now() - from).toBeLessThan(23 * MINUTE);
+      expect(Date.now() - start).toBeLessThan(23 * MINUTE);
     })(),
   );
 
   test(
-    'does not hide a check that failed meanwhile',
+    'rolls back for a check that failed while the rate limit was exhausted',
     inShop(
-      world(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'failure' } : {})),
+      buildShopOptions(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'failure' } : {})),
       async (shop) => {
-        const running = begin(shop, CHECK, RUN);
+        const running = begin(shop, WORKFLOW_CHECK_INPUTS, RUN_OPTIONS);
         await running.said(SECOND_WORKFLOW_RUNNING);
         shop.github.rateLimit.drain(5 * MINUTE);
 
@@ -104,23 +105,27 @@ describe('an exhausted rate limit', () => {
   );
 
   test(
-    'does not delay the rollback of a canary with bad metrics',
-    inShop({ ...world(), rps: 50 }, async (shop) => {
-      const running = begin(shop, { ...CHECK, interval: '60s', metrics: '- preset: http', scrape: 'off' }, RUN);
+    'an exhausted rate limit does not delay the rollback of a canary with bad metrics',
+    inShop({ ...buildShopOptions(), rps: 50 }, async (shop) => {
+      const running = begin(
+        shop,
+        { ...WORKFLOW_CHECK_INPUTS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
+        RUN_OPTIONS,
+      );
       await running.said(SECOND_WORKFLOW_RUNNING);
-      const from = Date.now();
+      const start = Date.now();
       shop.github.rateLimit.drain(50 * MINUTE);
       spoilCanary(shop);
 
       expect((await running.ended).outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'metric-failed' });
-      expect(Date.now() - from).toBeLessThan(2 * MINUTE);
+      expect(Date.now() - start).toBeLessThan(2 * MINUTE);
     }),
   );
 
   test(
-    'that never ends is retried with backoff until `timeout`, and is neither a pass nor a failed check',
-    inShop(world(), async (shop) => {
-      const running = begin(shop, { ...CHECK, timeout: '20m' }, RUN);
+    'retries a permanent rate limit with backoff until `timeout`, without passing or failing the check',
+    inShop(buildShopOptions(), async (shop) => {
+      const running = begin(shop, { ...WORKFLOW_CHECK_INPUTS, timeout: '20m' }, RUN_OPTIONS);
       await running.said(SECOND_WORKFLOW_RUNNING);
       shop.github.faults.push({
         answer: { kind: 'status', code: 403, message: 'You have exceeded a secondary rate limit.' },
@@ -128,7 +133,7 @@ describe('an exhausted rate limit', () => {
       const release = await running.ended;
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rolled-back', 'reason-code': 'timeout' });
-      const times = refused(shop).map(({ at }) => at);
+      const times = listForbiddenRequests(shop).map(({ at }) => at);
       expect(times.slice(1).map((at, index) => Math.round((at - (times[index] ?? 0)) / MINUTE))).toEqual([1, 2, 4, 8]);
       await expectClean(shop);
     }),
@@ -136,10 +141,10 @@ describe('an exhausted rate limit', () => {
 });
 
 test(
-  'the last tenth of the rate limit is not spent on progress reports',
-  inShop(world(), async (shop) => {
+  'does not spend the last tenth of the rate limit on progress reports',
+  inShop(buildShopOptions(), async (shop) => {
     shop.github.rateLimit.drain(50 * MINUTE, 90);
-    await shop.release({ ...REPORTS, weights: '10, 20, 50' }, RUN);
+    await shop.release({ ...REPORTING_INPUTS, weights: '10, 20, 50' }, RUN_OPTIONS);
 
     expect(shop.github.statuses.map(({ state }) => state)).toEqual(['pending', 'success']);
     expect(shop.github.comments).toMatchObject([{ edits: 1, body: expect.stringContaining('🟢 checkout: `1.4.2`') }]);
@@ -147,22 +152,26 @@ test(
 );
 
 describe('`/canary abort` while the rate limit is exhausted', () => {
-  const holding = async (shop: Shop): Promise<Running> => {
-    const running = begin(shop, { interval: '15m' }, { ...RUN, event: pullRequestEvent({ number: 7, headSha: HEAD }) });
+  const startAndHoldRelease = async (shop: Shop): Promise<Running> => {
+    const running = begin(
+      shop,
+      { interval: '15m' },
+      { ...RUN_OPTIONS, event: pullRequestEvent({ number: 7, headSha: HEAD }) },
+    );
     await running.said(HOLDING);
-    // GitHub's times are whole seconds, and a comment must be newer than the rollout.
+    // GitHub's timestamps are whole seconds, and a comment must be newer than the rollout.
     await sleep(2_000);
     return running;
   };
   const abortBy = (shop: Shop, author: string): Promise<Release> => {
     const event = commentEvent(shop.github.say({ issue: 7, body: '/canary abort', author }));
-    return shop.release({ command: 'abort', image: '' }, { ...RUN, event, skipPost: false });
+    return shop.release({ command: 'abort', image: '' }, { ...RUN_OPTIONS, event, skipPost: false });
   };
 
   test(
-    'is verified and carried out when the limit resets within a minute',
-    inShop(world(), async (shop) => {
-      const running = await holding(shop);
+    'verifies and runs `/canary abort` if the rate limit resets within a minute',
+    inShop(buildShopOptions(), async (shop) => {
+      const running = await startAndHoldRelease(shop);
       shop.github.rateLimit.drain(MINUTE);
 
       expect((await abortBy(shop, 'mona')).outputs).toMatchObject({ status: 'accepted' });
@@ -171,9 +180,9 @@ describe('`/canary abort` while the rate limit is exhausted', () => {
   );
 
   test(
-    'is still refused for somebody without write access',
-    inShop(world(), async (shop) => {
-      const running = await holding(shop);
+    'still rejects `/canary abort` from a user without write access while rate-limited',
+    inShop(buildShopOptions(), async (shop) => {
+      const running = await startAndHoldRelease(shop);
       shop.github.rateLimit.drain(MINUTE);
 
       expect((await abortBy(shop, 'visitor')).outputs).toMatchObject({ 'reason-code': 'command-refused' });
@@ -183,9 +192,9 @@ describe('`/canary abort` while the rate limit is exhausted', () => {
   );
 
   test(
-    'fails its job at once when the reset is far, is answered after it, and names a way that works meanwhile',
-    inShop(world(), async (shop) => {
-      const running = await holding(shop);
+    'rejects `/canary abort` at once if the reset is distant, replies later and suggests a manual dispatch',
+    inShop(buildShopOptions(), async (shop) => {
+      const running = await startAndHoldRelease(shop);
       shop.github.rateLimit.drain(5 * MINUTE);
       const abort = await abortBy(shop, 'mona');
 

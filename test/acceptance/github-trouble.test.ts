@@ -11,13 +11,13 @@ import { expectClean, HEAD, inShop } from './shop.ts';
 import { begin } from './steering.ts';
 
 const EVENT = pullRequestEvent({ number: 7, headSha: HEAD });
-const REPORTS = { comment: 'auto', 'commit-status': 'auto' };
-const PULLS = [{ number: 7, headSha: HEAD }];
+const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto' };
+const PULL_REQUESTS = [{ number: 7, headSha: HEAD }];
 
-const warnings = ({ annotations }: Release, about: RegExp): string[] =>
-  annotations.flatMap(({ level, message }) => (level === 'warning' && about.test(message) ? [message] : []));
+const listMatchingWarnings = ({ annotations }: Release, topic: RegExp): string[] =>
+  annotations.flatMap(({ level, message }) => (level === 'warning' && topic.test(message) ? [message] : []));
 
-const ANSWERS: readonly (readonly [what: string, answer: GitHubFault['answer'], words: RegExp])[] = [
+const FAILURE_RESPONSES: readonly (readonly [what: string, answer: GitHubFault['answer'], words: RegExp])[] = [
   ['403', { kind: 'status', code: 403 }, /403/],
   ['404', { kind: 'status', code: 404 }, /404/],
   ['422', { kind: 'status', code: 422 }, /422/],
@@ -26,40 +26,43 @@ const ANSWERS: readonly (readonly [what: string, answer: GitHubFault['answer'], 
   ['nothing', { kind: 'reset' }, /is unreachable/],
 ];
 
-describe.concurrent('a release whose reports GitHub answers with', () => {
-  test.each(ANSWERS)('%s is not affected, and says so once for comment and status', async (_what, answer, words) => {
-    await inShop({ post: true, github: { pulls: PULLS } }, async (shop) => {
-      shop.github.faults.push({ answer });
-      const release = await shop.release(REPORTS, { event: EVENT });
+describe.concurrent('a release whose reports GitHub does not accept', () => {
+  test.each(FAILURE_RESPONSES)(
+    'still promotes if GitHub responds with %s, and warns once each for the comment and the status',
+    async (_what, answer, warningPattern) => {
+      await inShop({ post: true, github: { pulls: PULL_REQUESTS } }, async (shop) => {
+        shop.github.faults.push({ answer });
+        const release = await shop.release(REPORTING_INPUTS, { event: EVENT });
 
-      expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'comment-url': '' });
-      expect([release.code, release.post?.code]).toEqual([0, 0]);
-      for (const about of [/comment on the pull request/, /set the commit status/]) {
-        expect(warnings(release, about)).toHaveLength(1);
-        expect(warnings(release, about)[0]).toMatch(words);
-      }
-      expect(release.summary).toContain('🟢 checkout: `1.4.2`');
-      await expectClean(shop);
-    })();
-  });
+        expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'comment-url': '' });
+        expect([release.code, release.post?.code]).toEqual([0, 0]);
+        for (const topic of [/comment on the pull request/, /set the commit status/]) {
+          expect(listMatchingWarnings(release, topic)).toHaveLength(1);
+          expect(listMatchingWarnings(release, topic)[0]).toMatch(warningPattern);
+        }
+        expect(release.summary).toContain('🟢 checkout: `1.4.2`');
+        await expectClean(shop);
+      })();
+    },
+  );
 });
 
-describe.concurrent('GitHub', () => {
+describe.concurrent('reporting to GitHub', () => {
   test(
-    'that nobody reaches does not affect the release',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
+    'an unreachable GitHub does not affect the release',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
       await shop.github.stop();
-      const release = await shop.release(REPORTS, { event: EVENT });
+      const release = await shop.release(REPORTING_INPUTS, { event: EVENT });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(warnings(release, /is unreachable \(ECONNREFUSED\)/)).toHaveLength(2);
+      expect(listMatchingWarnings(release, /is unreachable \(ECONNREFUSED\)/)).toHaveLength(2);
     }),
   );
 
   test(
-    'of an enterprise is asked at its own address',
-    inShop({ github: { pulls: PULLS, basePath: '/enterprise/api/v3' } }, async (shop) => {
-      const release = await shop.release({ ...REPORTS, command: 'plan' }, { event: EVENT });
+    'calls GitHub Enterprise Server at its own API URL',
+    inShop({ github: { pulls: PULL_REQUESTS, basePath: '/enterprise/api/v3' } }, async (shop) => {
+      const release = await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: EVENT });
 
       expect(release.outputs['status']).toBe('planned');
       expect(shop.github.comments).toHaveLength(1);
@@ -68,10 +71,10 @@ describe.concurrent('GitHub', () => {
   );
 
   test(
-    'has the report on the pull request that a merge queue tests',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
-      const queued = mergeGroupEvent(7, 'a1'.repeat(20));
-      const release = await shop.release({ ...REPORTS, command: 'plan' }, { event: queued });
+    'comments on the pull request that a merge queue is testing',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
+      const queueEvent = mergeGroupEvent(7, 'a1'.repeat(20));
+      const release = await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: queueEvent });
 
       expect(release.outputs['status'], release.stdout).toBe('planned');
       expect(shop.github.comments.map(({ issue }) => issue)).toEqual([7]);
@@ -79,29 +82,32 @@ describe.concurrent('GitHub', () => {
   );
 
   test(
-    'is asked for the pull request of the commit where the event does not name it',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
-      await shop.release({ ...REPORTS, command: 'plan' }, { event: pushEvent(HEAD) });
+    "looks up the commit's pull request if the event does not name it",
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
+      await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: pushEvent(HEAD) });
 
       expect(shop.github.comments.map(({ issue }) => issue)).toEqual([7]);
     }),
   );
 
   test(
-    'without a token is left alone, with one warning',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
-      const release = await shop.release({ ...REPORTS, command: 'plan', 'github-token': '' }, { event: EVENT });
+    'sends no request to GitHub without a token, and warns once',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
+      const release = await shop.release(
+        { ...REPORTING_INPUTS, command: 'plan', 'github-token': '' },
+        { event: EVENT },
+      );
 
       expect(shop.github.requests).toEqual([]);
-      expect(warnings(release, /github-token/)).toHaveLength(1);
+      expect(listMatchingWarnings(release, /github-token/)).toHaveLength(1);
     }),
   );
 
   test(
-    'keeps one comment over several runs',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
-      await shop.release({ ...REPORTS, command: 'plan' }, { event: EVENT });
-      await shop.release({ ...REPORTS, image: 'registry.example/checkout:1.4.1' }, { event: EVENT });
+    'keeps a single pull request comment across several runs',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
+      await shop.release({ ...REPORTING_INPUTS, command: 'plan' }, { event: EVENT });
+      await shop.release({ ...REPORTING_INPUTS, image: 'registry.example/checkout:1.4.1' }, { event: EVENT });
 
       expect(shop.github.comments).toHaveLength(1);
       expect(shop.github.comments[0]?.edits).toBe(1);
@@ -110,69 +116,75 @@ describe.concurrent('GitHub', () => {
   );
 
   test(
-    'that never answers makes the release five seconds longer at most, all reports together',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
-      const asked: Span[] = [];
-      const silent = await serve((_request, response) => {
+    'waits at most five seconds in total for a GitHub that never responds',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
+      const requestSpans: TimeSpan[] = [];
+      const silentServer = await startHttpServer((_request, response) => {
         const from = Date.now();
-        response.on('close', () => asked.push([from, Date.now()]));
+        response.on('close', () => requestSpans.push([from, Date.now()]));
       });
-      const release = await shop.release(REPORTS, { event: pushEvent(HEAD), env: { GITHUB_API_URL: silent.url } });
-      await silent.stop();
+      const release = await shop.release(REPORTING_INPUTS, {
+        event: pushEvent(HEAD),
+        env: { GITHUB_API_URL: silentServer.url },
+      });
+      await silentServer.stop();
 
-      // What was sent during the rollout kept nobody waiting.
-      const worked = shop.cluster.calls.filter(({ userAgent }) => userAgent.startsWith('canary-rollout/'));
-      const [from, until] = [worked[0]?.at ?? 0, worked.at(-1)?.at ?? 0];
-      const awaited = asked.filter(([sent]) => sent < from || sent > until);
-      const told = Number(/^Waited (\S+)s for GitHub without a response$/m.exec(release.stdout)?.[1]);
+      // Requests sent during the rollout run in the background, and delay nothing.
+      const clusterCalls = shop.cluster.calls.filter(({ userAgent }) => userAgent.startsWith('canary-rollout/'));
+      const [from, until] = [clusterCalls[0]?.at ?? 0, clusterCalls.at(-1)?.at ?? 0];
+      const blockingSpans = requestSpans.filter(([sent]) => sent < from || sent > until);
+      const reportedWaitSeconds = Number(/^Waited (\S+)s for GitHub without a response$/m.exec(release.stdout)?.[1]);
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
-      expect(warnings(release, /is unreachable \(no response within/)).toHaveLength(2);
-      expect(told).toBeGreaterThan(3);
-      expect(told).toBeLessThanOrEqual(5);
-      // From outside, where a machine at work on much else is late in closing what it has given up.
-      expect(covered(awaited)).toBeLessThan(10_000);
+      expect(listMatchingWarnings(release, /is unreachable \(no response within/)).toHaveLength(2);
+      expect(reportedWaitSeconds).toBeGreaterThan(3);
+      expect(reportedWaitSeconds).toBeLessThanOrEqual(5);
+      // This limit is looser because it is measured at the server, and a busy machine closes abandoned requests late.
+      expect(computeCoveredMs(blockingSpans)).toBeLessThan(10_000);
     }),
   );
 
   test(
-    'that takes two and a half seconds for each answer gets comment and status all the same',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
-      const slow = await serve(async (request, response) => {
+    'still posts the comment and status if each GitHub response takes 2.5 seconds',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
+      const slowServer = await startHttpServer(async (request, response) => {
         const body = await text(request);
         await sleep(2_500);
-        await passOn(shop.github.url, request, body, response);
+        await proxyRequest(shop.github.url, request, body, response);
       });
-      const release = await shop.release(REPORTS, { event: pushEvent(HEAD), env: { GITHUB_API_URL: slow.url } });
-      await slow.stop();
+      const release = await shop.release(REPORTING_INPUTS, {
+        event: pushEvent(HEAD),
+        env: { GITHUB_API_URL: slowServer.url },
+      });
+      await slowServer.stop();
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(shop.github.comments.map(({ body }) => body)).toEqual([expect.stringContaining('🟢 checkout: `1.4.2`')]);
       expect(shop.github.statuses.at(-1)?.state).toBe('success');
-      expect(warnings(release, /GitHub|comment|status/)).toEqual([]);
+      expect(listMatchingWarnings(release, /GitHub|comment|status/)).toEqual([]);
     }),
   );
 
   test(
-    'that takes six seconds for each answer keeps nobody from aborting a release by a comment',
-    inShop({ rps: 20, github: { pulls: PULLS, roles: { mona: 'write' } } }, async (shop) => {
+    'a comment can still abort a release if each GitHub response takes six seconds',
+    inShop({ rps: 20, github: { pulls: PULL_REQUESTS, roles: { mona: 'write' } } }, async (shop) => {
       const run = begin(shop, { interval: '120s' }, { event: EVENT });
       await run.said(HOLDING);
-      // GitHub's times are whole seconds, and a comment from before the rollout is none for it.
+      // GitHub's timestamps are whole seconds, and a comment that is older than the rollout is rejected.
       await sleep(2_000);
-      const slow = await serve(async (request, response) => {
+      const slowServer = await startHttpServer(async (request, response) => {
         const body = await text(request);
         await sleep(6_000);
-        await passOn(shop.github.url, request, body, response);
+        await proxyRequest(shop.github.url, request, body, response);
       });
       const comment = shop.github.say({ issue: 7, body: '/canary abort', author: 'mona' });
       const env = {
         GITHUB_ACTOR: 'mona',
         GITHUB_TRIGGERING_ACTOR: 'mona',
         GITHUB_WORKFLOW_REF: 'acme/checkout/.github/workflows/chatops.yml@refs/heads/main',
-        GITHUB_API_URL: slow.url,
+        GITHUB_API_URL: slowServer.url,
       };
       const abort = await shop.release({ command: 'abort', image: '' }, { event: commentEvent(comment), env });
-      await slow.stop();
+      await slowServer.stop();
 
       expect(abort.outputs, abort.stdout).toMatchObject({ status: 'accepted' });
       expect((await run.ended).outputs).toMatchObject({ status: 'aborted' });
@@ -180,11 +192,11 @@ describe.concurrent('GitHub', () => {
   );
 
   test(
-    'that swallows a status under way gets the last one',
-    inShop({ github: { pulls: PULLS } }, async (shop) => {
+    'sets the final commit status even if an earlier status request hangs',
+    inShop({ github: { pulls: PULL_REQUESTS } }, async (shop) => {
       const isStatus = ({ method, path }: GitHubRequest): boolean => method === 'POST' && path.includes('/statuses/');
       shop.github.faults.push({ answer: { kind: 'stall' }, matches: isStatus, times: 1 });
-      const release = await shop.release(REPORTS, { event: EVENT });
+      const release = await shop.release(REPORTING_INPUTS, { event: EVENT });
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted' });
       expect(shop.github.statuses.at(-1)?.state).toBe('success');
@@ -192,10 +204,10 @@ describe.concurrent('GitHub', () => {
   );
 });
 
-type Span = readonly [from: number, until: number];
+type TimeSpan = readonly [from: number, until: number];
 
-/** How long at least one of them lasted. */
-const covered = (spans: readonly Span[]): number => {
+/** Returns the total time during which at least one of the spans was open. */
+const computeCoveredMs = (spans: readonly TimeSpan[]): number => {
   let [until, sum] = [0, 0];
   for (const [from, end] of [...spans].sort(([a], [b]) => a - b)) {
     sum += Math.max(0, end - Math.max(from, until));
@@ -204,8 +216,8 @@ const covered = (spans: readonly Span[]): number => {
   return sum;
 };
 
-const serve = async (answer: RequestListener): Promise<{ readonly url: string; stop(): Promise<void> }> => {
-  const server = createServer(answer);
+const startHttpServer = async (listener: RequestListener): Promise<{ readonly url: string; stop(): Promise<void> }> => {
+  const server = createServer(listener);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
@@ -216,18 +228,18 @@ const serve = async (answer: RequestListener): Promise<{ readonly url: string; s
   };
 };
 
-const passOn = async (
+const proxyRequest = async (
   target: string,
   { method = 'GET', url, headers }: IncomingMessage,
   body: string,
   response: ServerResponse,
 ): Promise<void> => {
   const { authorization = '', 'user-agent': agent = '' } = headers;
-  const answer = await fetch(`${target}${url}`, {
+  const upstreamResponse = await fetch(`${target}${url}`, {
     method,
     headers: { authorization, 'user-agent': agent },
     ...(body === '' ? {} : { body }),
   });
-  response.writeHead(answer.status, { 'content-type': 'application/json' });
-  response.end(await answer.text());
+  response.writeHead(upstreamResponse.status, { 'content-type': 'application/json' });
+  response.end(await upstreamResponse.text());
 };

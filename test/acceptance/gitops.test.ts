@@ -5,28 +5,31 @@ import type { Shop } from './shop.ts';
 import { expectClean, expectRejected, GOOD, inShop, outsideFences, STABLE, specOf } from './shop.ts';
 import { deploy, expectLeft, expectStatus, give, imageOfStable } from './steering.ts';
 
-type Strings = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
-const trackedBy = (application: string, type: string): Strings => ({
+const buildArgoTrackingAnnotation = (application: string, type: string): StringMap => ({
   'argocd.argoproj.io/tracking-id': `${application}:${type}:shop/checkout`,
 });
-const ARGO = { annotations: trackedBy('shop-prod', 'apps/Deployment') };
+const ARGO_CD_APP = { annotations: buildArgoTrackingAnnotation('shop-prod', 'apps/Deployment') };
 
-/** What its owner leaves on the route. */
-const markRoute = (shop: Shop, annotations: Strings): void => {
+/** Sets the annotations that a GitOps tool would put on the route. */
+const setRouteAnnotations = (shop: Shop, annotations: StringMap): void => {
   const route = shop.object('HTTPRoute', 'checkout');
   shop.cluster.apply([{ ...route, metadata: { ...route.metadata, annotations } }]);
 };
 
-const marksOf = ({ metadata }: KubeObject): Strings => ({ ...metadata.labels, ...metadata.annotations });
+const getLabelsAndAnnotations = ({ metadata }: KubeObject): StringMap => ({
+  ...metadata.labels,
+  ...metadata.annotations,
+});
 
-const warnings = (release: { readonly result: { readonly warnings: readonly string[] } }): string =>
+const joinWarnings = (release: { readonly result: { readonly warnings: readonly string[] } }): string =>
   release.result.warnings.join('\n');
 
-describe.concurrent("stable's Deployment owned by a controller", () => {
+describe.concurrent('a stable Deployment owned by Argo CD or Helm', () => {
   test(
-    'is refused with nothing written, and both ways on are told',
-    inShop({ app: ARGO }, async (shop) => {
+    'rejects a Deployment that Argo CD owns, and suggests `until: promotion` or `allow: drift`',
+    inShop({ app: ARGO_CD_APP }, async (shop) => {
       const release = await shop.release();
 
       expectRejected(shop, release, 'owned-by-controller');
@@ -36,8 +39,8 @@ describe.concurrent("stable's Deployment owned by a controller", () => {
   );
 
   test(
-    'is promoted with `allow: drift`, with a warning',
-    inShop({ app: ARGO, rps: 20 }, async (shop) => {
+    'promotes a Deployment that Argo CD owns with `allow: drift`, and warns',
+    inShop({ app: ARGO_CD_APP, rps: 20 }, async (shop) => {
       const release = await shop.release({ allow: 'drift' });
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -48,43 +51,45 @@ describe.concurrent("stable's Deployment owned by a controller", () => {
   );
 
   test(
-    'is left to its owner with `until: promotion`, and nothing of ours carries its marks',
-    inShop({ app: ARGO, rps: 20 }, async (shop) => {
+    '`until: promotion` leaves stable to Argo CD, and the canary does not inherit its tracking id',
+    inShop({ app: ARGO_CD_APP, rps: 20 }, async (shop) => {
       const release = await shop.release({ until: 'promotion' });
       expectLeft(shop, release, 100);
-      expect(warnings(release)).not.toContain('Argo CD');
+      expect(joinWarnings(release)).not.toContain('Argo CD');
       expect(imageOfStable(shop)).toBe(STABLE);
       const copies = [shop.object('Deployment', 'checkout-canary'), shop.object('Service', 'checkout-canary')];
-      expect(copies.flatMap((copy) => Object.keys(marksOf(copy))).filter((key) => key.includes('argo'))).toEqual([]);
+      expect(
+        copies.flatMap((copy) => Object.keys(getLabelsAndAnnotations(copy))).filter((key) => key.includes('argo')),
+      ).toEqual([]);
       await deploy(shop, GOOD);
       const resume = await give(shop, 'resume');
 
       expectStatus(resume, 'promoted', 'completed', 0);
       expect(imageOfStable(shop)).toBe(GOOD);
-      expect(marksOf(shop.object('Deployment', 'checkout'))).toMatchObject(ARGO.annotations);
+      expect(getLabelsAndAnnotations(shop.object('Deployment', 'checkout'))).toMatchObject(ARGO_CD_APP.annotations);
       expect(shop.traffic.report().lostBy).toEqual({});
       await expectClean(shop);
     }),
   );
 
   test(
-    'of Helm is released, and the next upgrade is told of',
+    'releases a Helm-managed Deployment, and warns about the next `helm upgrade`',
     inShop({ app: { annotations: { 'meta.helm.sh/release-name': 'checkout' } }, rps: 20 }, async (shop) => {
       const release = await shop.release();
 
       expectStatus(release, 'promoted', 'completed', 0);
       expectFinding(release, 'helm-managed', 'warning', '`helm upgrade`');
-      expect(warnings(release)).toContain('`image.tag`');
+      expect(joinWarnings(release)).toContain('`image.tag`');
     }),
   );
 });
 
-describe.concurrent('a route owned by a controller', () => {
+describe.concurrent('a route owned by Argo CD', () => {
   test(
-    'is warned of with what to paste, and the entry stands before traffic moves',
+    'prints `ignoreDifferences` for a route that Argo CD owns, and waits to see if the change is reverted',
     inShop({ rps: 20 }, async (shop) => {
       const before = specOf(shop.object('HTTPRoute', 'checkout'));
-      markRoute(shop, trackedBy('shop-prod', 'gateway.networking.k8s.io/HTTPRoute'));
+      setRouteAnnotations(shop, buildArgoTrackingAnnotation('shop-prod', 'gateway.networking.k8s.io/HTTPRoute'));
       const release = await shop.release();
 
       expectStatus(release, 'promoted', 'completed', 0);
@@ -99,10 +104,10 @@ describe.concurrent('a route owned by a controller', () => {
   );
 
   test(
-    'of a hostile name is told of without it',
+    'omits an Argo CD Application name that contains markup from the warning',
     inShop({}, async (shop) => {
-      const hostile = '</code><img src=x>\n```\n';
-      markRoute(shop, trackedBy(hostile, 'gateway.networking.k8s.io/HTTPRoute'));
+      const hostileName = '</code><img src=x>\n```\n';
+      setRouteAnnotations(shop, buildArgoTrackingAnnotation(hostileName, 'gateway.networking.k8s.io/HTTPRoute'));
       const plan = await shop.release({ command: 'plan' });
 
       expectStatus(plan, 'planned', 'planned', 0);
@@ -113,22 +118,22 @@ describe.concurrent('a route owned by a controller', () => {
   );
 });
 
-describe.concurrent('a first weight that few pods cannot express', () => {
-  const worker = { route: 'replicas', weights: '5, 50' };
+describe.concurrent('a first weight that is too small for the replica count', () => {
+  const workerInputs = { route: 'replicas', weights: '5, 50' };
 
   test(
-    'is refused with nothing written, and goes with `allow: rounding` as far as pods can',
+    'rejects a weight that the replica count cannot express, unless `allow: rounding` rounds it',
     inShop({}, async (shop) => {
       shop.cluster.delete('v1', 'Service', 'shop', 'checkout');
-      const refused = await shop.release(worker);
-      const planned = await shop.release({ ...worker, command: 'plan', allow: 'rounding' });
+      const rejected = await shop.release(workerInputs);
+      const planned = await shop.release({ ...workerInputs, command: 'plan', allow: 'rounding' });
 
-      expectRejected(shop, refused, 'route-unsupported');
-      expectFinding(refused, 'replicas-rounding', 'error');
-      expect(refused.summary).toMatch(/\b9 stable pods.*`allow: rounding`/);
+      expectRejected(shop, rejected, 'route-unsupported');
+      expectFinding(rejected, 'replicas-rounding', 'error');
+      expect(rejected.summary).toMatch(/\b9 stable pods.*`allow: rounding`/);
       expectStatus(planned, 'planned', 'planned', 0);
       expect(planned.summary).toContain('The first weight is 5%');
-      const promoted = await shop.release({ ...worker, allow: 'rounding' });
+      const promoted = await shop.release({ ...workerInputs, allow: 'rounding' });
       expectStatus(promoted, 'promoted', 'completed', 0);
       expect(promoted.result.steps.map(({ weight }) => weight)).toEqual([25, 50]);
     }),

@@ -8,11 +8,11 @@ import { expectClean, GOOD, HEAD, of, openShop, operationsOf, STABLE, specOf, we
 describe('a good release', () => {
   let shop: Shop;
   let release: Release;
-  let before: unknown;
+  let routeBefore: unknown;
 
   beforeAll(async () => {
     shop = await openShop({ post: true, rps: 200, github: { pulls: [{ number: 7, headSha: HEAD }] } });
-    before = specOf(shop.object('HTTPRoute', 'checkout'));
+    routeBefore = specOf(shop.object('HTTPRoute', 'checkout'));
     release = await shop.release(
       { weights: '20, 50', metrics: ERRORS_METRIC, comment: 'auto', 'commit-status': 'auto' },
       { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
@@ -21,7 +21,7 @@ describe('a good release', () => {
 
   afterAll(() => shop.stop());
 
-  test('is promoted, and the step of the workflow succeeds', () => {
+  test('promotes a good release, and the workflow step succeeds', () => {
     expect(release.outputs).toMatchObject({
       status: 'promoted',
       'reason-code': 'completed',
@@ -32,7 +32,7 @@ describe('a good release', () => {
     expect([release.code, release.post?.code]).toEqual([0, 0]);
   });
 
-  test('gives the result in the form that is documented', () => {
+  test('outputs `result` in the documented format', () => {
     const metric = {
       name: 'errors',
       verdict: 'pass',
@@ -45,7 +45,7 @@ describe('a good release', () => {
       explanation: expect.any(String),
     };
     const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/);
-    const step = (weight: number): object => ({
+    const buildExpectedStep = (weight: number): object => ({
       weight,
       startedAt: time,
       endedAt: time,
@@ -70,14 +70,14 @@ describe('a good release', () => {
         startedAt: time,
         finishedAt: time,
       },
-      steps: [step(20), step(50)],
+      steps: [buildExpectedStep(20), buildExpectedStep(50)],
       harm: { canaryRequests: expect.any(Number), canaryFailures: 0 },
       warnings: [],
       findings: [{ rule: 'interval-short', severity: 'warning', where: '', message: expect.stringContaining('`1s`') }],
     });
   });
 
-  test('loses no request of a user', () => {
+  test('loses no user request during a good release', () => {
     const { lost, lostBy, sent } = shop.traffic.report();
 
     expect(lostBy).toEqual({});
@@ -85,7 +85,7 @@ describe('a good release', () => {
     expect(sent).toBeGreaterThan(500);
   });
 
-  test('ends with all users on the new version, in pods of the stable Deployment', () => {
+  test("ends with all traffic on the new version, in the stable Deployment's pods", () => {
     expect(shop.object('Deployment', 'checkout').spec).toMatchObject({
       replicas: 3,
       template: { spec: { containers: [{ image: GOOD }] } },
@@ -93,12 +93,12 @@ describe('a good release', () => {
     expect(shop.traffic.records.slice(-50).map(({ version }) => version)).toEqual(Array(50).fill('1.4.2'));
   });
 
-  test('leaves nothing behind, and the route as it was', async () => {
-    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(before);
+  test('cleans up after the promotion, and restores the route', async () => {
+    expect(specOf(shop.object('HTTPRoute', 'checkout'))).toEqual(routeBefore);
     await expectClean(shop);
   });
 
-  test('writes nothing before its checks have ended', () => {
+  test('writes nothing until the pre-flight checks have ended', () => {
     const { calls } = shop.cluster;
     const firstWrite = calls.indexOf(shop.cluster.writes()[0] as (typeof calls)[number]);
     const isCheck = ({ dryRun, resource }: (typeof calls)[number]): boolean =>
@@ -113,27 +113,30 @@ describe('a good release', () => {
     expect(shop.cluster.writes()[0]).toMatchObject({ verb: 'create', resource: 'leases', code: 201 });
   });
 
-  test('asks for both weights of the route in one guarded request', () => {
-    const setsOf = (call: Call): string[] => weightsIn(call).map(({ path }) => path.replace(/.*backendRefs/, ''));
-    const shifts = of(shop.cluster.calls, 'patch', 'httproutes').filter((call) => setsOf(call).includes('/1/weight'));
+  test('sets both route weights in a single patch with a `test` precondition', () => {
+    const listWeightPaths = (call: Call): string[] =>
+      weightsIn(call).map(({ path }) => path.replace(/.*backendRefs/, ''));
+    const shifts = of(shop.cluster.calls, 'patch', 'httproutes').filter((call) =>
+      listWeightPaths(call).includes('/1/weight'),
+    );
 
-    expect(shifts.map(setsOf)).toEqual(Array(5).fill(['/0/weight', '/1/weight']));
+    expect(shifts.map(listWeightPaths)).toEqual(Array(5).fill(['/0/weight', '/1/weight']));
     for (const shift of shifts) expect(operationsOf(shift)[0]?.op).toBe('test');
   });
 
-  test('signs what it creates with the run and the commit', () => {
-    const run = `${shop.github.serverUrl}/acme/checkout/actions/runs/4711/attempts/1`;
-    const created = [
+  test('annotates the objects that it creates with the workflow run and the commit', () => {
+    const runUrl = `${shop.github.serverUrl}/acme/checkout/actions/runs/4711/attempts/1`;
+    const createCalls = [
       ...of(shop.cluster.calls, 'create', 'deployments'),
       ...of(shop.cluster.calls, 'create', 'services'),
     ];
 
-    expect(created.map(({ body }) => body)).toHaveLength(2);
-    for (const { body } of created)
+    expect(createCalls.map(({ body }) => body)).toHaveLength(2);
+    for (const { body } of createCalls)
       expect(body).toMatchObject({
         metadata: {
           labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-          annotations: { 'canary-rollout.github.io/run': run, 'canary-rollout.github.io/commit': HEAD },
+          annotations: { 'canary-rollout.github.io/run': runUrl, 'canary-rollout.github.io/commit': HEAD },
         },
       });
   });
@@ -148,7 +151,7 @@ describe('a good release', () => {
     expect(release.outputs['comment-url']).toContain(`#issuecomment-${comments[0]?.id}`);
   });
 
-  test('puts a commit status on the head, pending until it succeeds', () => {
+  test('sets a commit status on the head commit, which is pending until the promotion', () => {
     const { statuses } = shop.github;
     const states = statuses.map(({ state }) => state);
 
@@ -158,7 +161,7 @@ describe('a good release', () => {
     expect(states.at(-1)).toBe('success');
   });
 
-  test('tells the same in the summary and in the report file', () => {
+  test('writes the same report to the summary and the report file', () => {
     for (const text of [release.summary, release.report]) {
       expect(text).toContain('🟢 checkout: `1.4.2` serves all traffic');
       expect(text).toMatch(/\| ✅ \| 20% \|/);
@@ -166,7 +169,7 @@ describe('a good release', () => {
     }
   });
 
-  test('says in the log what it does, a group for each step', () => {
+  test('groups the log by phase and step', () => {
     const groups = release.shown.filter((line) => line.startsWith('▼ '));
 
     expect(groups.map((line) => line.slice(2))).toEqual(['Prepare', 'Step 1/2: 20%', 'Step 2/2: 50%', 'Promote']);

@@ -3,11 +3,11 @@ import { pullRequestEvent } from '../sandbox/github/events.ts';
 import type { Release } from './shop.ts';
 import { BAD, HEAD, inShop, outsideFences } from './shop.ts';
 
-const NAME = 'a|b `c` <img src=x onerror=alert(1)> ::error::d ##[error]e @everyone';
+const HOSTILE_NAME = 'a|b `c` <img src=x onerror=alert(1)> ::error::d ##[error]e @everyone';
 const selector = 'http_requests_total{pod=~"{{pods}}"';
 
-/** Nothing in it is markup, structure or a command, wherever a person or a machine reads it. */
-const expectHarmless = (release: Release, texts: readonly string[]): void => {
+/** Asserts that no hostile text became HTML, a mention, a table cell or a workflow command. */
+const expectNoInjection = (release: Release, texts: readonly string[]): void => {
   for (const text of texts) {
     const rendered = outsideFences(text).replace(/<code>.*?<\/code>|`[^`\n]*`/g, '');
     expect(rendered).not.toMatch(/<img|@everyone/);
@@ -19,23 +19,23 @@ const expectHarmless = (release: Release, texts: readonly string[]): void => {
   expect(release.annotations.filter(({ message }) => /^d\b|^e\b/.test(message))).toEqual([]);
 };
 
-describe.concurrent('text that others wrote', () => {
+describe.concurrent('untrusted text', () => {
   test(
-    'as the name of a metric is only a name in log, summary and comment',
+    'escapes a hostile metric name in the log, the summary and the comment',
     inShop({ rps: 200, github: { pulls: [{ number: 7, headSha: HEAD }] } }, async (shop) => {
-      const metrics = `- name: ${JSON.stringify(NAME)}\n  requests: ${selector}}\n  failures: ${selector},code=~"5.."}\n`;
+      const metrics = `- name: ${JSON.stringify(HOSTILE_NAME)}\n  requests: ${selector}}\n  failures: ${selector},code=~"5.."}\n`;
       const release = await shop.release(
         { image: BAD, metrics, comment: 'auto', 'commit-status': 'auto' },
         { event: pullRequestEvent({ number: 7, headSha: HEAD }) },
       );
 
-      expect(release.outputs).toMatchObject({ status: 'rolled-back', 'failed-metric': NAME });
-      expectHarmless(release, [release.summary, shop.github.comments[0]?.body ?? '']);
+      expect(release.outputs).toMatchObject({ status: 'rolled-back', 'failed-metric': HOSTILE_NAME });
+      expectNoInjection(release, [release.summary, shop.github.comments[0]?.body ?? '']);
     }),
   );
 
   test(
-    'as a label that the metrics store gives is only text in a refusal',
+    'keeps a hostile Prometheus label from injecting markup into a rejection',
     inShop({ rps: 100 }, async (shop) => {
       const label = '::error::d\n##[error]e | <img src=x onerror=alert(1)> ``` @everyone';
       shop.prometheus.set({ __name__: 'strange', label }, 1);
@@ -44,38 +44,38 @@ describe.concurrent('text that others wrote', () => {
       const release = await shop.release({ metrics });
 
       expect(release.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'metric-not-found' });
-      expectHarmless(release, [release.summary]);
+      expectNoInjection(release, [release.summary]);
     }),
   );
 
   test(
-    'as a message of the cluster is only text',
+    'escapes a hostile error message from the API server',
     inShop({}, async (shop) => {
       shop.cluster.faults.push({
         matches: ({ verb, resource }) => verb === 'list' && resource === 'pods',
-        answer: { kind: 'status', code: 500, reason: 'InternalError', message: `::error::d\n${NAME}` },
+        answer: { kind: 'status', code: 500, reason: 'InternalError', message: `::error::d\n${HOSTILE_NAME}` },
       });
       const release = await shop.release();
 
       expect(release.outputs['status']).toBe('rejected');
-      expectHarmless(release, [release.summary]);
+      expectNoInjection(release, [release.summary]);
     }),
   );
 
   test(
-    'as an image is refused or only text',
+    'rejects a hostile image name, and escapes it in the report',
     inShop({}, async (shop) => {
       const release = await shop.release({ image: 'registry.example/a|b`c`:<img src=x onerror=alert(1)>\n::error::d' });
 
       expect(release.outputs).toMatchObject({ status: 'rejected', 'reason-code': 'invalid-config' });
-      expectHarmless(release, [release.summary]);
+      expectNoInjection(release, [release.summary]);
     }),
   );
 });
 
 describe.concurrent('secrets', () => {
   test(
-    'are masked first and appear nowhere, whatever goes wrong',
+    'masks all secrets before the first log line, and prints none of them on failure',
     inShop({}, async (shop) => {
       const token = shop.cluster.token('deployer', []);
       shop.prometheus.faults.push({ answer: { kind: 'reset' } });
@@ -98,7 +98,7 @@ describe.concurrent('secrets', () => {
   );
 
   test(
-    'in the address of the metrics store are not shown when it cannot be reached',
+    'hides a password in the Prometheus URL when Prometheus is unreachable',
     inShop({}, async (shop) => {
       shop.prometheus.faults.push({ answer: { kind: 'reset' } });
       const release = await shop.release({
@@ -112,7 +112,7 @@ describe.concurrent('secrets', () => {
   );
 
   test(
-    'of a kubeconfig that the cluster does not accept are not shown',
+    'hides a kubeconfig token that the cluster rejects',
     inShop({}, async (shop) => {
       const release = await shop.release({ kubeconfig: shop.cluster.kubeconfig('refused-token-0123456789') });
 
@@ -125,7 +125,7 @@ describe.concurrent('secrets', () => {
 
 describe.concurrent('an event from a fork', () => {
   test(
-    'is rejected before cluster or metrics store are asked anything',
+    'rejects a pull request from a fork before any request to the cluster or Prometheus',
     inShop({}, async (shop) => {
       const event = pullRequestEvent({ number: 7, headSha: HEAD, headRepository: 'mallory/checkout' });
       const release = await shop.release({}, { event });
@@ -138,7 +138,7 @@ describe.concurrent('an event from a fork', () => {
   );
 
   test(
-    'that only comments on a pull request is rejected where GitHub does not say whose it is',
+    'rejects a comment event if GitHub does not confirm where the pull request comes from',
     inShop({}, async (shop) => {
       const payload = {
         action: 'created',

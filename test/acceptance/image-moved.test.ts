@@ -3,13 +3,13 @@ import { COMMITTING } from './log-lines.ts';
 import type { Release, Shop } from './shop.ts';
 import { expectClean, GOOD, inShop, when } from './shop.ts';
 
-const MIRROR = 'docker.io/acme/checkout';
+const MIRROR_REPOSITORY = 'docker.io/acme/checkout';
 
-/** One release, with something that happens to the nodes once the canary was judged. */
-const releaseWhile = (shop: Shop, happens: () => void): Promise<Release> =>
-  shop.release({}, { onLine: when(COMMITTING, happens) });
+/** Runs a release, and changes the nodes' images once the canary has passed its analysis. */
+const runReleaseWithChangeAtCommit = (shop: Shop, change: () => void): Promise<Release> =>
+  shop.release({}, { onLine: when(COMMITTING, change) });
 
-const idsOfStable = (shop: Shop): string[] =>
+const listStableImageIds = (shop: Shop): string[] =>
   shop.cluster
     .list('v1', 'Pod', 'shop')
     .filter(({ metadata }) => metadata.labels?.['app'] === 'checkout')
@@ -17,11 +17,13 @@ const idsOfStable = (shop: Shop): string[] =>
 
 describe.concurrent('the image of the updated stable', () => {
   test(
-    'is the judged one by its digest, whatever its nodes call it',
+    "matches stable's image to the canary's by digest, even if the nodes report another repository",
     inShop({ rps: 50 }, async (shop) => {
-      const release = await releaseWhile(shop, () => shop.cluster.namedImages.set(GOOD, MIRROR));
+      const release = await runReleaseWithChangeAtCommit(shop, () =>
+        shop.cluster.namedImages.set(GOOD, MIRROR_REPOSITORY),
+      );
 
-      expect(idsOfStable(shop)[0]).toMatch(/^docker\.io\/acme\/checkout@sha256:/);
+      expect(listStableImageIds(shop)[0]).toMatch(/^docker\.io\/acme\/checkout@sha256:/);
       expect(release.outputs, release.stdout).toMatchObject({ status: 'promoted', 'reason-code': 'completed' });
       expect(release.result.warnings.filter((text) => /not compared/.test(text))).toEqual([]);
       await expectClean(shop);
@@ -29,23 +31,25 @@ describe.concurrent('the image of the updated stable', () => {
   );
 
   test(
-    'halts the release where the tag leads to another digest, until it leads back',
+    'halts if the tag moves to another digest, and promotes once stable runs the analysed one',
     inShop({ rps: 50 }, async (shop) => {
-      const release = await releaseWhile(shop, () => shop.cluster.movedImages.set(GOOD, 'another build'));
-      const again = await shop.release({ command: 'promote', image: '' });
+      const release = await runReleaseWithChangeAtCommit(shop, () =>
+        shop.cluster.movedImages.set(GOOD, 'another build'),
+      );
+      const retry = await shop.release({ command: 'promote', image: '' });
 
-      for (const one of [release, again])
-        expect(one.outputs, one.stdout).toMatchObject({ status: 'halted', 'reason-code': 'image-moved' });
+      for (const run of [release, retry])
+        expect(run.outputs, run.stdout).toMatchObject({ status: 'halted', 'reason-code': 'image-moved' });
       expect(shop.traffic.report().lostBy).toEqual({});
 
       shop.cluster.movedImages.delete(GOOD);
-      shop.cluster.namedImages.set(GOOD, MIRROR);
-      const wrong = idsOfStable(shop);
+      shop.cluster.namedImages.set(GOOD, MIRROR_REPOSITORY);
+      const wrongIds = listStableImageIds(shop);
       for (const { metadata } of shop.cluster.list('v1', 'Pod', 'shop'))
         if (metadata.labels?.['app'] === 'checkout') shop.cluster.delete('v1', 'Pod', 'shop', metadata.name);
       await shop.until('pods of the judged image', () => {
-        const ids = idsOfStable(shop);
-        return ids.length === 3 && ids.every((id) => id.startsWith(MIRROR) && !wrong.includes(id));
+        const ids = listStableImageIds(shop);
+        return ids.length === 3 && ids.every((id) => id.startsWith(MIRROR_REPOSITORY) && !wrongIds.includes(id));
       });
       const finished = await shop.release({ command: 'promote', image: '' });
 

@@ -6,25 +6,25 @@ import { expectClean, openShop, STABLE } from './shop.ts';
 
 export interface KsvcOptions extends ShopOptions {
   readonly traffic?: readonly object[];
-  /** Of the template. */
+  /** Annotations for the revision template. */
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-const SERVING = 'serving.knative.dev/v1';
+const KNATIVE_API_VERSION = 'serving.knative.dev/v1';
 
 export const INPUTS: Inputs = { deployment: 'ksvc/checkout', route: '', weights: '20, 50' };
 
 export const ksvc = (
   { metadata: { name, namespace } }: { metadata: { name: string; namespace: string } },
-  rest: object,
+  spec: object,
 ) => ({
-  apiVersion: SERVING,
+  apiVersion: KNATIVE_API_VERSION,
   kind: 'Service',
   metadata: { name, namespace },
-  spec: rest,
+  spec,
 });
 
-const serviceOf = ({ traffic, annotations = {} }: KsvcOptions): object =>
+const buildCheckoutKsvc = ({ traffic, annotations = {} }: KsvcOptions): object =>
   ksvc(
     { metadata: { name: 'checkout', namespace: 'shop' } },
     {
@@ -37,9 +37,9 @@ const serviceOf = ({ traffic, annotations = {} }: KsvcOptions): object =>
   );
 
 export const serviceIn = ({ cluster }: Pick<Shop, 'cluster'>): KubeObject => {
-  const found = cluster.get(SERVING, 'Service', 'shop', 'checkout');
-  if (found === null) throw new Error('there is no Service');
-  return found;
+  const service = cluster.get(KNATIVE_API_VERSION, 'Service', 'shop', 'checkout');
+  if (service === null) throw new Error('there is no Service');
+  return service;
 };
 
 interface Condition {
@@ -68,10 +68,10 @@ export const specIn = (shop: Pick<Shop, 'cluster'>): Spec => structuredClone(ser
 export const imageIn = (shop: Pick<Shop, 'cluster'>): string | undefined =>
   specIn(shop).template.spec.containers[0]?.image;
 
-/** A shop whose checkout is a Service of Knative, with users on it. */
+/** Starts a shop in which checkout is a Knative Service, with user traffic unless `rps` is 0. */
 export const openKsvc = async (options: KsvcOptions = {}): Promise<Shop> => {
-  const { rps = 200, ...rest } = options;
-  const shop = await openShop({ ...rest, objects: [serviceOf(options)] });
+  const { rps = 200, ...shopOptions } = options;
+  const shop = await openShop({ ...shopOptions, objects: [buildCheckoutKsvc(options)] });
   await shop.until('the Service', () => isReady(shop));
   if (rps > 0) {
     shop.traffic.start({ rps, target: 'ksvc/checkout' });
@@ -91,7 +91,7 @@ export const inKsvc =
     }
   };
 
-/** No mark is left on it, and no user's request was lost. */
+/** Asserts that no rollout annotation is left on the Knative Service, and that no request was lost. */
 export const expectUnharmed = async (shop: Shop): Promise<void> => {
   const { annotations = {} } = serviceIn(shop).metadata;
   expect(Object.keys(annotations).filter((key) => key.startsWith('canary-rollout') && key !== LAST_RELEASE)).toEqual(

@@ -1,4 +1,4 @@
-// What the tests of a release's life share: workflow runs with numbers, and what happens to pods.
+// Helpers for tests that span several releases: numbered workflow runs, pod evictions and halted promotions.
 import { change } from '../sandbox/engines/player.ts';
 import { pushEvent } from '../sandbox/github/events.ts';
 import type { RunOptions } from '../sandbox/runner/index.ts';
@@ -13,7 +13,10 @@ export const LONG = { timeoutMs: 7_200_000 } as const;
 
 export const pass = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** A job of the run with this number, started by a push of a commit of its own. */
+/**
+ * Returns the options for a job of the workflow run with this number. Each run is triggered by a push of its own
+ * commit.
+ */
 export const runOf = (number: number, { attempt = 1, job = 'canary' } = {}): Partial<RunOptions> => ({
   ...LONG,
   event: pushEvent(String(number).repeat(20)),
@@ -25,15 +28,15 @@ export const runOf = (number: number, { attempt = 1, job = 'canary' } = {}): Par
   },
 });
 
-/** The inputs of a job that only gives a command. */
-export const only = (command: string, more: Inputs = {}): Inputs => ({
+/** Returns the inputs of a job that only sends a command. */
+export const only = (command: string, overrides: Inputs = {}): Inputs => ({
   command,
   image: '',
   weights: '',
   interval: '',
   drain: '',
   route: '',
-  ...more,
+  ...overrides,
 });
 
 export const podsOf = (shop: Shop, app: string) =>
@@ -41,13 +44,13 @@ export const podsOf = (shop: Shop, app: string) =>
     .list('v1', 'Pod', 'shop')
     .filter(({ metadata }) => metadata.labels?.['app'] === app && metadata.deletionTimestamp === undefined);
 
-/** A node is drained: the pods go, and their successors take this long to start. */
+/** Simulates a node drain: evicts the app's pods, whose replacements take `startMs` to start. */
 export const evict = (shop: Shop, app: string, startMs: number): void => {
   shop.cluster.pace.startDelayMs = startMs;
-  const evicted = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
+  const evictionCondition = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
   for (const pod of podsOf(shop, app)) {
     const { conditions } = pod.status as { conditions: object[] };
-    change(shop.cluster, pod, { status: { conditions: [...conditions, evicted] } });
+    change(shop.cluster, pod, { status: { conditions: [...conditions, evictionCondition] } });
     shop.cluster.delete('v1', 'Pod', 'shop', pod.metadata.name);
   }
 };
@@ -55,12 +58,14 @@ export const evict = (shop: Shop, app: string, startMs: number): void => {
 export const onCanary = (shop: Shop): Promise<void> =>
   shop.until('all traffic on the canary', () => weightsOf(shop)[1] === 100, 600_000);
 
-/** Run 42 halts with everybody on the canary: the new pods of stable do not become ready. */
+/**
+ * Runs workflow run 42 until it halts with all traffic on the canary, because stable's new pods do not become ready.
+ */
 export const halt = async (shop: Shop, inputs: Inputs = {}): Promise<Release> => {
   const run = begin(shop, { ...PLAN, 'ready-timeout': '20s', ...inputs }, runOf(42));
   await onCanary(shop);
   shop.cluster.pace.startDelayMs = 3_600_000;
-  const halted = await run.ended;
+  const haltedRelease = await run.ended;
   shop.cluster.pace.startDelayMs = 100;
-  return halted;
+  return haltedRelease;
 };

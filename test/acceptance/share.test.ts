@@ -5,35 +5,35 @@ import { AT_WEIGHT_25 } from './log-lines.ts';
 import { inShop, type Shop } from './shop.ts';
 import { begin, expectStatus } from './steering.ts';
 
-const QUARTER = { weights: '25', interval: '10s', metrics: ERRORS_METRIC, scrape: 'off' } as const;
-const wait = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+const WEIGHT_25_INPUTS = { weights: '25', interval: '10s', metrics: ERRORS_METRIC, scrape: 'off' } as const;
+const waitMs = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** The store knows only one of stable's three pods. */
+/** Wraps a test body in a shop where Prometheus has metrics for only one of stable's three pods. */
 const withUnknownPods = (body: (shop: Shop) => Promise<void>): (() => Promise<void>) => {
   const relabel: RelabelRule[] = [];
   return inShop({ prometheus: { relabel } }, async (shop) => {
-    const [, ...unknown] = shop.cluster.list('v1', 'Pod', 'shop').map(({ metadata }) => metadata.name);
-    relabel.push({ source_labels: ['pod'], regex: unknown.join('|'), action: 'drop' });
+    const [, ...droppedPods] = shop.cluster.list('v1', 'Pod', 'shop').map(({ metadata }) => metadata.name);
+    relabel.push({ source_labels: ['pod'], regex: droppedPods.join('|'), action: 'drop' });
     shop.traffic.start({ rps: 100, target: 'httproute/checkout' });
     await shop.measured();
     await body(shop);
   });
 };
 
-describe.concurrent('a weight that the router keeps to', () => {
+describe.concurrent('confirmation of a weight that the router applies correctly', () => {
   test(
-    'is not doubted for pods of stable that the store does not know',
-    withUnknownPods(async (shop) => expectStatus(await shop.release(QUARTER), 'promoted', 'completed', 0)),
+    'confirms the weight although Prometheus has no metrics for some stable pods',
+    withUnknownPods(async (shop) => expectStatus(await shop.release(WEIGHT_25_INPUTS), 'promoted', 'completed', 0)),
   );
 
   test(
-    'is not doubted when one late answer tells of the time before the canary grew, and of its new pods',
+    "confirms the weight when a late Prometheus response spans the canary's scale-up",
     inShop({ rps: 100, pace: { startDelayMs: 7_000 } }, async (shop) => {
-      const release = begin(shop, QUARTER);
+      const release = begin(shop, WEIGHT_25_INPUTS);
       await release.said(AT_WEIGHT_25);
-      await wait(1_500);
-      const until = Date.now() + 7_000;
-      shop.prometheus.faults.push({ matches: () => Date.now() < until, answer: { kind: 'status', code: 503 } });
+      await waitMs(1_500);
+      const outageEnd = Date.now() + 7_000;
+      shop.prometheus.faults.push({ matches: () => Date.now() < outageEnd, answer: { kind: 'status', code: 503 } });
 
       expectStatus(await release.ended, 'promoted', 'completed', 0);
     }),
@@ -41,13 +41,13 @@ describe.concurrent('a weight that the router keeps to', () => {
 });
 
 test(
-  'a router that sends far more than the weight is found, though the store does not know all of stable',
+  'rolls back if the router sends far more than the weight, even if some stable pods have no metrics',
   withUnknownPods(async (shop) => {
-    const release = begin(shop, QUARTER);
+    const release = begin(shop, WEIGHT_25_INPUTS);
     await release.said(AT_WEIGHT_25);
     const { rules } = shop.cluster.dataPlane;
     const rule = rules.get('httproute/shop/checkout')?.[0] ?? expect.fail('no rule');
-    rules.set(rule.route, [{ ...rule, backends: rule.backends.map((one) => ({ ...one, weight: 1 })) }]);
+    rules.set(rule.route, [{ ...rule, backends: rule.backends.map((backend) => ({ ...backend, weight: 1 })) }]);
 
     expectStatus(await release.ended, 'rolled-back', 'weight-not-confirmed', 1);
   }),

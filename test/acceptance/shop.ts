@@ -10,9 +10,9 @@ import { type RunOptions, type RunResult, runAction } from '../sandbox/runner/in
 import type { ShopOptions as AppOptions } from '../sandbox/shop.ts';
 import { shopObjects } from '../sandbox/shop.ts';
 
-/** What users run. The variable names another build of it, for quick turns while something is being written. */
-const BUNDLE = resolve(import.meta.dirname, '../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');
-const ACTION = resolve(import.meta.dirname, '../../action.yml');
+/** The bundle that users run. Set `ACCEPTANCE_BUNDLE` to test another build during development. */
+const BUNDLE_PATH = resolve(import.meta.dirname, '../..', process.env['ACCEPTANCE_BUNDLE'] ?? 'dist/index.js');
+const ACTION_FILE = resolve(import.meta.dirname, '../../action.yml');
 
 export const HEAD = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 export const STABLE = 'registry.example/checkout:1.4.1';
@@ -21,7 +21,7 @@ export const BAD = 'registry.example/checkout:1.5.0-bad50';
 
 export type Inputs = Readonly<Record<string, string>>;
 
-interface Metric {
+interface MetricResult {
   readonly name: string;
   readonly verdict: string;
   readonly canary: number | null;
@@ -29,7 +29,7 @@ interface Metric {
   readonly explanation: string;
 }
 
-/** The output `result`, as far as the tests look into it. */
+/** The fields of the `result` output that the tests read. */
 export interface Result {
   readonly schemaVersion: number;
   readonly status: string;
@@ -38,12 +38,12 @@ export interface Result {
   readonly rollout: { readonly id: string; readonly startedAt: string; readonly finishedAt: string } | null;
   readonly steps: readonly {
     readonly weight: number;
-    /** ISO 8601 */
+    /** An ISO 8601 timestamp. */
     readonly startedAt: string;
     readonly endedAt: string;
     readonly verdict: string;
     readonly observedShare: number | null;
-    readonly metrics: readonly Metric[];
+    readonly metrics: readonly MetricResult[];
   }[];
   readonly harm: { readonly canaryRequests: number | null; readonly canaryFailures: number | null };
   readonly warnings: readonly string[];
@@ -52,32 +52,37 @@ export interface Result {
 
 export interface Release extends RunResult {
   readonly result: Result;
-  /** The file that `report-path` names. */
+  /** The content of the file at `report-path`. */
   readonly report: string;
-  /** Everything that a person can come to read: log, summary, report, annotations, outputs. */
+  /** All text that a user can see: the log, summary, report, annotations and outputs. */
   readonly everything: string;
 }
 
 export interface Shop extends Sandbox {
-  /** One run of the action. Whatever its case, it must mask, keep to GitHub's contract and end by itself. */
+  /**
+   * Runs the action once. Asserts that it masks secrets, follows GitHub's API contract and exits before the timeout.
+   */
   release(inputs?: Inputs, options?: Partial<RunOptions>): Promise<Release>;
-  /** What a rollout has left: objects of its own and marks. Pods and ReplicaSets go in the collector's own time. */
+  /**
+   * Lists the canary objects, labels and annotations that a rollout left. Pods and ReplicaSets are garbage-collected
+   * later.
+   */
   remains(): string[];
-  object(kind: keyof typeof KINDS, name: string): KubeObject;
+  object(kind: keyof typeof API_VERSION_BY_KIND, name: string): KubeObject;
 }
 
 export interface ShopOptions extends SandboxOptions {
   readonly app?: AppOptions;
-  /** Instead of the usual shop. */
+  /** Objects to apply instead of the default shop. */
   readonly objects?: readonly object[];
-  /** Requests a second of users; none when absent. */
+  /** User traffic in requests per second. If unset, no traffic is sent. */
   readonly rps?: number;
   readonly target?: string;
-  /** Whether runs have their post step, as on a runner; without it they take half of the time. */
+  /** True to run the post step, as a real runner does. Skipping it halves a run's duration. */
   readonly post?: boolean;
 }
 
-const KINDS = {
+const API_VERSION_BY_KIND = {
   Deployment: 'apps/v1',
   ReplicaSet: 'apps/v1',
   Pod: 'v1',
@@ -87,8 +92,8 @@ const KINDS = {
   HTTPRoute: 'gateway.networking.k8s.io/v1',
 } as const;
 
-// A pod ends later than the data plane hears of it, as everywhere.
-const PACE = { startDelayMs: 100, stopDelayMs: 300 } as const;
+// A pod stops only after the data plane has learned of its deletion, as in a real cluster.
+const POD_DELAYS = { startDelayMs: 100, stopDelayMs: 300 } as const;
 
 export const INPUTS: Inputs = {
   deployment: 'checkout',
@@ -102,34 +107,34 @@ export const INPUTS: Inputs = {
   'commit-status': 'false',
 };
 
-const remains = ({ cluster }: Sandbox): string[] =>
-  Object.entries(KINDS).flatMap(([kind, apiVersion]) =>
+const listRolloutLeftovers = ({ cluster }: Sandbox): string[] =>
+  Object.entries(API_VERSION_BY_KIND).flatMap(([kind, apiVersion]) =>
     cluster.list(apiVersion, kind, 'shop').flatMap(({ metadata }) => {
-      const marks = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
+      const rolloutKeys = Object.keys({ ...metadata.labels, ...metadata.annotations }).filter(
         (key) => key.startsWith('canary-rollout.github.io/') && key !== LAST_RELEASE,
       );
-      const own = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
-      return [...own, ...marks.map((mark) => `${mark} on ${kind} ${metadata.name}`)];
+      const canaryObjects = metadata.name.includes('canary') ? [`${kind} ${metadata.name}`] : [];
+      return [...canaryObjects, ...rolloutKeys.map((key) => `${key} on ${kind} ${metadata.name}`)];
     }),
   );
 
-const resultOf = (text: string | undefined): Result => JSON.parse(text ?? 'null') as Result;
+const parseResultOutput = (text: string | undefined): Result => JSON.parse(text ?? 'null') as Result;
 
-/** Raw, so that the masks of the runner hide nothing from the tests. */
-const rawLines = ({ stdout }: { readonly stdout: string }): string[] =>
+/** Returns stdout before masking, so that the runner's masks hide nothing from the tests. */
+const listUnmaskedLines = ({ stdout }: { readonly stdout: string }): string[] =>
   stdout.split('\n').filter((line) => !line.startsWith('::add-mask::'));
 
-const textOf = (result: RunResult): string =>
+const collectVisibleText = (result: RunResult): string =>
   [
-    ...rawLines(result),
-    ...(result.post === null ? [] : rawLines(result.post)),
+    ...listUnmaskedLines(result),
+    ...(result.post === null ? [] : listUnmaskedLines(result.post)),
     result.summary,
     result.post?.summary ?? '',
     ...result.annotations.map((annotation) => JSON.stringify(annotation)),
     ...Object.values(result.outputs),
   ].join('\n');
 
-const finished = (violations: readonly unknown[], result: RunResult): Release => {
+const toCheckedRelease = (violations: readonly unknown[], result: RunResult): Release => {
   const path = result.outputs['report-path'] ?? '';
   const report = path !== '' && existsSync(path) ? readFileSync(path, 'utf8') : '';
   rmSync(result.temp, { recursive: true, force: true });
@@ -137,55 +142,67 @@ const finished = (violations: readonly unknown[], result: RunResult): Release =>
   expect(violations, "GitHub's contract").toEqual([]);
   expect([result.timedOut, result.post?.timedOut ?? false], 'had to be ended').toEqual([false, false]);
   expect(`${result.stdout}\n${result.post?.stdout ?? ''}`).not.toMatch(/internal error|UnhandledPromise/i);
-  const everything = `${textOf(result)}\n${report}`;
-  return { ...result, result: resultOf(result.outputs['result']), report, everything };
+  const everything = `${collectVisibleText(result)}\n${report}`;
+  return { ...result, result: parseResultOutput(result.outputs['result']), report, everything };
 };
 
-/** Ready, and known to the gateway. */
-const readyForTraffic = async (sandbox: Sandbox, replicas: number): Promise<void> => {
+/** Waits until stable is ready and the gateway has all of its endpoints. */
+const waitUntilReadyForTraffic = async (sandbox: Sandbox, replicas: number): Promise<void> => {
   await sandbox.ready('shop', 'checkout');
   const { endpoints, rules } = sandbox.cluster.dataPlane;
-  const known = (): boolean => rules.size > 0 && endpoints.get('shop/checkout')?.length === replicas;
-  await sandbox.until('the gateway', known);
+  const isKnownToGateway = (): boolean => rules.size > 0 && endpoints.get('shop/checkout')?.length === replicas;
+  await sandbox.until('the gateway', isKnownToGateway);
 };
 
 export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
   const sandbox = await startSandbox({
     ...options,
-    pace: { ...PACE, ...options.pace },
+    pace: { ...POD_DELAYS, ...options.pace },
     prometheus: { scrapeIntervalMs: 200, ...options.prometheus },
   });
   sandbox.cluster.apply(options.objects ?? shopObjects(options.app));
-  if (options.objects === undefined) await readyForTraffic(sandbox, options.app?.replicas ?? 3);
+  if (options.objects === undefined) await waitUntilReadyForTraffic(sandbox, options.app?.replicas ?? 3);
   if (options.rps !== undefined) {
     sandbox.traffic.start({ rps: options.rps, target: options.target ?? 'httproute/checkout' });
     await sandbox.measured();
   }
   return {
     ...sandbox,
-    remains: () => remains(sandbox),
+    remains: () => listRolloutLeftovers(sandbox),
     object: (kind, name) => {
-      const found = sandbox.cluster.get(KINDS[kind], kind, 'shop', name);
-      if (found === null) throw new Error(`${kind} ${name} is not there`);
-      return found;
+      const object = sandbox.cluster.get(API_VERSION_BY_KIND[kind], kind, 'shop', name);
+      if (object === null) throw new Error(`${kind} ${name} is not there`);
+      return object;
     },
-    release: async (inputs = {}, run = {}) => {
-      const given = { ...INPUTS, prometheus: sandbox.prometheus.url, ...inputs };
+    release: async (inputs = {}, runOptions = {}) => {
+      const allInputs = { ...INPUTS, prometheus: sandbox.prometheus.url, ...inputs };
       const skipPost = options.post !== true;
-      const result = await sandbox.run({ bundle: BUNDLE, actionFile: ACTION, skipPost, ...run, inputs: given });
-      return finished(sandbox.github.violations, result);
+      const result = await sandbox.run({
+        bundle: BUNDLE_PATH,
+        actionFile: ACTION_FILE,
+        skipPost,
+        ...runOptions,
+        inputs: allInputs,
+      });
+      return toCheckedRelease(sandbox.github.violations, result);
     },
   };
 };
 
-/** One run of the action with no kubeconfig, Prometheus or GitHub. */
-export const releaseWithoutCluster: Shop['release'] = async (inputs = {}, run = {}) =>
-  finished(
+/** Runs the action once without a kubeconfig, Prometheus or GitHub. */
+export const releaseWithoutCluster: Shop['release'] = async (inputs = {}, runOptions = {}) =>
+  toCheckedRelease(
     [],
-    await runAction({ bundle: BUNDLE, actionFile: ACTION, skipPost: true, ...run, inputs: { ...INPUTS, ...inputs } }),
+    await runAction({
+      bundle: BUNDLE_PATH,
+      actionFile: ACTION_FILE,
+      skipPost: true,
+      ...runOptions,
+      inputs: { ...INPUTS, ...inputs },
+    }),
   );
 
-/** A test's body in a shop of its own, which is closed whatever happens. */
+/** Wraps a test body so that it gets its own sandbox, which is stopped even if the test fails. */
 export const inShop =
   (options: ShopOptions, body: (shop: Shop) => Promise<void>): (() => Promise<void>) =>
   async () => {
@@ -197,7 +214,7 @@ export const inShop =
     }
   };
 
-/** Nothing was written: the run ended before it touched anything. */
+/** Asserts that the run wrote nothing to the cluster. */
 export const expectUntouched = (shop: Shop): void => {
   expect(shop.cluster.writes().map(({ verb, resource, name }) => `${verb} ${resource} ${name}`)).toEqual([]);
   expect(shop.remains()).toEqual([]);
@@ -209,10 +226,10 @@ export const expectRejected = (shop: Shop, release: Release, code: string): void
   expectUntouched(shop);
 };
 
-/** Everything of the rollout is gone: at once, but for what the collector takes away in its own time. */
+/** Asserts that the rollout left nothing behind. Only pods and ReplicaSets may wait for the garbage collector. */
 export const expectClean = async (shop: Shop): Promise<void> => {
-  const atOnce = shop.remains().filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
-  expect(atOnce).toEqual([]);
+  const leftovers = shop.remains().filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
+  expect(leftovers).toEqual([]);
   await shop.until('the collector', () => shop.remains().length === 0);
 };
 
@@ -225,15 +242,18 @@ export interface Operation {
 export const operationsOf = ({ body }: Call): readonly Operation[] =>
   Array.isArray(body) ? (body as unknown as readonly Operation[]) : [];
 
-/** The weights of backends that a patch of a route sets. */
+/** Returns the operations of a route patch that set a backend's weight. */
 export const weightsIn = (call: Call): readonly Operation[] =>
   operationsOf(call).filter(({ op, path }) => op !== 'test' && path.endsWith('/weight'));
 
-/** What a patch of the route gives the canary; undefined for other requests. */
+/** Returns the canary weight that a route patch sets, or undefined for any other request. */
 export const canaryWeight = (call: Call): unknown =>
   weightsIn(call).find(({ path }) => path.endsWith('/1/weight'))?.value;
 
-/** What was written once this happened, without the rollout's own record. */
+/**
+ * Returns the writes from index `from` on, except those to ConfigMaps and Leases, which hold the rollout's state and
+ * lock.
+ */
 export const writesSince = ({ cluster }: Shop, from: number): Call[] =>
   cluster
     .writes()
@@ -245,29 +265,29 @@ export const of = (calls: readonly Call[], verb: string, resource: string): Call
 
 export const specOf = (object: KubeObject): unknown => structuredClone(object.spec);
 
-/** Runs the body as soon as a line of the log says so. */
-export const when = (pattern: RegExp, act: () => void): ((line: string) => void) =>
+/** Returns a log handler that runs the callback once, at the first line that matches the pattern. */
+export const when = (pattern: RegExp, callback: () => void): ((line: string) => void) =>
   (() => {
     const state = { done: false };
     return (line: string): void => {
       if (state.done || !pattern.test(line)) return;
       state.done = true;
-      act();
+      callback();
     };
   })();
 
-/** Markdown without its fenced blocks, as CommonMark delimits them. */
+/** Removes fenced code blocks from Markdown, following CommonMark's rules for fences. */
 export const outsideFences = (markdown: string): string => {
   const state = { fence: '' };
   return markdown
     .split('\n')
     .filter((line) => {
-      const [, run = ''] = /^ {0,3}(`{3,})/.exec(line) ?? [];
+      const [, backticks = ''] = /^ {0,3}(`{3,})/.exec(line) ?? [];
       if (state.fence === '') {
-        state.fence = run;
-        return run === '';
+        state.fence = backticks;
+        return backticks === '';
       }
-      if (run.length >= state.fence.length && line.trim() === run) state.fence = '';
+      if (backticks.length >= state.fence.length && line.trim() === backticks) state.fence = '';
       return false;
     })
     .join('\n');

@@ -4,12 +4,18 @@ import { expectFinding } from './findings.ts';
 import { canaryWeight, expectClean, GOOD, inShop, type Shop, STABLE, writesSince } from './shop.ts';
 import { expectStatus, imageOfStable, lastVersions } from './steering.ts';
 
-/** The inputs of a slow release stay in the workflow. */
-const SLOW = { weights: '5, 20, 50', interval: '10m', metrics: ERRORS_METRIC, checks: '/healthz', until: '20' };
-const FAST = { ...SLOW, command: 'rollback', image: '', 'skip-analysis': 'true' };
+/** The inputs of a slow release, which stay in the workflow when `skip-analysis` is added. */
+const SLOW_RELEASE_INPUTS = {
+  weights: '5, 20, 50',
+  interval: '10m',
+  metrics: ERRORS_METRIC,
+  checks: '/healthz',
+  until: '20',
+};
+const FAST_ROLLBACK_INPUTS = { ...SLOW_RELEASE_INPUTS, command: 'rollback', image: '', 'skip-analysis': 'true' };
 
-/** Every pod runs a version that fails its readiness probe. */
-const deployUnready = async (shop: Shop): Promise<void> => {
+/** Replaces every stable pod with a pod that fails its readiness probe. */
+const makeStableUnready = async (shop: Shop): Promise<void> => {
   const stable = structuredClone(shop.object('Deployment', 'checkout'));
   const { template } = stable.spec as { template: { metadata: object } };
   template.metadata = { ...template.metadata, annotations: { 'farm/ready': 'false' } };
@@ -23,15 +29,15 @@ const deployUnready = async (shop: Shop): Promise<void> => {
 
 describe.concurrent('skip-analysis', () => {
   test(
-    'rolls a promotion back in one step, as soon as the pods are ready, and loses no request',
+    'rolls back a promoted release in one step once the pods are ready, and loses no request',
     inShop({ rps: 50 }, async (shop) => {
       await shop.release();
-      const writes = shop.cluster.writes().length;
-      const rollback = await shop.release(FAST);
+      const writeCount = shop.cluster.writes().length;
+      const rollback = await shop.release(FAST_ROLLBACK_INPUTS);
 
       expectStatus(rollback, 'promoted', 'completed', 0);
       expect(rollback.result.warnings).toEqual([]);
-      const weights = writesSince(shop, writes).map(canaryWeight);
+      const weights = writesSince(shop, writeCount).map(canaryWeight);
       expect(weights.find((weight) => Number(weight) > 0)).toBe(100);
       expect(rollback.result.steps).toMatchObject([{ weight: 100, metrics: [] }]);
       expect([imageOfStable(shop), lastVersions(shop)]).toEqual([STABLE, ['1.4.1']]);
@@ -44,27 +50,27 @@ describe.concurrent('skip-analysis', () => {
     'rolls back without a router, by a rolling update',
     inShop({}, async (shop) => {
       await shop.release();
-      expectStatus(await shop.release({ ...FAST, route: 'replicas' }), 'promoted', 'completed', 0);
+      expectStatus(await shop.release({ ...FAST_ROLLBACK_INPUTS, route: 'replicas' }), 'promoted', 'completed', 0);
       expect(imageOfStable(shop)).toBe(STABLE);
       await expectClean(shop);
     }),
   );
 
   test(
-    'rolls back a stable whose pods are not ready, which a rollback with steps refuses',
+    '`skip-analysis` rolls back an unready stable, for which a rollback with steps is rejected',
     inShop({}, async (shop) => {
-      await deployUnready(shop);
+      await makeStableUnready(shop);
       expectStatus(await shop.release({ command: 'rollback', image: '' }), 'rejected', 'stable-not-healthy', 1);
-      expectStatus(await shop.release(FAST), 'promoted', 'completed', 0);
+      expectStatus(await shop.release(FAST_ROLLBACK_INPUTS), 'promoted', 'completed', 0);
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
       await expectClean(shop);
     }),
   );
 
   test(
-    'warns when it releases a new version',
+    'warns when `skip-analysis` releases a new version',
     inShop({}, async (shop) => {
-      const release = await shop.release({ ...SLOW, 'skip-analysis': 'true' });
+      const release = await shop.release({ ...SLOW_RELEASE_INPUTS, 'skip-analysis': 'true' });
       expectStatus(release, 'promoted', 'completed', 0);
       expectFinding(release, 'analysis-skipped', 'warning');
       expect(imageOfStable(shop)).toBe(GOOD);

@@ -2,38 +2,44 @@ import type { Call } from '../sandbox/cluster/requests.ts';
 import type { Shop } from './shop.ts';
 import { stateOf } from './steering.ts';
 
-/** Whether a request changes more than the rollout's own record. */
-const isEffect = ({ verb, dryRun, resource }: Call): boolean =>
+/** True if a request changes anything other than the rollout's state and lock. */
+const isClusterChange = ({ verb, dryRun, resource }: Call): boolean =>
   ['create', 'update', 'patch', 'delete'].includes(verb) && !dryRun && !/^(configmaps|leases)$|reviews$/.test(resource);
 
-/** `progressing/shift`, as the rollout saved it before it acted. */
-const stageNow = (shop: Shop): string => {
+/** Returns the saved phase and stage, such as `progressing/shift`. The rollout saves them before it acts. */
+const readCurrentStage = (shop: Shop): string => {
   const state = stateOf(shop);
   return state === null ? '' : `${state.phase}/${state.stage.name}`;
 };
 
-/** Calls back once, when the first write of a stage has come and nobody has answered it. `isLost`: it never gets there. */
-export const atFirstWriteOf = (shop: Shop, stage: string, isLost: boolean, act: () => void): void => {
+/**
+ * Calls back once, when the first write of a stage reaches the API server and before it is answered. If `isLost`, the
+ * write is dropped.
+ */
+export const atFirstWriteOf = (shop: Shop, stage: string, isLost: boolean, callback: () => void): void => {
   const state = { done: false };
   shop.cluster.faults.push({
     matches: (call) => {
-      if (state.done || !isEffect(call) || stageNow(shop) !== stage) return false;
+      if (state.done || !isClusterChange(call) || readCurrentStage(shop) !== stage) return false;
       state.done = true;
-      act();
+      callback();
       return isLost;
     },
     answer: { kind: 'silence' },
   });
 };
 
-/** The stages of a good release that write, and where it goes from there when it stops: after `commit` there is no way back. */
+/**
+ * The stages in which a good release writes. If it is interrupted there, it rolls back (`back`) or, from `commit` on,
+ * goes forward (`on`).
+ */
 export const STAGES = [
   ['preparing/claim', 'back'],
   ['preparing/canary-service', 'back'],
   ['preparing/canary', 'back'],
   ['preparing/route-entry', 'back'],
   ['progressing/shift', 'back'],
-  // The pods for the next weight.
+  // This stage scales the canary for the next weight.
   ['progressing/bake', 'back'],
   ['promoting/all-traffic', 'back'],
   ['promoting/commit', 'on'],
@@ -46,5 +52,5 @@ export const STAGES = [
   ['promoting/unclaim', 'on'],
 ] as const;
 
-/** Enough for every stage: a second weight needs more pods. */
+/** Two weights are enough to reach every stage, because the second one needs more pods. */
 export const TWO_WEIGHTS = { weights: '20, 60' } as const;

@@ -5,7 +5,7 @@ import type { Inputs, Release, Shop } from './shop.ts';
 
 export const LOCK = 'canary-rollout-checkout';
 
-/** One entry of `result.rollouts`, as far as the tests look into it. */
+/** The fields of an entry in `result.rollouts` that the tests read. */
 export interface Entry {
   readonly namespace: string;
   readonly deployment: string;
@@ -17,64 +17,64 @@ export interface Entry {
   readonly failed: boolean;
 }
 
-/** A release under way. */
+/** A handle on a run of the action that is still in progress. */
 export interface Running {
   readonly ended: Promise<Release>;
-  /** Once a line of its log fits; fails when it ends without one. */
+  /** Resolves when a log line matches. Fails if the run ends without such a line. */
   said(pattern: RegExp): Promise<void>;
-  /** The runner dies: no signal that could be handled, no post step. */
+  /** Simulates a lost runner: the process gets no catchable signal, and the post step does not run. */
   readonly die: () => Promise<Release>;
-  /** The workflow run is cancelled. */
+  /** Cancels the workflow run. */
   readonly cancel: () => Promise<Release>;
 }
 
 export const begin = (shop: Shop, inputs: Inputs = {}, run: Partial<RunOptions> = {}): Running => {
   const [die, cancel] = [new AbortController(), new AbortController()];
   const lines: string[] = [];
-  const waiting = new Set<() => void>();
+  const listeners = new Set<() => void>();
   const onLine = (line: string): void => {
     lines.push(line);
-    for (const look of waiting) look();
+    for (const listener of listeners) listener();
   };
   const ended = shop.release(inputs, { onLine, die: die.signal, cancel: cancel.signal, ...run });
-  const said = async (pattern: RegExp): Promise<void> => {
+  const waitForLogLine = async (pattern: RegExp): Promise<void> => {
     const { promise, resolve } = Promise.withResolvers<'said'>();
-    const look = (): void => {
+    const resolveIfLogged = (): void => {
       if (lines.some((line) => pattern.test(line))) resolve('said');
     };
-    waiting.add(look);
-    look();
+    listeners.add(resolveIfLogged);
+    resolveIfLogged();
     const first = await Promise.race([promise, ended]);
-    waiting.delete(look);
+    listeners.delete(resolveIfLogged);
     expect(first === 'said' ? '' : first.stdout, `never said ${pattern}`).toBe('');
   };
-  const stop = (how: AbortController) => (): Promise<Release> => {
-    how.abort();
+  const stopWith = (controller: AbortController) => (): Promise<Release> => {
+    controller.abort();
     return ended;
   };
-  return { ended, said, die: stop(die), cancel: stop(cancel) };
+  return { ended, said: waitForLogLine, die: stopWith(die), cancel: stopWith(cancel) };
 };
 
-/** Who started a run. */
+/** Returns run options that make this GitHub user the actor of the run. */
 export const as = (login: string): Partial<RunOptions> => ({
   env: { GITHUB_ACTOR: login, GITHUB_TRIGGERING_ACTOR: login },
 });
 
-/** Another job that only gives a command: it knows the Deployment, and nothing of weights and images. */
+/** Runs a separate job that only sends a command. The job names the Deployment, but no weights, image or route. */
 export const give = (shop: Shop, command: string, inputs: Inputs = {}, login = 'mona'): Promise<Release> =>
   shop.release({ command, image: '', weights: '', interval: '', drain: '', route: '', ...inputs }, as(login));
 
-/** What `kubectl annotate --overwrite configmap` does. */
+/** Sends a command like `kubectl annotate --overwrite configmap` does, and returns the HTTP status. */
 export const annotate = async (shop: Shop, command: string): Promise<number> => {
-  const answer = await fetch(new URL(`/api/v1/namespaces/shop/configmaps/${LOCK}`, shop.cluster.url), {
+  const response = await fetch(new URL(`/api/v1/namespaces/shop/configmaps/${LOCK}`, shop.cluster.url), {
     method: 'PATCH',
     headers: { authorization: `Bearer ${shop.cluster.adminToken}`, 'content-type': 'application/merge-patch+json' },
     body: JSON.stringify({ metadata: { annotations: { 'canary-rollout.github.io/command': command } } }),
   });
-  return answer.status;
+  return response.status;
 };
 
-interface State {
+interface SavedState {
   readonly phase: string;
   readonly stage: { readonly name: string };
   readonly paused: { readonly by: string } | null;
@@ -82,13 +82,13 @@ interface State {
   readonly plan: { readonly target: { readonly rolloutId: string } };
 }
 
-/** The saved rollout; null: there is none. */
-export const stateOf = (shop: Shop): State | null => {
-  const map = shop.cluster.get('v1', 'ConfigMap', 'shop', LOCK) as { data?: { state?: string } } | null;
-  return map?.data?.state === undefined ? null : (JSON.parse(map.data.state) as State);
+/** Returns the rollout's saved state, or null if there is none. */
+export const stateOf = (shop: Shop): SavedState | null => {
+  const configMap = shop.cluster.get('v1', 'ConfigMap', 'shop', LOCK) as { data?: { state?: string } } | null;
+  return configMap?.data?.state === undefined ? null : (JSON.parse(configMap.data.state) as SavedState);
 };
 
-/** Who holds the lock; '': nobody. null: there is no Lease. */
+/** Returns the lock's holder, '' if the lock is free, or null if the Lease does not exist. */
 export const holderOf = (shop: Shop): string | null => {
   const lease = shop.cluster.get('coordination.k8s.io/v1', 'Lease', 'shop', LOCK);
   return lease === null ? null : ((lease.spec as { holderIdentity?: string }).holderIdentity ?? '');
@@ -102,12 +102,12 @@ interface Backend {
   readonly weight?: number;
 }
 
-/** Of stable and of the canary, as the route has them; the canary's is null when it has no entry. */
+/** Returns the route's weights for stable and the canary. The canary's is null if the route has no canary backend. */
 export const weightsOf = (shop: Shop): readonly [number | null, number | null] => {
   const spec = shop.object('HTTPRoute', 'checkout').spec as { rules?: { backendRefs?: Backend[] }[] };
   const backends = spec.rules?.[0]?.backendRefs ?? [];
-  const of = (name: string): number | null => backends.find((backend) => backend.name === name)?.weight ?? null;
-  return [of('checkout'), of('checkout-canary')];
+  const findWeight = (name: string): number | null => backends.find((backend) => backend.name === name)?.weight ?? null;
+  return [findWeight('checkout'), findWeight('checkout-canary')];
 };
 
 interface Container {
@@ -115,44 +115,47 @@ interface Container {
   image: string;
 }
 
-const containersOf = (object: KubeObject): Container[] =>
+const getContainers = (object: KubeObject): Container[] =>
   (object.spec as unknown as { template: { spec: { containers: Container[] } } }).template.spec.containers;
 
 export const imageOfStable = (shop: Shop): string | undefined =>
-  containersOf(shop.object('Deployment', 'checkout'))[0]?.image;
+  getContainers(shop.object('Deployment', 'checkout'))[0]?.image;
 
-/** The user's own deploy step: helm, kustomize, a GitOps commit. */
+/** Simulates the user's own deploy step, such as Helm, Kustomize or a GitOps commit. */
 export const deploy = async (shop: Shop, image: string): Promise<void> => {
   const object = structuredClone(shop.object('Deployment', 'checkout'));
-  for (const container of containersOf(object)) container.image = image;
+  for (const container of getContainers(object)) container.image = image;
   shop.cluster.apply([object]);
   await shop.ready('shop', 'checkout');
 };
 
-/** Versions that answered the last requests. */
+/** Returns the distinct versions that served the last ten requests. */
 export const lastVersions = (shop: Shop): readonly (string | null)[] => [
   ...new Set(shop.traffic.records.slice(-10).map(({ version }) => version)),
 ];
 
-type Said = Pick<Release, 'outputs' | 'stdout' | 'code'>;
+type StepOutcome = Pick<Release, 'outputs' | 'stdout' | 'code'>;
 
-export const expectStatus = (release: Said, status: string, code: string, exit: number): void => {
-  expect(release.outputs, release.stdout).toMatchObject({ status, 'reason-code': code });
-  expect(release.code, release.stdout).toBe(exit);
+export const expectStatus = (release: StepOutcome, status: string, reasonCode: string, exitCode: number): void => {
+  expect(release.outputs, release.stdout).toMatchObject({ status, 'reason-code': reasonCode });
+  expect(release.code, release.stdout).toBe(exitCode);
 };
 
-/** Of a cancelled run: a runner gives main ten seconds, and what it is killed in the post step finishes. */
-export const lastWord = (release: Release): Said =>
+/**
+ * Returns the outcome of a cancelled run. The runner kills the main step after ten seconds, and the post step then
+ * finishes its work.
+ */
+export const lastWord = (release: Release): StepOutcome =>
   release.signal === 'SIGKILL' && release.post !== null ? release.post : release;
 
-/** The job ended on purpose: the weight stands, the state is kept, the lock is free. */
+/** Asserts that the job ended as paused: the weight stays, the state is saved and the lock is free. */
 export const expectLeft = (shop: Shop, release: Release, weight: number): void => {
   expectStatus(release, 'paused', 'paused', 0);
   expect(release.outputs['final-weight']).toBe(String(weight));
   expect([weightsOf(shop), holderOf(shop), stateOf(shop)?.phase]).toEqual([[100 - weight, weight], '', 'left']);
 };
 
-/** From now on half of what the canary's pods answer is an error: a version that does not stay good. */
+/** Makes the canary's pods fail half of their requests, to simulate a version that degrades later. */
 export const spoilCanary = (shop: Shop): void =>
   shop.cluster.apply(
     shop.cluster

@@ -1,4 +1,4 @@
-// A shop that is released as a whole application.
+// Sets up the shop for whole releases, which use `helm`, `apply` or `followers`.
 import { expect } from 'vitest';
 import { installApplication, KEPT_ANNOTATIONS, MAIL_KEY, type Via, type WholeApp } from '../sandbox/application.ts';
 import { tagOf } from '../sandbox/cluster/behaviour.ts';
@@ -8,14 +8,14 @@ import type { RunOptions } from '../sandbox/runner/index.ts';
 import { shopObjects } from '../sandbox/shop.ts';
 import { type Inputs, inShop, type Release, type Shop, STABLE } from './shop.ts';
 
-/** `helm-route`: the chart has the route too. */
+/** How the application is released. With `helm-route`, the chart also contains the route. */
 export type Form = Via | 'helm-route';
 export const FORMS: readonly Form[] = ['apply', 'helm', 'helm-route', 'followers'];
 
 export interface Whole extends Shop {
   readonly app: WholeApp;
   deploy(image: string, inputs?: Inputs, run?: Partial<RunOptions>): Promise<Release>;
-  /** The tags of web and worker, and the version of the ConfigMap. */
+  /** Returns the image tags of the web and worker Deployments, and the ConfigMap's version. */
   versions(): readonly string[];
 }
 
@@ -25,9 +25,9 @@ export const imageIn = (workload: KubeObject): string =>
 export const settingsOf = ({ cluster }: Shop, name = 'settings'): string =>
   (cluster.get('v1', 'ConfigMap', 'shop', name)?.['data'] as { VERSION?: string } | undefined)?.VERSION ?? '';
 
-const SECRETS = [MAIL_KEY, btoa(MAIL_KEY)];
+const SECRET_VALUES = [MAIL_KEY, btoa(MAIL_KEY)];
 
-/** As some charts do: the new version has the secret in a plain variable too. */
+/** Also puts the secret into a plain environment variable of the new version, as some charts do. */
 const withPlainSecret: WholeApp['edit'] = (objects) =>
   objects.map((object) => {
     if (object.kind !== 'Deployment' || object.metadata.name !== 'checkout' || imageIn(object) === STABLE)
@@ -37,24 +37,27 @@ const withPlainSecret: WholeApp['edit'] = (objects) =>
     );
   });
 
-/** Also checks that no user is lost, and that the Secret's value is in no output and no ConfigMap. */
-export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): Promise<void> =>
+/**
+ * Runs a test body against a whole application. Then asserts that no request was lost, and that the Secret's value is
+ * in no output or ConfigMap.
+ */
+export const inWholeShop = (mode: Form, body: (shop: Whole) => Promise<void>): Promise<void> =>
   inShop({ objects: [] }, async (shop) => {
     const objects = shopObjects();
-    if (form === 'helm') shop.cluster.apply(objects.slice(2));
+    if (mode === 'helm') shop.cluster.apply(objects.slice(2));
     const app = installApplication(
       shop.cluster,
-      form === 'helm-route' ? 'helm' : form,
-      form === 'helm' ? objects.slice(0, 2) : objects,
+      mode === 'helm-route' ? 'helm' : mode,
+      mode === 'helm' ? objects.slice(0, 2) : objects,
     );
     app.edit = withPlainSecret;
-    const shown: string[] = [];
+    const visibleTexts: string[] = [];
     const deploy: Whole['deploy'] = async (image, inputs = {}, run = {}) => {
       const release = await shop.release(
         { ...app.inputs(image), ...inputs },
         { ...app.run, timeoutMs: 600_000, ...run },
       );
-      shown.push(release.everything);
+      visibleTexts.push(release.everything);
       return release;
     };
     const versions = (): readonly string[] => [
@@ -70,19 +73,19 @@ export const inWholeShop = (form: Form, body: (shop: Whole) => Promise<void>): P
     } finally {
       app.close();
     }
-    const saved = shop.cluster.writes().filter(({ resource }) => resource === 'configmaps');
-    const texts = [...shown, JSON.stringify(saved)];
-    expect(SECRETS.filter((secret) => texts.some((text) => text.includes(secret)))).toEqual([]);
+    const configMapWrites = shop.cluster.writes().filter(({ resource }) => resource === 'configmaps');
+    const texts = [...visibleTexts, JSON.stringify(configMapWrites)];
+    expect(SECRET_VALUES.filter((secret) => texts.some((text) => text.includes(secret)))).toEqual([]);
     expect(shop.traffic.report().lostBy).toEqual({});
   })();
 
-/** `secrets` are those of the application. */
+/** Asserts that the release left nothing behind. `secrets` names the application's own Secrets, which must remain. */
 export const expectNothingLeft = (shop: Shop, secrets: readonly string[] = ['mail']): void => {
-  const left = shop
+  const leftovers = shop
     .remains()
     .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
-  expect(left).toEqual([]);
+  expect(leftovers).toEqual([]);
   const names = shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name);
-  const kept = names.filter((name) => !name.startsWith(HELM_RECORD) && !name.endsWith('-rollback-key'));
-  expect(kept.toSorted()).toEqual(secrets);
+  const appSecrets = names.filter((name) => !name.startsWith(HELM_RECORD) && !name.endsWith('-rollback-key'));
+  expect(appSecrets.toSorted()).toEqual(secrets);
 };
