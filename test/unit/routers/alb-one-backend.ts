@@ -5,41 +5,46 @@ import { objectAt, type World, worldOf } from '../../conformance/world.ts';
 import { annotated, ingressOf, ingressRef, jsonIn, pathTo } from './ingresses.ts';
 import { objectFor, place, withAnnotations } from './lists.ts';
 
-// How the AWS Load Balancer Controller serves a rule, by its source at 225f445 (3.5). Nothing here asks the adapter anything.
+// Models how the AWS Load Balancer Controller serves a rule, from its source at 225f445 (3.5) and independently of the
+// adapter.
 
 const SOURCE = 'github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445, pkg/ingress';
 const PREFIX = 'alb.ingress.kubernetes.io/';
 const ACTION = `${PREFIX}actions.checkout`;
 const SERVICE = { ...ingressRef(), apiVersion: 'v1', kind: 'Service', plural: 'services' };
 
-/** An Ingress whose one path goes to the Service alone. */
-const single = (
-  ofIngress: Readonly<Record<string, string>>,
-  ofService: Readonly<Record<string, string>> = {},
+/** Builds an Ingress whose only path forwards to the stable Service alone, and that Service. */
+const buildSingleBackendSnapshot = (
+  ingressAnnotations: Readonly<Record<string, string>>,
+  serviceAnnotations: Readonly<Record<string, string>> = {},
 ): World => {
   const action = { type: 'forward', forwardConfig: { targetGroups: [{ serviceName: 'checkout', servicePort: 80 }] } };
   const ingress = ingressOf([{ paths: [pathTo('checkout', '/', 'use-annotation')] }]);
   return worldOf([
-    place(annotated(ingress, { [ACTION]: JSON.stringify(action), ...ofIngress }), 'ingresses'),
-    place(withAnnotations(objectFor(SERVICE, {}), ofService), 'services'),
+    place(annotated(ingress, { [ACTION]: JSON.stringify(action), ...ingressAnnotations }), 'ingresses'),
+    place(withAnnotations(objectFor(SERVICE, {}), serviceAnnotations), 'services'),
   ]);
 };
 
-const groupsIn = (ingress: KubeObject): readonly unknown[] =>
+const listTargetGroupServices = (ingress: KubeObject): readonly unknown[] =>
   asArray(asRecord(jsonIn(ingress, ACTION)['forwardConfig'])['targetGroups']).map(
-    (one) => asRecord(one)['serviceName'],
+    (group) => asRecord(group)['serviceName'],
   );
 
-/** Annotations of a Service count with one target group only (enhanced_backend_builder.go, buildAuthConfig). */
-const loginOf = (world: World, service: string): unknown => {
+/**
+ * A Service's annotations apply only if the action has one target group (enhanced_backend_builder.go, buildAuthConfig).
+ */
+const readAuthSettings = (world: World, service: string): unknown => {
   const ingress = objectAt(world, ingressRef());
-  const groups = groupsIn(ingress);
-  const ofService = groups.length === 1 ? objectAt(world, SERVICE).metadata.annotations : {};
-  const all = { ...ingress.metadata.annotations, ...ofService };
-  return groups.includes(service) ? ['auth-type', 'auth-idp-oidc'].map((name) => all[`${PREFIX}${name}`]) : null;
+  const groups = listTargetGroupServices(ingress);
+  const serviceAnnotations = groups.length === 1 ? objectAt(world, SERVICE).metadata.annotations : {};
+  const annotations = { ...ingress.metadata.annotations, ...serviceAnnotations };
+  return groups.includes(service)
+    ? ['auth-type', 'auth-idp-oidc'].map((name) => annotations[`${PREFIX}${name}`])
+    : null;
 };
 
-const ofEachGroup = {
+const perTargetGroupSetting = {
   how: 'not touched',
   source: `${SOURCE}/model_build_target_group.go: from annotations of the Ingress and of the group's own Service, and the canary's is a copy of stable's`,
 } as const;
@@ -48,11 +53,11 @@ export const albOneBackend: OneBackend = {
   authentication: {
     how: 'with each backend',
     source: `${SOURCE}/enhanced_backend_builder.go, buildAuthConfig`,
-    world: single(
+    world: buildSingleBackendSnapshot(
       {},
       { [`${PREFIX}auth-type`]: 'oidc', [`${PREFIX}auth-idp-oidc`]: '{"issuer":"https://login.example"}' },
     ),
-    read: loginOf,
+    read: readAuthSettings,
   },
   rewrites: {
     how: 'not touched',
@@ -61,12 +66,12 @@ export const albOneBackend: OneBackend = {
   stickiness: {
     how: 'refused',
     source: 'docs/guide/ingress/annotations.md at 225f445, target-group-attributes',
-    world: single({ [`${PREFIX}target-group-attributes`]: 'stickiness.enabled=true' }),
+    world: buildSingleBackendSnapshot({ [`${PREFIX}target-group-attributes`]: 'stickiness.enabled=true' }),
     rule: 'alb-sticky-targets',
     data: /AWS/,
   },
-  'health checks': ofEachGroup,
-  'TLS to the pods': ofEachGroup,
+  'health checks': perTargetGroupSetting,
+  'TLS to the pods': perTargetGroupSetting,
   'timeouts and buffers': {
     how: 'not touched',
     source: `${SOURCE}/model_build_load_balancer_attributes.go: of the load balancer`,
@@ -79,9 +84,9 @@ export const albOneBackend: OneBackend = {
   'rate limits': {
     how: 'with each backend',
     source: `${SOURCE}/model_build_target_group.go, buildTargetGroupTargetControlPort: the agent that limits requests, by the Service's name`,
-    world: single({ [`${PREFIX}target-control-port.checkout.80`]: '3000' }),
+    world: buildSingleBackendSnapshot({ [`${PREFIX}target-control-port.checkout.80`]: '3000' }),
     read: (world, service) =>
       objectAt(world, ingressRef()).metadata.annotations?.[`${PREFIX}target-control-port.${service}.80`],
   },
-  'choice of a pod': ofEachGroup,
+  'choice of a pod': perTargetGroupSetting,
 };

@@ -12,97 +12,106 @@ import { targetOf } from './routes.ts';
 const target = targetOf([ingressRef()], { router: 'alb' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
-const textIn = (world: World): string | undefined => objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
-const findings = (world: World) => albRouter.check(driver.read(world), target);
+const readActionText = (world: World): string | undefined =>
+  objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
+const runCheck = (world: World) => albRouter.check(driver.read(world), target);
 
-describe('what holds for one target group only, and the canary is the second', () => {
+describe('ALB settings that apply only while an action has one target group', () => {
   const PREFIX = 'alb.ingress.kubernetes.io/';
-  const login = (changes: Readonly<Record<string, string>> = {}) => ({
+  const buildAuthAnnotations = (changes: Readonly<Record<string, string>> = {}) => ({
     [`${PREFIX}auth-type`]: 'oidc',
     [`${PREFIX}auth-idp-oidc`]: '{"issuer":"https://login.example","secretName":"oidc"}',
     ...changes,
   });
-  const NONE = { [`${PREFIX}auth-type`]: 'none' };
+  const NO_AUTH = { [`${PREFIX}auth-type`]: 'none' };
   const STICKY = {
     [`${PREFIX}target-group-attributes`]: 'deregistration_delay.timeout_seconds=30, stickiness.enabled=true',
   };
-  const errors = (
+  const listErrors = (
     text: string,
-    ofIngress: Readonly<Record<string, string>>,
-    ofService: Readonly<Record<string, string>>,
-  ) => findings(worldWith(withAction(text, ofIngress), {}, ofService)).filter(({ severity }) => severity === 'error');
+    ingressAnnotations: Readonly<Record<string, string>>,
+    serviceAnnotations: Readonly<Record<string, string>>,
+  ) =>
+    runCheck(worldWith(withAction(text, ingressAnnotations), {}, serviceAnnotations)).filter(
+      ({ severity }) => severity === 'error',
+    );
 
-  /** An Ingress with one more path, which leads to another Service. */
-  const withOther = (ingress: KubeObject): KubeObject => ({
+  /** Adds a second path to the Ingress, which routes to another Service. */
+  const withSearchPath = (ingress: KubeObject): KubeObject => ({
     ...ingress,
     spec: { rules: [{ http: { paths: [pathTo('checkout', '/', 'use-annotation'), pathTo('search', '/search')] } }] },
   });
-  const annotationsIn = (world: World) => objectAt(world, ingressRef()).metadata.annotations ?? {};
-  const MARKS = new Set([guard.holder.key, guard.wayBack.key]);
-  const unmarked = (world: World) =>
-    Object.fromEntries(Object.entries(annotationsIn(world)).filter(([key]) => !MARKS.has(key)));
+  const readAnnotations = (world: World) => objectAt(world, ingressRef()).metadata.annotations ?? {};
+  const FENCING_TOKEN_KEYS = new Set([guard.holder.key, guard.wayBack.key]);
+  const readUserAnnotations = (world: World) =>
+    Object.fromEntries(Object.entries(readAnnotations(world)).filter(([key]) => !FENCING_TOKEN_KEYS.has(key)));
 
-  test('a login on the Service is on the Ingress too from the first entry on, in one patch with it, and goes with it', () => {
-    const found = worldWith(withAction(ALONE), {}, login());
-    const { world, original } = driver.start(found);
+  test("copies the Service's auth annotations to the Ingress in the first patch, and removes them at the end", () => {
+    const initial = worldWith(withAction(ALONE), {}, buildAuthAnnotations());
+    const { world, original } = driver.start(initial);
     const requests = driver.planned(world, 0, original);
     const entered = driver.set(world, 0, original);
 
-    expect(findings(found)).toEqual([]);
+    expect(runCheck(initial)).toEqual([]);
     expect(requests).toHaveLength(1);
-    expect(annotationsIn(entered)).toMatchObject(login());
+    expect(readAnnotations(entered)).toMatchObject(buildAuthAnnotations());
     expect(driver.planned(entered, 0, original)).toEqual([]);
-    const back = driver.back(driver.set(entered, 3000, original), original);
-    expect(annotationsIn(back)).toMatchObject(login());
-    expect(unmarked(driver.restore(back, original))).toEqual({ [ACTION]: ALONE });
+    const rolledBack = driver.back(driver.set(entered, 3000, original), original);
+    expect(readAnnotations(rolledBack)).toMatchObject(buildAuthAnnotations());
+    expect(readUserAnnotations(driver.restore(rolledBack, original))).toEqual({ [ACTION]: ALONE });
   });
 
-  test('so are the settings of the login in which the Ingress is silent, and its own stay', () => {
+  test('copies only the auth annotations that the Ingress lacks, and keeps its own', () => {
     const scope = { [`${PREFIX}auth-scope`]: 'email' };
-    const { world, original } = driver.start(worldWith(withAction(ALONE, login()), {}, scope));
-    const now = driver.set(world, 500, original);
+    const { world, original } = driver.start(worldWith(withAction(ALONE, buildAuthAnnotations()), {}, scope));
+    const shifted = driver.set(world, 500, original);
 
-    expect(annotationsIn(now)).toMatchObject({ ...login(), ...scope });
-    expect(unmarked(driver.restore(now, original))).toEqual({ [ACTION]: ALONE, ...login() });
+    expect(readAnnotations(shifted)).toMatchObject({ ...buildAuthAnnotations(), ...scope });
+    expect(readUserAnnotations(driver.restore(shifted, original))).toEqual({
+      [ACTION]: ALONE,
+      ...buildAuthAnnotations(),
+    });
   });
 
-  test('the login goes with the entry also where somebody has put the weights back', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE), {}, login()));
-    const now = driver.set(world, 500, original);
-    const reset = write(now, ingressRef(), annotated(objectAt(now, ingressRef()), { [ACTION]: ALONE }));
+  test('removes the copied auth annotations even if the action was already reset externally', () => {
+    const { world, original } = driver.start(worldWith(withAction(ALONE), {}, buildAuthAnnotations()));
+    const shifted = driver.set(world, 500, original);
+    const reset = write(shifted, ingressRef(), annotated(objectAt(shifted, ingressRef()), { [ACTION]: ALONE }));
 
-    expect(unmarked(driver.restore(reset, original))).toEqual({ [ACTION]: ALONE });
+    expect(readUserAnnotations(driver.restore(reset, original))).toEqual({ [ACTION]: ALONE });
   });
 
-  test('what somebody else wrote on the Ingress since is theirs', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE), {}, login()));
-    const now = driver.set(world, 500, original);
+  test('keeps a copied auth annotation that was edited during the rollout', () => {
+    const { world, original } = driver.start(worldWith(withAction(ALONE), {}, buildAuthAnnotations()));
+    const shifted = driver.set(world, 500, original);
     const type = `${PREFIX}auth-type`;
-    const edited = write(now, ingressRef(), annotated(objectAt(now, ingressRef()), { [type]: 'cognito' }));
+    const edited = write(shifted, ingressRef(), annotated(objectAt(shifted, ingressRef()), { [type]: 'cognito' }));
 
-    expect(unmarked(driver.restore(edited, original))).toEqual({ [ACTION]: ALONE, [type]: 'cognito' });
+    expect(readUserAnnotations(driver.restore(edited, original))).toEqual({ [ACTION]: ALONE, [type]: 'cognito' });
   });
 
-  test('a login that somebody took from the Ingress is written again', () => {
-    const { world, original } = driver.start(worldWith(withAction(ALONE), {}, login()));
-    const now = driver.set(world, 500, original);
-    const { [`${PREFIX}auth-type`]: _type, ...annotations } = annotationsIn(now);
-    const object = objectAt(now, ingressRef());
-    const lost = write(now, ingressRef(), { ...object, metadata: { ...object.metadata, annotations } });
+  test('rewrites a copied auth annotation that was removed from the Ingress', () => {
+    const { world, original } = driver.start(worldWith(withAction(ALONE), {}, buildAuthAnnotations()));
+    const shifted = driver.set(world, 500, original);
+    const { [`${PREFIX}auth-type`]: _type, ...annotations } = readAnnotations(shifted);
+    const object = objectAt(shifted, ingressRef());
+    const lost = write(shifted, ingressRef(), { ...object, metadata: { ...object.metadata, annotations } });
 
     expect(driver.planned(lost, 500, original)).toHaveLength(1);
-    expect(annotationsIn(driver.set(lost, 500, original))).toMatchObject(login());
+    expect(readAnnotations(driver.set(lost, 500, original))).toMatchObject(buildAuthAnnotations());
   });
 
-  test('a plan names the annotations that the Ingress gets', () => {
-    const [fields] = Object.values(albRouter.fields(driver.read(worldWith(withAction(ALONE), {}, login())), target));
+  test('lists the copied auth annotations among the fields that the rollout writes', () => {
+    const [fields] = Object.values(
+      albRouter.fields(driver.read(worldWith(withAction(ALONE), {}, buildAuthAnnotations())), target),
+    );
 
     expect(fields).toEqual(
       [ACTION, `${PREFIX}auth-type`, `${PREFIX}auth-idp-oidc`].map((key) => `metadata.annotations[${key}]`),
     );
   });
 
-  test('a path that only sends users to HTTPS is none that would get the login too', () => {
+  test('allows Service authentication if the only other path redirects to HTTPS on the same host', () => {
     const redirect = {
       [`${PREFIX}actions.ssl`]: '{"Type":"redirect","RedirectConfig":{"Protocol":"HTTPS","Port":"443"}}',
     };
@@ -112,14 +121,16 @@ describe('what holds for one target group only, and the canary is the second', (
     });
     const elsewhere = JSON.stringify({ type: 'redirect', redirectConfig: { protocol: 'HTTPS', host: 'new.example' } });
 
-    expect(findings(worldWith(ingress(redirect), {}, login()))).toEqual([]);
-    expect(findings(worldWith(ingress({ [`${PREFIX}actions.ssl`]: elsewhere }), {}, login()))).toHaveLength(1);
+    expect(runCheck(worldWith(ingress(redirect), {}, buildAuthAnnotations()))).toEqual([]);
+    expect(
+      runCheck(worldWith(ingress({ [`${PREFIX}actions.ssl`]: elsewhere }), {}, buildAuthAnnotations())),
+    ).toHaveLength(1);
   });
 
-  test('a login on the Service is refused where other paths would get it too', () => {
-    const found = findings(worldWith(withOther(withAction(ALONE)), {}, login()));
+  test('rejects Service authentication if copying it to the Ingress would affect other paths', () => {
+    const findings = runCheck(worldWith(withSearchPath(withAction(ALONE)), {}, buildAuthAnnotations()));
 
-    expect(found).toEqual([
+    expect(findings).toEqual([
       {
         rule: 'alb-service-auth',
         severity: 'error',
@@ -134,22 +145,25 @@ describe('what holds for one target group only, and the canary is the second', (
   test.each([
     [
       'the Service has another than the Ingress',
-      login(),
-      login({ [`${PREFIX}auth-type`]: 'cognito' }),
+      buildAuthAnnotations(),
+      buildAuthAnnotations({ [`${PREFIX}auth-type`]: 'cognito' }),
       /change how users authenticate/,
     ],
-    ['the Service is without that of the Ingress', login(), NONE, /from everyone/],
-  ])('so is one that the Ingress cannot have: %s', (_name, ofIngress, ofService, message) => {
-    // On this Ingress, the annotations of the Service would change the login of all other paths.
-    const advice = expect.stringMatching(/`route.*replicas`.*Ingress/);
-    expect(errors(ALONE, ofIngress, ofService)).toMatchObject([
-      { rule: 'alb-service-auth', message: expect.stringMatching(message), advice },
-    ]);
-  });
+    ['the Service is without that of the Ingress', buildAuthAnnotations(), NO_AUTH, /from everyone/],
+  ])(
+    "rejects Service authentication that conflicts with the Ingress's: %s",
+    (_name, ingressAnnotations, serviceAnnotations, message) => {
+      // Copying the Service's annotations to this Ingress would change the authentication of all its other paths.
+      const advice = expect.stringMatching(/`route.*replicas`.*Ingress/);
+      expect(listErrors(ALONE, ingressAnnotations, serviceAnnotations)).toMatchObject([
+        { rule: 'alb-service-auth', message: expect.stringMatching(message), advice },
+      ]);
+    },
+  );
 
-  test('no weight is written where the Service got such a login after the check', () => {
-    const { world, original } = driver.start(worldWith(withOther(withAction(ALONE))));
-    const changed = new Map([...world, ...worldWith(withAction(ALONE), {}, login())]).set(
+  test('does not write a weight if the Service gained unsupported authentication after the check', () => {
+    const { world, original } = driver.start(worldWith(withSearchPath(withAction(ALONE))));
+    const changed = new Map([...world, ...worldWith(withAction(ALONE), {}, buildAuthAnnotations())]).set(
       toCacheKey(ingressRef()),
       objectAt(world, ingressRef()),
     );
@@ -160,90 +174,103 @@ describe('what holds for one target group only, and the canary is the second', (
     });
   });
 
-  test('the port of an agent beside the application is told for the canary too', () => {
+  test("copies stable's target-control-port annotation for the canary, and removes it at the end", () => {
     const port = (service: string) => `${PREFIX}target-control-port.${service}.80`;
     const { world, original } = driver.start(worldWith(withAction(ALONE, { [port('checkout')]: '3000' })));
-    const now = driver.set(world, 500, original);
+    const shifted = driver.set(world, 500, original);
 
-    expect(annotationsIn(now)[port('checkout-canary')]).toBe('3000');
-    expect(unmarked(driver.restore(now, original))).toEqual({ [ACTION]: ALONE, [port('checkout')]: '3000' });
+    expect(readAnnotations(shifted)[port('checkout-canary')]).toBe('3000');
+    expect(readUserAnnotations(driver.restore(shifted, original))).toEqual({
+      [ACTION]: ALONE,
+      [port('checkout')]: '3000',
+    });
   });
 
   test.each([
-    ['a login on the Ingress', login(), {}],
-    ['the same on both, one of them with what is the default', login(), login({ [`${PREFIX}auth-scope`]: 'openid' })],
-    ['settings of a login that is switched off', {}, { ...login(), ...NONE }],
+    ['a login on the Ingress', buildAuthAnnotations(), {}],
+    [
+      'the same on both, one of them with what is the default',
+      buildAuthAnnotations(),
+      buildAuthAnnotations({ [`${PREFIX}auth-scope`]: 'openid' }),
+    ],
+    ['settings of a login that is switched off', {}, { ...buildAuthAnnotations(), ...NO_AUTH }],
     ['none at all', {}, { [`${PREFIX}auth-session-timeout`]: '60' }],
-  ])('and not %s', (_name, ofIngress, ofService) => {
-    expect(errors(ALONE, ofIngress, ofService)).toEqual([]);
-  });
+  ])(
+    'accepts authentication that a second target group does not change: %s',
+    (_name, ingressAnnotations, serviceAnnotations) => {
+      expect(listErrors(ALONE, ingressAnnotations, serviceAnnotations)).toEqual([]);
+    },
+  );
 
   test.each([
     ['the Ingress', STICKY, {}],
     ['Service checkout', {}, STICKY],
-  ])('sticky targets without sticky groups are refused, set on %s', (where, ofIngress, ofService) => {
-    const [found, ...others] = errors(ALONE, ofIngress, ofService);
+  ])(
+    'rejects sticky targets without target group stickiness, set on %s',
+    (where, ingressAnnotations, serviceAnnotations) => {
+      const [finding, ...others] = listErrors(ALONE, ingressAnnotations, serviceAnnotations);
 
-    expect(others).toEqual([]);
-    expect(lineOf(found)).toMatch(
-      new RegExp(`alb-sticky-targets .*target-group-attributes.*${where}.*stickiness.enabled=true`),
-    );
-    const pasted = /`"targetGroupStickinessConfig":(.*?)`/.exec(found?.advice ?? '')?.[1] ?? '';
-    const groups = [{ serviceName: 'checkout', servicePort: 80 }];
-    const mended = forward(groups, { targetGroupStickinessConfig: JSON.parse(pasted) });
-    expect(errors(mended, ofIngress, ofService)).toEqual([]);
-  });
+      expect(others).toEqual([]);
+      expect(lineOf(finding)).toMatch(
+        new RegExp(`alb-sticky-targets .*target-group-attributes.*${where}.*stickiness.enabled=true`),
+      );
+      const pasted = /`"targetGroupStickinessConfig":(.*?)`/.exec(finding?.advice ?? '')?.[1] ?? '';
+      const groups = [{ serviceName: 'checkout', servicePort: 80 }];
+      const fixedAction = forward(groups, { targetGroupStickinessConfig: JSON.parse(pasted) });
+      expect(listErrors(fixedAction, ingressAnnotations, serviceAnnotations)).toEqual([]);
+    },
+  );
 
-  test('the length that is advised is that of a session', () => {
-    const [found] = errors(
+  test("suggests the stickiness cookie's duration for target group stickiness", () => {
+    const [finding] = listErrors(
       ALONE,
       { [`${PREFIX}target-group-attributes`]: `stickiness.enabled=true,stickiness.lb_cookie.duration_seconds=600` },
       {},
     );
 
-    expect(found?.advice).toContain('"durationSeconds":600');
+    expect(finding?.advice).toContain('"durationSeconds":600');
   });
 
-  test('targets that are sticky by a cookie of the application are refused, whether the groups are sticky or not', () => {
+  test('rejects `app_cookie` stickiness, with or without target group stickiness', () => {
     const byCookie = { [`${PREFIX}target-group-attributes`]: 'stickiness.enabled=true,stickiness.type=app_cookie' };
     const groups = [{ serviceName: 'checkout', servicePort: 80 }];
     const sticky = forward(groups, { targetGroupStickinessConfig: { enabled: true, durationSeconds: 60 } });
 
     for (const text of [ALONE, sticky])
-      expect(errors(text, byCookie, {})).toMatchObject([
+      expect(listErrors(text, byCookie, {})).toMatchObject([
         { rule: 'alb-app-cookie', message: expect.stringMatching(/app_cookie.*AWS/), allow: 'app_cookie' },
       ]);
   });
 
-  test('they are told with the action that a path has yet to get, once for all paths', () => {
+  test('reports sticky targets once for all paths that have no action yet', () => {
     const direct = ingressOf([{ paths: [pathTo('checkout', '/'), pathTo('checkout', '/api')] }]);
-    const messages = findings(worldWith(annotated(direct, STICKY))).map(lineOf);
+    const messages = runCheck(worldWith(annotated(direct, STICKY))).map(lineOf);
 
     expect(messages.filter((message) => message.includes('alb-sticky-targets'))).toHaveLength(1);
   });
 
-  test('those that the Service switches off are none', () => {
+  test('accepts sticky targets on the Ingress if the Service disables them', () => {
     const off = { [`${PREFIX}target-group-attributes`]: 'stickiness.enabled=false' };
 
-    expect(errors(ALONE, STICKY, off)).toEqual([]);
+    expect(listErrors(ALONE, STICKY, off)).toEqual([]);
   });
 
-  test('an action that has several target groups already is as it was', () => {
-    const two = forward([
+  test('accepts Service authentication if the action already has several target groups', () => {
+    const twoGroupAction = forward([
       { serviceName: 'checkout', servicePort: 80, weight: 1 },
       { serviceName: 'legacy', servicePort: 80, weight: 1 },
     ]);
 
-    expect(errors(two, {}, login())).toEqual([]);
+    expect(listErrors(twoGroupAction, {}, buildAuthAnnotations())).toEqual([]);
   });
 
-  test('a rollout that is open on such an Ingress goes on, and back', () => {
+  test('continues and rolls back a started rollout on an Ingress with sticky targets', () => {
     const object = withAction(ALONE, STICKY);
-    const { world, original } = driver.start(worldWith(object, {}, login()));
-    const now = driver.set(world, 500, original);
+    const { world, original } = driver.start(worldWith(object, {}, buildAuthAnnotations()));
+    const shifted = driver.set(world, 500, original);
 
-    expect(albRouter.check(driver.read(now), target, original)).toEqual([]);
-    expect(driver.share(driver.set(now, 2000, original), original)).toBe(2000);
-    expect(textIn(driver.restore(driver.back(now, original), original))).toBe(ALONE);
+    expect(albRouter.check(driver.read(shifted), target, original)).toEqual([]);
+    expect(driver.share(driver.set(shifted, 2000, original), original)).toBe(2000);
+    expect(readActionText(driver.restore(driver.back(shifted, original), original))).toBe(ALONE);
   });
 });

@@ -12,87 +12,90 @@ import { annotated, ingressOf, ingressRef, jsonIn, parsed, pathTo } from './ingr
 import { foreignBy, objectFor, type Reading, splitsBy, without, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-const ACTIONS = 'alb.ingress.kubernetes.io/actions.';
-const keysOf = (object: KubeObject): readonly string[] =>
-  Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ACTIONS));
-const any = (value: unknown, name: string): unknown =>
+const ACTION_PREFIX = 'alb.ingress.kubernetes.io/actions.';
+const listActionKeys = (object: KubeObject): readonly string[] =>
+  Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ACTION_PREFIX));
+const getFieldIgnoringCase = (value: unknown, name: string): unknown =>
   Object.entries(asRecord(value)).find(([key]) => key.toLowerCase() === name.toLowerCase())?.[1];
-const groupsOf = (action: unknown): readonly unknown[] => asArray(any(any(action, 'forwardConfig'), 'targetGroups'));
+const getTargetGroups = (action: unknown): readonly unknown[] =>
+  asArray(getFieldIgnoringCase(getFieldIgnoringCase(action, 'forwardConfig'), 'targetGroups'));
 
-/** The action without its target groups. */
-const shell = (action: unknown): unknown =>
+/** Returns a copy of the action with its target groups set to null. */
+const withoutTargetGroups = (action: unknown): unknown =>
   JSON.parse(JSON.stringify(action, (key, value) => (key.toLowerCase() === 'targetgroups' ? null : value)));
 
-const reading: Reading = {
+const backendReader: Reading = {
   kind: 'Ingress',
   lists: (object) =>
-    keysOf(object).map((key) =>
-      groupsOf(jsonIn(object, key)).map((group) => {
+    listActionKeys(object).map((key) =>
+      getTargetGroups(jsonIn(object, key)).map((group) => {
         const rest = Object.fromEntries(
           Object.entries(asRecord(group)).filter(([member]) => member.toLowerCase() !== 'weight'),
         );
-        const weight = any(group, 'weight');
+        const weight = getFieldIgnoringCase(group, 'weight');
         return {
-          name: String(any(group, 'serviceName')),
+          name: String(getFieldIgnoringCase(group, 'serviceName')),
           weight: typeof weight === 'number' ? weight : 1,
           rest,
-          pair: String(any(group, 'servicePort')),
+          pair: String(getFieldIgnoringCase(group, 'servicePort')),
         };
       }),
     ),
   blank: (object) => ({
     ...object,
-    metadata: { ...object.metadata, annotations: without(object.metadata.annotations, keysOf(object)) },
-    shells: keysOf(object).map((key) => shell(jsonIn(object, key))),
+    metadata: { ...object.metadata, annotations: without(object.metadata.annotations, listActionKeys(object)) },
+    shells: listActionKeys(object).map((key) => withoutTargetGroups(jsonIn(object, key))),
   }),
 };
 
-const group = (serviceName: string, weight?: number, servicePort: number | string = 80) => ({
+const buildServiceGroup = (serviceName: string, weight?: number, servicePort: number | string = 80) => ({
   serviceName,
   servicePort,
   ...(weight === undefined ? {} : { weight }),
 });
-const arn = (name: string, weight: number) => ({
+const buildArnGroup = (name: string, weight: number) => ({
   targetGroupARN: `arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/${name}/73e2d6bc24d8a067`,
   weight,
 });
-const forward = (targetGroups: readonly unknown[], more: Readonly<Record<string, unknown>> = {}) => ({
+const buildForwardAction = (targetGroups: readonly unknown[], extraConfig: Readonly<Record<string, unknown>> = {}) => ({
   type: 'forward',
-  forwardConfig: { targetGroups, ...more },
+  forwardConfig: { targetGroups, ...extraConfig },
 });
-const text = (action: unknown, indent?: number): string => JSON.stringify(action, null, indent);
+const toJson = (action: unknown, indent?: number): string => JSON.stringify(action, null, indent);
 
-/** An Ingress whose paths use these actions. */
-const withActions = (actions: Readonly<Record<string, string>>): KubeObject =>
+/** Builds an Ingress with one path for each of the given actions. */
+const buildIngressWithActions = (actions: Readonly<Record<string, string>>): KubeObject =>
   annotated(
     ingressOf(
       [{ host: 'shop.example', paths: Object.keys(actions).map((name) => pathTo(name, `/${name}`, 'use-annotation')) }],
       { ingressClassName: 'alb' },
     ),
-    Object.fromEntries(Object.entries(actions).map(([name, value]) => [`${ACTIONS}${name}`, value])),
+    Object.fromEntries(Object.entries(actions).map(([name, value]) => [`${ACTION_PREFIX}${name}`, value])),
   );
-const bare = worldWith('ingresses');
-const place = (object: KubeObject) =>
-  bare(object, objectFor({ ...ingressRef(), apiVersion: 'v1', kind: 'Service' }, {}));
+const buildIngressSnapshot = worldWith('ingresses');
+const buildSnapshotWithService = (object: KubeObject) =>
+  buildIngressSnapshot(object, objectFor({ ...ingressRef(), apiVersion: 'v1', kind: 'Service' }, {}));
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('an Ingress that does not exist', worldOf([]), 'route-missing'),
   wrong(
     'an Ingress that leads elsewhere',
-    bare(withActions({ search: text(forward([group('search')])) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({ search: toJson(buildForwardAction([buildServiceGroup('search')])) }),
+    ),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'a path without an action',
-    bare(ingressOf([{ paths: [pathTo('search', '/s'), pathTo('checkout')] }])),
+    buildIngressSnapshot(ingressOf([{ paths: [pathTo('search', '/s'), pathTo('checkout')] }])),
     'alb-no-action',
     /spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/,
   ),
   wrong(
     'an action beside a path without one',
-    bare({
-      ...withActions({ main: text(forward([group('checkout')])) }),
+    buildIngressSnapshot({
+      ...buildIngressWithActions({ main: toJson(buildForwardAction([buildServiceGroup('checkout')])) }),
       spec: {
         defaultBackend: { service: { name: 'checkout', port: { name: 'http' } } },
         rules: [{ http: { paths: [pathTo('main', '/', 'use-annotation')] } }],
@@ -103,63 +106,98 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'an annotation that is no JSON',
-    bare(withActions({ main: '{"type":"forward",' })),
+    buildIngressSnapshot(buildIngressWithActions({ main: '{"type":"forward",' })),
     'route-unreadable',
     /actions\.main.*JSON/,
   ),
   wrong(
     'an action whose target groups are no list',
-    bare(withActions({ main: text({ type: 'forward', forwardConfig: { targetGroups: group('checkout') } }) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson({ type: 'forward', forwardConfig: { targetGroups: buildServiceGroup('checkout') } }),
+      }),
+    ),
     'route-unreadable',
     /forwardConfig\.targetGroups/,
   ),
   wrong(
     'an annotation of a monstrous length',
-    bare(withActions({ main: `${text(forward([group('checkout')]))}${' '.repeat(10_000)}` })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: `${toJson(buildForwardAction([buildServiceGroup('checkout')]))}${' '.repeat(10_000)}`,
+      }),
+    ),
     'route-unreadable',
     /actions\.main.*10000/,
   ),
   wrong(
     'a weight that is a text',
-    bare(withActions({ main: text(forward([{ ...group('checkout'), weight: '100' }])) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson(buildForwardAction([{ ...buildServiceGroup('checkout'), weight: '100' }])),
+      }),
+    ),
     'route-unreadable',
     /weights/,
   ),
   wrong(
     'a member in two spellings',
-    bare(withActions({ main: text(forward([{ ...group('checkout', 1), Weight: 2 }])) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson(buildForwardAction([{ ...buildServiceGroup('checkout', 1), Weight: 2 }])),
+      }),
+    ),
     'route-unreadable',
     /duplicate key/,
   ),
   wrong(
     'an action whose stable Service has weight 0',
-    bare(withActions({ main: text(forward([group('checkout', 0), group('search', 1)])) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson(buildForwardAction([buildServiceGroup('checkout', 0), buildServiceGroup('search', 1)])),
+      }),
+    ),
     'route-already-split',
     /actions\.main.*Service checkout.*0/,
   ),
   wrong(
     'an action that names the canary already',
-    bare(withActions({ main: text(forward([group('checkout', 90), group('checkout-canary', 10)])) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson(buildForwardAction([buildServiceGroup('checkout', 90), buildServiceGroup('checkout-canary', 10)])),
+      }),
+    ),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'an action without a place for one more target group',
-    bare(
-      withActions({ main: text(forward([group('checkout', 1), ...['a', 'b', 'c', 'd'].map((name) => arn(name, 0))])) }),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson(
+          buildForwardAction([
+            buildServiceGroup('checkout', 1),
+            ...['a', 'b', 'c', 'd'].map((name) => buildArnGroup(name, 0)),
+          ]),
+        ),
+      }),
     ),
     'route-too-many-backends',
     /5.*5/,
   ),
   wrong(
     'an action whose weights would exceed the limit',
-    bare(withActions({ main: text(forward([group('checkout', 11), group('search', 3)])) })),
+    buildIngressSnapshot(
+      buildIngressWithActions({
+        main: toJson(buildForwardAction([buildServiceGroup('checkout', 11), buildServiceGroup('search', 3)])),
+      }),
+    ),
     'route-weights-inexact',
     /100.*999/,
   ),
 ];
 
-const groupsArbitrary = fc
+const actionArbitrary = fc
   .tuple(
     fc.constantFrom(1, 2, 3, 4, 5, 50, 100, 200),
     fc.uniqueArray(fc.constantFrom('search', 'legacy', 'static'), { maxLength: 3 }),
@@ -168,39 +206,41 @@ const groupsArbitrary = fc
     fc.constantFrom<number | string>(80, '80', 'http'),
     fc.boolean(),
   )
-  .map(([own, names, weights, at, port, upper]) => {
+  .map(([stableWeight, names, weights, stableIndex, port, isCapitalized]) => {
     const foreign = names.map((name, index) =>
-      name === 'static' ? arn(name, weights[index] ?? 0) : group(name, weights[index] ?? 0),
+      name === 'static' ? buildArnGroup(name, weights[index] ?? 0) : buildServiceGroup(name, weights[index] ?? 0),
     );
-    const stable = group('checkout', own, port);
-    const groups = [...foreign.slice(0, at), stable, ...foreign.slice(at)];
-    return upper
-      ? { Type: 'forward', ForwardConfig: { TargetGroups: groups.map(capital) } }
-      : forward(groups, { targetGroupStickinessConfig: { enabled: false } });
+    const stable = buildServiceGroup('checkout', stableWeight, port);
+    const groups = [...foreign.slice(0, stableIndex), stable, ...foreign.slice(stableIndex)];
+    return isCapitalized
+      ? { Type: 'forward', ForwardConfig: { TargetGroups: groups.map(withCapitalizedKeys) } }
+      : buildForwardAction(groups, { targetGroupStickinessConfig: { enabled: false } });
   });
-const capital = (entry: Readonly<Record<string, unknown>>) =>
+const withCapitalizedKeys = (entry: Readonly<Record<string, unknown>>) =>
   Object.fromEntries(
     Object.entries(entry).map(([key, value]) => [`${key.slice(0, 1).toUpperCase()}${key.slice(1)}`, value]),
   );
 const ingressArbitrary = fc
-  .tuple(fc.array(groupsArbitrary, { minLength: 1, maxLength: 3 }), fc.constantFrom(0, 1, 2))
+  .tuple(fc.array(actionArbitrary, { minLength: 1, maxLength: 3 }), fc.constantFrom(0, 1, 2))
   .map(([actions, indent]) =>
-    withActions(Object.fromEntries(actions.map((action, index) => [`action-${index}`, text(action, indent)]))),
+    buildIngressWithActions(
+      Object.fromEntries(actions.map((action, index) => [`action-${index}`, toJson(action, indent)])),
+    ),
   );
 
-/** Of one action. */
-const MOST_GROUPS = 5;
+/** The maximum number of target groups in one ALB action. */
+const MAX_TARGET_GROUPS = 5;
 
-/** Somebody edits the target groups of every action that has a place. */
-const editGroups = (object: KubeObject): KubeObject =>
+/** Simulates an external edit that prepends a target group to every action with room for one. */
+const prependTargetGroup = (object: KubeObject): KubeObject =>
   annotated(
     object,
     Object.fromEntries(
-      keysOf(object).map((key) => {
+      listActionKeys(object).map((key) => {
         const action = jsonIn(object, key);
         const edit = (member: string, value: unknown): unknown =>
-          member.toLowerCase() === 'targetgroups' && asArray(value).length < MOST_GROUPS
-            ? [group('new', 0), ...asArray(value)]
+          member.toLowerCase() === 'targetgroups' && asArray(value).length < MAX_TARGET_GROUPS
+            ? [buildServiceGroup('new', 0), ...asArray(value)]
             : value;
         return [key, JSON.stringify(action, edit)];
       }),
@@ -208,81 +248,99 @@ const editGroups = (object: KubeObject): KubeObject =>
   );
 
 /**
- * github.com/kubernetes-sigs/aws-load-balancer-controller, pkg/ingress/config_types.go (TargetGroupTuple, ForwardActionConfig).
- * https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html (0 to 999), quota: 5 an action
+ * Lists the reasons why the AWS Load Balancer Controller would reject the Ingress's actions. Sources:
+ * github.com/kubernetes-sigs/aws-load-balancer-controller, pkg/ingress/config_types.go (TargetGroupTuple,
+ * ForwardActionConfig), and
+ * https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html (weights from 0 to
+ * 999). The quota is 5 target groups per action.
  */
-const faultsIn = (object: KubeObject): readonly string[] =>
-  keysOf(object).flatMap((key) => {
+const listControllerErrors = (object: KubeObject): readonly string[] =>
+  listActionKeys(object).flatMap((key) => {
     const action = parsed(object.metadata.annotations?.[key] ?? '');
-    const groups = groupsOf(action).map((entry) => ({
-      service: any(entry, 'serviceName'),
-      port: any(entry, 'servicePort'),
-      arn: any(entry, 'targetGroupARN'),
-      weight: any(entry, 'weight'),
+    const groups = getTargetGroups(action).map((entry) => ({
+      service: getFieldIgnoringCase(entry, 'serviceName'),
+      port: getFieldIgnoringCase(entry, 'servicePort'),
+      arn: getFieldIgnoringCase(entry, 'targetGroupARN'),
+      weight: getFieldIgnoringCase(entry, 'weight'),
     }));
     return [
-      ...(any(action, 'type') === undefined ? ['an action needs a type'] : []),
-      ...weightFaults(groups, { most: 999, entries: MOST_GROUPS, isRequired: true }),
+      ...(getFieldIgnoringCase(action, 'type') === undefined ? ['an action needs a type'] : []),
+      ...weightFaults(groups, { most: 999, entries: MAX_TARGET_GROUPS, isRequired: true }),
       ...groups
         .filter(({ service, port, arn }) => (service === undefined) === (arn === undefined) || !(arn ?? port))
         .map(() => 'a target group needs a Service with its port, or an ARN'),
     ];
   });
 
-const fixtureOf = (title: string, object: KubeObject): RouterFixture => ({
+const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   title: `alb, ${title}`,
   router: albRouter,
   target: targetOf([ingressRef()], { router: 'alb' }),
   written: [ingressRef()],
-  world: place(object),
-  worlds: ingressArbitrary.map(place),
+  world: buildSnapshotWithService(object),
+  worlds: ingressArbitrary.map(buildSnapshotWithService),
   weights: [100, 500, 2000, 5000, 8000, 9900, 10_000],
-  faults: faultsIn,
+  faults: listControllerErrors,
   settle: (world) => world,
   refuse: null,
-  splits: splitsBy([reading]),
-  foreign: foreignBy([reading]),
+  splits: splitsBy([backendReader]),
+  foreign: foreignBy([backendReader]),
   inserts: [
-    editGroups,
-    (one) => ({
-      ...one,
+    prependTargetGroup,
+    (ingress) => ({
+      ...ingress,
       spec: {
-        ...asRecord(one['spec']),
-        rules: [{ http: { paths: [pathTo('search')] } }, ...asArray(asRecord(one['spec'])['rules'])],
+        ...asRecord(ingress['spec']),
+        rules: [{ http: { paths: [pathTo('search')] } }, ...asArray(asRecord(ingress['spec'])['rules'])],
       },
     }),
   ],
   revert: (_object, start) => start,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
   wholeText: true,
 });
 
 routerConformance({
-  ...fixtureOf('one target group without a weight', withActions({ checkout: text(forward([group('checkout')])) })),
+  ...buildFixture(
+    'one target group without a weight',
+    buildIngressWithActions({ checkout: toJson(buildForwardAction([buildServiceGroup('checkout')])) }),
+  ),
   oneBackend: albOneBackend,
 });
 routerConformance(
-  fixtureOf(
+  buildFixture(
     'other target groups, written over several lines',
-    withActions({
-      main: text(
-        forward([arn('static', 3), group('checkout', 7, 'http'), group('search', 0)], {
-          targetGroupStickinessConfig: { enabled: true, durationSeconds: 60 },
-        }),
+    buildIngressWithActions({
+      main: toJson(
+        buildForwardAction(
+          [buildArnGroup('static', 3), buildServiceGroup('checkout', 7, 'http'), buildServiceGroup('search', 0)],
+          {
+            targetGroupStickinessConfig: { enabled: true, durationSeconds: 60 },
+          },
+        ),
         2,
       ),
     }),
   ),
 );
 routerConformance(
-  fixtureOf(
+  buildFixture(
     'two actions and a redirect, as Argo Rollouts spells them',
-    withActions({
-      redirect: text({ type: 'redirect', redirectConfig: { statusCode: 'HTTP_301' } }),
-      a: text({ Type: 'forward', ForwardConfig: { TargetGroups: [capital(group('checkout', 100, '80'))] } }),
-      b: text(forward([group('checkout', 1), group('checkout', 1, 'admin'), group('search', 1)])),
+    buildIngressWithActions({
+      redirect: toJson({ type: 'redirect', redirectConfig: { statusCode: 'HTTP_301' } }),
+      a: toJson({
+        Type: 'forward',
+        ForwardConfig: { TargetGroups: [withCapitalizedKeys(buildServiceGroup('checkout', 100, '80'))] },
+      }),
+      b: toJson(
+        buildForwardAction([
+          buildServiceGroup('checkout', 1),
+          buildServiceGroup('checkout', 1, 'admin'),
+          buildServiceGroup('search', 1),
+        ]),
+      ),
     }),
   ),
 );

@@ -12,28 +12,29 @@ const target = targetOf([ingressRef()], { router: 'alb' });
 const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = driverOf({ router: albRouter, target, written: [ingressRef()] } as never, guard);
 
-const textIn = (world: World): string | undefined => objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
-const findings = (world: World, changes = {}) => albRouter.check(driver.read(world), { ...target, ...changes });
+const readActionText = (world: World): string | undefined =>
+  objectAt(world, ingressRef()).metadata.annotations?.[ACTION];
+const runCheck = (world: World, changes = {}) => albRouter.check(driver.read(world), { ...target, ...changes });
 
-describe('a path without an action', () => {
-  const adviceFor = (ingress: KubeObject): string => findings(worldWith(ingress))[0]?.advice ?? '';
+describe('an ALB Ingress path without an action', () => {
+  const getAdvice = (ingress: KubeObject): string => runCheck(worldWith(ingress))[0]?.advice ?? '';
 
-  test('is refused with the annotation to paste, whose port has the type that the path has', () => {
-    const pasted = (port: number | string): unknown => {
-      const advice = adviceFor(ingressOf([{ paths: [pathTo('checkout', '/', port)] }]));
+  test("suggests an action annotation that keeps the path's numeric or named port", () => {
+    const getSuggestedAction = (port: number | string): unknown => {
+      const advice = getAdvice(ingressOf([{ paths: [pathTo('checkout', '/', port)] }]));
       return JSON.parse(/actions\.checkout: '(.*)'/.exec(advice)?.[1] ?? 'null');
     };
 
-    expect(pasted(8080)).toEqual({
+    expect(getSuggestedAction(8080)).toEqual({
       type: 'forward',
       forwardConfig: { targetGroups: [{ serviceName: 'checkout', servicePort: 8080, weight: 100 }] },
     });
-    expect(pasted('http')).toMatchObject({ forwardConfig: { targetGroups: [{ servicePort: 'http' }] } });
+    expect(getSuggestedAction('http')).toMatchObject({ forwardConfig: { targetGroups: [{ servicePort: 'http' }] } });
   });
 
-  test('paths to one port share their annotation, and another port gets one of its own', () => {
+  test('suggests one action annotation for each Service port', () => {
     const paths = [pathTo('checkout', '/a', 80), pathTo('checkout', '/b', 80), pathTo('checkout', '/c', 9000)];
-    const [first, second, ...others] = findings(worldWith(ingressOf([{ paths }])));
+    const [first, second, ...others] = runCheck(worldWith(ingressOf([{ paths }])));
 
     expect(others).toEqual([]);
     expect(lineOf(first)).toMatch(/alb-no-action .*paths\[0\].*spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/);
@@ -41,62 +42,62 @@ describe('a path without an action', () => {
     expect(second?.advice).toContain('actions.checkout-9000: ');
   });
 
-  test('with what was pasted nothing is refused any more', () => {
-    const advice = adviceFor(ingressOf([{ paths: [pathTo('checkout')] }]));
-    const pasted = /actions\.checkout: '(.*)'/.exec(advice)?.[1] ?? '';
+  test('accepts the Ingress once the suggested action annotation is applied', () => {
+    const advice = getAdvice(ingressOf([{ paths: [pathTo('checkout')] }]));
+    const suggestedAction = /actions\.checkout: '(.*)'/.exec(advice)?.[1] ?? '';
 
     expect(advice).toContain('backend: { service: { name: checkout, port: { name: use-annotation } } }');
-    expect(findings(worldWith(withAction(pasted)))).toEqual([]);
+    expect(runCheck(worldWith(withAction(suggestedAction)))).toEqual([]);
   });
 
-  test('the annotation gets another name where that of the Service is taken', () => {
-    const advice = adviceFor(annotated(ingressOf([{ paths: [pathTo('checkout')] }]), { [ACTION]: '{}' }));
+  test("suggests another action name if the Service's name is already in use", () => {
+    const advice = getAdvice(annotated(ingressOf([{ paths: [pathTo('checkout')] }]), { [ACTION]: '{}' }));
 
     expect(advice).toContain('alb.ingress.kubernetes.io/actions.checkout-weighted: ');
   });
 
-  test('under another name the path keeps the conditions and transforms that it has by that of the Service', () => {
-    const named = (what: string, name: string) => `alb.ingress.kubernetes.io/${what}.${name}`;
+  test("carries a path's conditions and transforms over to the suggested action name", () => {
+    const buildAnnotationKey = (type: string, name: string) => `alb.ingress.kubernetes.io/${type}.${name}`;
     const conditions = `[{"field":"http-header","httpHeaderConfig":{"httpHeaderName":"x","values":["it's"]}}]`;
-    const taken = {
+    const existingAnnotations = {
       [ACTION]: '{}',
-      [named('conditions', 'checkout')]: conditions,
-      [named('transforms', 'checkout')]: '[]',
+      [buildAnnotationKey('conditions', 'checkout')]: conditions,
+      [buildAnnotationKey('transforms', 'checkout')]: '[]',
     };
 
-    const advice = adviceFor(annotated(ingressOf([{ paths: [pathTo('checkout')] }]), taken));
+    const advice = getAdvice(annotated(ingressOf([{ paths: [pathTo('checkout')] }]), existingAnnotations));
 
     expect(advice).toContain(
-      `    ${named('conditions', 'checkout-weighted')}: '${conditions.replace("it's", "it''s")}'`,
+      `    ${buildAnnotationKey('conditions', 'checkout-weighted')}: '${conditions.replace("it's", "it''s")}'`,
     );
-    expect(advice).toContain(`    ${named('transforms', 'checkout-weighted')}: '[]'`);
-    expect(adviceFor(ingressOf([{ paths: [pathTo('checkout')] }]))).not.toContain('conditions');
+    expect(advice).toContain(`    ${buildAnnotationKey('transforms', 'checkout-weighted')}: '[]'`);
+    expect(getAdvice(ingressOf([{ paths: [pathTo('checkout')] }]))).not.toContain('conditions');
   });
 
-  test('one that was added during the rollout is warned of, and stays with stable', () => {
+  test('warns about a path without an action that was added during the rollout, and continues', () => {
     const { world, original } = driver.start(worldWith(withAction(ALONE)));
-    const now = driver.set(world, 500, original);
-    const added = write(now, ingressRef(), {
-      ...objectAt(now, ingressRef()),
+    const shifted = driver.set(world, 500, original);
+    const added = write(shifted, ingressRef(), {
+      ...objectAt(shifted, ingressRef()),
       spec: { rules: [{ http: { paths: [pathTo('checkout', '/new'), pathTo('checkout', '/', 'use-annotation')] } }] },
     });
 
-    const found = albRouter.check(driver.read(added), target, original);
+    const findings = albRouter.check(driver.read(added), target, original);
 
-    expect(found.map(({ severity, code }) => [severity, code])).toEqual([['warning', 'route-changed']]);
-    expect(lineOf(found[0])).toMatch(/route-changed .*paths\[0\]/);
+    expect(findings.map(({ severity, code }) => [severity, code])).toEqual([['warning', 'route-changed']]);
+    expect(lineOf(findings[0])).toMatch(/route-changed .*paths\[0\]/);
     expect(driver.share(driver.set(added, 2000, original), original)).toBe(2000);
   });
 });
 
-describe('the text of the annotation', () => {
-  const STRANGE = `{ "Type" : "forward",\n\t"ForwardConfig": {"targetGroups":[ {"servicePort":"80","ServiceName":"checkout"} ]}}`;
+describe('the text of an ALB action annotation', () => {
+  const ODDLY_FORMATTED_ACTION = `{ "Type" : "forward",\n\t"ForwardConfig": {"targetGroups":[ {"servicePort":"80","ServiceName":"checkout"} ]}}`;
 
-  test('is byte for byte what it was at the end, however it was written', () => {
-    const { world, original } = driver.start(worldWith(withAction(STRANGE)));
-    const moved = driver.set(world, 3000, original);
+  test('restores an oddly formatted action annotation byte for byte', () => {
+    const { world, original } = driver.start(worldWith(withAction(ODDLY_FORMATTED_ACTION)));
+    const shifted = driver.set(world, 3000, original);
 
-    expect(JSON.parse(textIn(moved) ?? '')).toEqual({
+    expect(JSON.parse(readActionText(shifted) ?? '')).toEqual({
       Type: 'forward',
       ForwardConfig: {
         targetGroups: [
@@ -105,30 +106,30 @@ describe('the text of the annotation', () => {
         ],
       },
     });
-    expect(textIn(driver.restore(moved, original))).toBe(STRANGE);
+    expect(readActionText(driver.restore(shifted, original))).toBe(ODDLY_FORMATTED_ACTION);
   });
 
-  test('keeps what somebody else changed in it during the rollout', () => {
+  test('keeps external edits to the action annotation when it removes the canary', () => {
     const { world, original } = driver.start(worldWith(withAction(ALONE)));
-    const moved = driver.set(world, 3000, original);
+    const shifted = driver.set(world, 3000, original);
     const edited = write(
-      moved,
+      shifted,
       ingressRef(),
-      annotated(objectAt(moved, ingressRef()), {
-        [ACTION]: (textIn(moved) ?? '').replace(
+      annotated(objectAt(shifted, ingressRef()), {
+        [ACTION]: (readActionText(shifted) ?? '').replace(
           '"forwardConfig":{',
           '"forwardConfig":{"targetGroupStickinessConfig":{"enabled":false},',
         ),
       }),
     );
 
-    const restored = JSON.parse(textIn(driver.restore(edited, original)) ?? '');
+    const restored = JSON.parse(readActionText(driver.restore(edited, original)) ?? '');
 
     expect(restored.forwardConfig.targetGroupStickinessConfig).toEqual({ enabled: false });
     expect(restored.forwardConfig.targetGroups).toEqual([{ serviceName: 'checkout', servicePort: 80 }]);
   });
 
-  test('a patch is refused when somebody has changed the text since it was read', () => {
+  test('a weight patch fails if the action annotation changed after it was read', () => {
     const { world, original } = driver.start(worldWith(withAction(ALONE)));
     const requests = driver.planned(world, 500, original);
     const edited = write(world, ingressRef(), annotated(objectAt(world, ingressRef()), { [ACTION]: `${ALONE} ` }));
@@ -137,48 +138,50 @@ describe('the text of the annotation', () => {
     for (const request of requests) expect(send(edited, request)).toBeNull();
   });
 
-  test('a state that was tampered with cannot put another text there', () => {
+  test('does not restore a different action from a tampered saved state', () => {
     const { world, original } = driver.start(worldWith(withAction(ALONE)));
-    const moved = driver.set(world, 3000, original);
-    const evil = JSON.parse(JSON.stringify(original).replace('forward', 'fixed-response'));
+    const shifted = driver.set(world, 3000, original);
+    const tamperedState = JSON.parse(JSON.stringify(original).replace('forward', 'fixed-response'));
 
-    expect(JSON.parse(textIn(driver.restore(moved, evil)) ?? '').type).toBe('forward');
+    expect(JSON.parse(readActionText(driver.restore(shifted, tamperedState)) ?? '').type).toBe('forward');
   });
 });
 
-test('where somebody took stable out of an action, the way back makes the entry of the canary stable', () => {
+test("a rollback points the canary's target group at stable if stable was removed from the action", () => {
   const { world, original } = driver.start(worldWith(withAction(ALONE)));
-  const moved = driver.set(world, 3000, original);
+  const shifted = driver.set(world, 3000, original);
   const lost = write(
-    moved,
+    shifted,
     ingressRef(),
-    annotated(objectAt(moved, ingressRef()), {
+    annotated(objectAt(shifted, ingressRef()), {
       [ACTION]: forward([{ serviceName: 'checkout-canary', servicePort: 80, weight: 30 }]),
     }),
   );
 
-  expect(textIn(driver.back(lost, original))).toBe(forward([{ serviceName: 'checkout', servicePort: 80, weight: 30 }]));
+  expect(readActionText(driver.back(lost, original))).toBe(
+    forward([{ serviceName: 'checkout', servicePort: 80, weight: 30 }]),
+  );
 });
 
-describe('what surprises', () => {
-  test('target group stickiness is warned of with its length, and only where it is on', () => {
+describe('ALB pre-flight findings', () => {
+  test('warns about target group stickiness with its duration, only if it is enabled', () => {
     const groups = [{ serviceName: 'checkout', servicePort: 80 }];
-    const messages = (stickiness: unknown): string =>
-      findings(worldWith(withAction(forward(groups, { targetGroupStickinessConfig: stickiness }))))
+    const describeFindings = (stickiness: unknown): string =>
+      runCheck(worldWith(withAction(forward(groups, { targetGroupStickinessConfig: stickiness }))))
         .map(lineOf)
         .join('\n');
 
-    expect(messages({ enabled: true, durationSeconds: 604_800 })).toMatch(
+    expect(describeFindings({ enabled: true, durationSeconds: 604_800 })).toMatch(
       /route-version-affinity .*actions\.checkout.*604800/,
     );
-    expect(messages({ enabled: false, durationSeconds: 60 })).toBe('');
+    expect(describeFindings({ enabled: false, durationSeconds: 60 })).toBe('');
   });
 
-  test('an IngressGroup is warned of', () => {
-    const found = findings(worldWith(withAction(ALONE, { 'alb.ingress.kubernetes.io/group.name': 'shop' })));
+  test('warns about an Ingress that belongs to an IngressGroup', () => {
+    const findings = runCheck(worldWith(withAction(ALONE, { 'alb.ingress.kubernetes.io/group.name': 'shop' })));
 
-    expect(found.map(({ severity }) => severity)).toEqual(['warning']);
-    expect(lineOf(found[0])).toMatch(/alb-ingress-group .*IngressGroup shop/);
+    expect(findings.map(({ severity }) => severity)).toEqual(['warning']);
+    expect(lineOf(findings[0])).toMatch(/alb-ingress-group .*IngressGroup shop/);
   });
 
   test.each([
@@ -193,57 +196,62 @@ describe('what surprises', () => {
       { 'alb.ingress.kubernetes.io/target-type': 'instance' },
       1,
     ],
-  ])('%s', (_name, spec, ofIngress, ofService, errors) => {
-    const found = findings(worldWith(withAction(ALONE, ofIngress), spec, ofService));
+  ])(
+    'rejects only Services that the ALB reaches through node ports: %s',
+    (_name, spec, ingressAnnotations, serviceAnnotations, errorCount) => {
+      const findings = runCheck(worldWith(withAction(ALONE, ingressAnnotations), spec, serviceAnnotations));
 
-    expect(found.filter(({ severity }) => severity === 'error')).toHaveLength(errors);
-    if (errors > 0) expect(found[0]?.advice).toMatch(/target-type: ip/);
-  });
+      expect(findings.filter(({ severity }) => severity === 'error')).toHaveLength(errorCount);
+      if (errorCount > 0) expect(findings[0]?.advice).toMatch(/target-type: ip/);
+    },
+  );
 });
 
-test('a text that is nested too deep to be followed is no action', () => {
+test('rejects an action annotation whose JSON is nested too deeply', () => {
   const deep = `{"type":"forward","forwardConfig":{"targetGroups":[]},"a":${'['.repeat(4900)}${']'.repeat(4900)}}`;
 
-  expect(findings(worldWith(withAction(deep))).map(({ code }) => code)).toEqual(['route-unsupported']);
+  expect(runCheck(worldWith(withAction(deep))).map(({ code }) => code)).toEqual(['route-unsupported']);
 });
 
-describe('a text that somebody broke during the rollout', () => {
+describe('an action annotation that becomes invalid JSON during the rollout', () => {
   const { world, original } = driver.start(worldWith(withAction(ALONE)));
-  const moved = driver.set(world, 3000, original);
-  const unread = (text: string) => {
-    const broken = write(moved, ingressRef(), annotated(objectAt(moved, ingressRef()), { [ACTION]: text }));
+  const shifted = driver.set(world, 3000, original);
+  const listUnreadable = (text: string) => {
+    const broken = write(shifted, ingressRef(), annotated(objectAt(shifted, ingressRef()), { [ACTION]: text }));
     return albRouter.listUnreadableRoutes?.(driver.read(broken), target);
   };
 
-  test('is told where it names the canary: the load balancer may hold to the weights of before', () => {
-    expect(unread(`${textIn(moved)},`)).toEqual([ingressRef()]);
+  test('reports an invalid action that names the canary, because the ALB may keep the old weights', () => {
+    expect(listUnreadable(`${readActionText(shifted)},`)).toEqual([ingressRef()]);
   });
 
-  test('is of no matter where it does not, or where it can be read', () => {
-    expect(unread('{')).toEqual([]);
-    expect(unread(textIn(moved) ?? '')).toEqual([]);
+  test('does not report an action as unreadable if it is valid or does not name the canary', () => {
+    expect(listUnreadable('{')).toEqual([]);
+    expect(listUnreadable(readActionText(shifted) ?? '')).toEqual([]);
   });
 });
 
-describe('finding the route', () => {
-  const namesOf = (...objects: readonly KubeObject[]): readonly string[] =>
+describe('ALB route auto-detection', () => {
+  const listCandidateNames = (...objects: readonly KubeObject[]): readonly string[] =>
     albRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
-  const classed = (spec: Readonly<Record<string, unknown>>): KubeObject =>
+  const buildIngressWithSpec = (spec: Readonly<Record<string, unknown>>): KubeObject =>
     ingressOf([{ paths: [pathTo('checkout')] }], spec);
 
-  test('an Ingress counts with the class alb or an action, and leads to the Service', () => {
-    expect(namesOf(withAction(ALONE))).toEqual(['checkout']);
-    expect(namesOf(classed({ ingressClassName: 'alb' }))).toEqual(['checkout']);
-    expect(namesOf(annotated(classed({}), { 'kubernetes.io/ingress.class': 'alb' }))).toEqual(['checkout']);
-    expect(namesOf(classed({ ingressClassName: 'nginx' }))).toEqual([]);
-    expect(namesOf(withAction(forward([{ serviceName: 'search', servicePort: 80 }])))).toEqual([]);
+  test('detects an Ingress that routes to the Service and has the class alb or an action', () => {
+    expect(listCandidateNames(withAction(ALONE))).toEqual(['checkout']);
+    expect(listCandidateNames(buildIngressWithSpec({ ingressClassName: 'alb' }))).toEqual(['checkout']);
+    expect(listCandidateNames(annotated(buildIngressWithSpec({}), { 'kubernetes.io/ingress.class': 'alb' }))).toEqual([
+      'checkout',
+    ]);
+    expect(listCandidateNames(buildIngressWithSpec({ ingressClassName: 'nginx' }))).toEqual([]);
+    expect(listCandidateNames(withAction(forward([{ serviceName: 'search', servicePort: 80 }])))).toEqual([]);
   });
 
-  test('an action that no path uses leads nowhere', () => {
+  test('ignores an action that no Ingress path uses', () => {
     const unused = annotated(ingressOf([{ paths: [pathTo('search')] }], { defaultBackend: backendOf('legacy') }), {
       [ACTION]: ALONE,
     });
 
-    expect(namesOf(unused)).toEqual([]);
+    expect(listCandidateNames(unused)).toEqual([]);
   });
 });

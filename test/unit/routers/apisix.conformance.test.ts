@@ -11,7 +11,7 @@ import { weightFaults } from './faults.ts';
 import { foreignBy, type Item, mapWorld, objectFor, type Reading, splitsBy, withSpec, worldWith } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-const REF: ObjectRef = {
+const ROUTE_REF: ObjectRef = {
   apiVersion: 'apisix.apache.org/v2',
   kind: 'ApisixRoute',
   plural: 'apisixroutes',
@@ -19,66 +19,71 @@ const REF: ObjectRef = {
   name: 'checkout',
 };
 
-const httpOf = (object: KubeObject) => asArray(asRecord(object['spec'])['http']).map(asRecord);
-/** 100 is what no weight means. */
-const weigh = (weight: unknown): number => (typeof weight === 'number' ? weight : 100);
-const backendOf = (entry: unknown): Item => {
+const getHttpRules = (object: KubeObject) => asArray(asRecord(object['spec'])['http']).map(asRecord);
+/** APISIX treats a backend without a weight as weight 100. */
+const getEffectiveWeight = (weight: unknown): number => (typeof weight === 'number' ? weight : 100);
+const readServiceBackend = (entry: unknown): Item => {
   const { serviceName, weight, ...rest } = asRecord(entry);
-  return { name: String(serviceName), weight: weigh(weight), rest, pair: String(rest['servicePort']) };
+  return { name: String(serviceName), weight: getEffectiveWeight(weight), rest, pair: String(rest['servicePort']) };
 };
-const upstreamOf = (entry: unknown): Item => {
+const readUpstreamBackend = (entry: unknown): Item => {
   const { name, weight, ...rest } = asRecord(entry);
-  return { name: `ApisixUpstream ${name}`, weight: weigh(weight), rest };
+  return { name: `ApisixUpstream ${name}`, weight: getEffectiveWeight(weight), rest };
 };
-const reading: Reading = {
+const backendReader: Reading = {
   kind: 'ApisixRoute',
   lists: (object) =>
-    httpOf(object).map(({ backends, upstreams }) => [
-      ...asArray(backends).map(backendOf),
-      ...asArray(upstreams).map(upstreamOf),
+    getHttpRules(object).map(({ backends, upstreams }) => [
+      ...asArray(backends).map(readServiceBackend),
+      ...asArray(upstreams).map(readUpstreamBackend),
     ]),
   blank: (object) =>
-    withSpec(object, { http: httpOf(object).map((rule) => ({ ...rule, backends: null, upstreams: null })) }),
+    withSpec(object, { http: getHttpRules(object).map((rule) => ({ ...rule, backends: null, upstreams: null })) }),
 };
 
-const rule = (index: number, backends: unknown, changes: object = {}) => ({
+const buildHttpRule = (index: number, backends: unknown, changes: object = {}) => ({
   name: `rule-${index}`,
   match: { hosts: ['shop.example'], paths: [`/${index}/*`] },
   backends,
   ...changes,
 });
-const route = (http: unknown, changes: object = {}): KubeObject => objectFor(REF, { http, ...changes });
-const stated = (object: KubeObject, changes: object = {}, type = 'Accepted'): KubeObject => ({
+const buildApisixRoute = (http: unknown, changes: object = {}): KubeObject =>
+  objectFor(ROUTE_REF, { http, ...changes });
+const withStatusCondition = (object: KubeObject, changes: object = {}, type = 'Accepted'): KubeObject => ({
   ...object,
   status: {
     conditions: [{ type, status: 'True', reason: type, observedGeneration: object.metadata.generation, ...changes }],
   },
 });
-const worldOfRoutes = worldWith('apisixroutes');
-const valid = (http: unknown, changes: object = {}): World => worldOfRoutes(stated(route(http, changes)));
-const entry = (serviceName: string, weight?: number, servicePort: number | string = 80) => ({
+const buildRoutesSnapshot = worldWith('apisixroutes');
+const buildAcceptedSnapshot = (http: unknown, changes: object = {}): World =>
+  buildRoutesSnapshot(withStatusCondition(buildApisixRoute(http, changes)));
+const buildBackend = (serviceName: string, weight?: number, servicePort: number | string = 80) => ({
   serviceName,
   servicePort,
   ...(weight === undefined ? {} : { weight }),
 });
 
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
-const foreignArbitrary = fc
+const otherBackendArbitrary = fc
   .tuple(fc.constantFrom('search', 'legacy'), fc.constantFrom(80, 'http'), weightArbitrary)
-  .map(([name, port, weight]) => entry(name, weight, port));
+  .map(([name, port, weight]) => buildBackend(name, weight, port));
 const ruleArbitrary = fc
   .tuple(
     fc.constantFrom([80], [80, 'grpc']),
     fc.array(fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }), { minLength: 2, maxLength: 2 }),
-    fc.array(foreignArbitrary, { maxLength: 2 }),
+    fc.array(otherBackendArbitrary, { maxLength: 2 }),
     fc.nat({ max: 2 }),
     fc.option(weightArbitrary, { nil: null }),
   )
-  .map(([ports, sizes, foreign, at, upstream]) => ({
+  .map(([ports, weights, foreign, stableIndex, upstream]) => ({
     backends: [
-      ...foreign.slice(0, at),
-      ...ports.map((port, index) => ({ ...entry('checkout', sizes[index], port), resolveGranularity: 'endpoint' })),
-      ...foreign.slice(at),
+      ...foreign.slice(0, stableIndex),
+      ...ports.map((port, index) => ({
+        ...buildBackend('checkout', weights[index], port),
+        resolveGranularity: 'endpoint',
+      })),
+      ...foreign.slice(stableIndex),
     ],
     ...(upstream === null
       ? {}
@@ -87,129 +92,169 @@ const ruleArbitrary = fc
 const httpArbitrary = fc
   .array(ruleArbitrary, { minLength: 1, maxLength: 3 })
   .map((rules) => [
-    rule(9, [entry('search', 7)]),
-    ...rules.map(({ backends, ...changes }, index) => rule(index, backends, changes)),
+    buildHttpRule(9, [buildBackend('search', 7)]),
+    ...rules.map(({ backends, ...changes }, index) => buildHttpRule(index, backends, changes)),
   ]);
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing'),
-  wrong('a route that leads elsewhere', valid([rule(0, [entry('search')])]), 'route-no-stable-backend'),
-  wrong('a route whose rules are no list', valid('x'), 'route-unreadable', /spec\.http is/),
-  wrong('a rule that is none', valid([7]), 'route-unreadable', /spec\.http\[0\].*rule/),
-  wrong('a rule whose backends are no list', valid([rule(0, {})]), 'route-unreadable', /spec\.http\[0\]\.backends/),
+  wrong(
+    'a route that leads elsewhere',
+    buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('search')])]),
+    'route-no-stable-backend',
+  ),
+  wrong('a route whose rules are no list', buildAcceptedSnapshot('x'), 'route-unreadable', /spec\.http is/),
+  wrong('a rule that is none', buildAcceptedSnapshot([7]), 'route-unreadable', /spec\.http\[0\].*rule/),
+  wrong(
+    'a rule whose backends are no list',
+    buildAcceptedSnapshot([buildHttpRule(0, {})]),
+    'route-unreadable',
+    /spec\.http\[0\]\.backends/,
+  ),
   wrong(
     'a rule whose upstreams are no list',
-    valid([rule(0, [], { upstreams: [{}] })]),
+    buildAcceptedSnapshot([buildHttpRule(0, [], { upstreams: [{}] })]),
     'route-unreadable',
     /spec\.http\[0\]\.upstreams/,
   ),
   wrong(
     'a rule with one backend in the old form',
-    valid([{ name: 'a', backend: entry('checkout') }]),
+    buildAcceptedSnapshot([{ name: 'a', backend: buildBackend('checkout') }]),
     'route-unreadable',
     /spec\.http\[0\]\.backend .*`backends`/,
   ),
-  wrong('a weight that is no whole number', valid([rule(0, [entry('checkout', 0.5)])]), 'route-unreadable', /integer/),
-  wrong('a backend with a subset', valid([rule(0, [{ ...entry('checkout'), subset: 'v1' }])]), 'apisix-subset'),
+  wrong(
+    'a weight that is no whole number',
+    buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout', 0.5)])]),
+    'route-unreadable',
+    /integer/,
+  ),
+  wrong(
+    'a backend with a subset',
+    buildAcceptedSnapshot([buildHttpRule(0, [{ ...buildBackend('checkout'), subset: 'v1' }])]),
+    'apisix-subset',
+  ),
   wrong(
     'a route whose stable Service has weight 0',
-    valid([rule(0, [entry('checkout', 0), entry('b')])]),
+    buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout', 0), buildBackend('b')])]),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a route that names the canary already',
-    valid([rule(0, [entry('checkout'), entry('checkout-canary')])]),
+    buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout'), buildBackend('checkout-canary')])]),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'a route that the controller refuses',
-    worldOfRoutes(
-      stated(route([rule(0, [entry('checkout')])]), { status: 'False', reason: 'InvalidSpec', message: 'no' }),
+    buildRoutesSnapshot(
+      withStatusCondition(buildApisixRoute([buildHttpRule(0, [buildBackend('checkout')])]), {
+        status: 'False',
+        reason: 'InvalidSpec',
+        message: 'no',
+      }),
     ),
     'route-not-accepted',
     /InvalidSpec/,
   ),
 ];
 
-const insertEntry = (object: KubeObject): KubeObject =>
+const prependBackend = (object: KubeObject): KubeObject =>
   withSpec(object, {
-    http: httpOf(object).map((one) => ({ ...one, backends: [entry('new', 0), ...asArray(one['backends'])] })),
+    http: getHttpRules(object).map((httpRule) => ({
+      ...httpRule,
+      backends: [buildBackend('new', 0), ...asArray(httpRule['backends'])],
+    })),
   });
-const insertRule = (object: KubeObject): KubeObject =>
-  withSpec(object, { http: [rule(7, [entry('search', 2)]), ...httpOf(object)] });
+const prependRule = (object: KubeObject): KubeObject =>
+  withSpec(object, { http: [buildHttpRule(7, [buildBackend('search', 2)]), ...getHttpRules(object)] });
 
-const CONTROLLER = 'github.com/apache/apisix-ingress-controller at d510f66, internal/adc/translator';
-const upstreamWorld = (spec: object, ...names: readonly string[]): World => {
-  const type = { ...REF, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
+const CONTROLLER_SOURCE = 'github.com/apache/apisix-ingress-controller at d510f66, internal/adc/translator';
+const buildSnapshotWithUpstreams = (spec: object, ...names: readonly string[]): World => {
+  const type = { ...ROUTE_REF, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
   const upstreams = names.map((name) => ({ ref: { ...type, name }, object: objectFor({ ...type, name }, spec) }));
-  return new Map([...valid([rule(0, [entry('checkout')])]), ...worldOf(upstreams)]);
+  return new Map([...buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout')])]), ...worldOf(upstreams)]);
 };
-const ofRoute: Fares = {
+const routeLevelSetting: Fares = {
   how: 'not touched',
-  source: `${CONTROLLER}/apisixroute.go (buildRoute): plugins and timeout of the rule, for all of its backends`,
+  source: `${CONTROLLER_SOURCE}/apisixroute.go (buildRoute): plugins and timeout of the rule, for all of its backends`,
 };
-/** Unless `copy` makes the canary's. */
-const ofUpstream = (spec: object): Fares => ({
+/**
+ * A setting in stable's ApisixUpstream is rejected unless the canary has an ApisixUpstream too, which `copy` can
+ * create.
+ */
+const buildUpstreamSetting = (spec: object): Fares => ({
   how: 'refused',
-  source: `${CONTROLLER}/apisixupstream.go (translateApisixUpstreamConfig): by the name of the Service`,
-  world: upstreamWorld(spec, 'checkout'),
+  source: `${CONTROLLER_SOURCE}/apisixupstream.go (translateApisixUpstreamConfig): by the name of the Service`,
+  world: buildSnapshotWithUpstreams(spec, 'checkout'),
   rule: 'apisix-upstream-mismatch',
 });
 const oneBackend: OneBackend = {
-  authentication: ofRoute,
-  rewrites: ofRoute,
+  authentication: routeLevelSetting,
+  rewrites: routeLevelSetting,
   stickiness: {
     how: 'warned of',
     source:
       'github.com/apache/apisix at f519a0f, apisix/plugins/traffic-split.lua: an upstream is drawn for each request',
-    world: upstreamWorld({ loadbalancer: { type: 'chash', key: 'remote_addr' } }, 'checkout', 'checkout-canary'),
+    world: buildSnapshotWithUpstreams(
+      { loadbalancer: { type: 'chash', key: 'remote_addr' } },
+      'checkout',
+      'checkout-canary',
+    ),
     rule: 'route-pod-affinity',
   },
-  'health checks': ofUpstream({ healthCheck: { active: { type: 'http' } } }),
-  'TLS to the pods': ofUpstream({ scheme: 'https' }),
-  'timeouts and buffers': ofUpstream({ timeout: { read: '5s' } }),
-  retries: ofUpstream({ retries: 2 }),
-  'rate limits': ofRoute,
-  'choice of a pod': ofUpstream({ loadbalancer: { type: 'ewma' } }),
+  'health checks': buildUpstreamSetting({ healthCheck: { active: { type: 'http' } } }),
+  'TLS to the pods': buildUpstreamSetting({ scheme: 'https' }),
+  'timeouts and buffers': buildUpstreamSetting({ timeout: { read: '5s' } }),
+  retries: buildUpstreamSetting({ retries: 2 }),
+  'rate limits': routeLevelSetting,
+  'choice of a pod': buildUpstreamSetting({ loadbalancer: { type: 'ewma' } }),
 };
 
-const fixtureOf = (title: string, http: readonly unknown[], condition = 'Accepted'): RouterFixture => ({
+const buildFixture = (title: string, http: readonly unknown[], condition = 'Accepted'): RouterFixture => ({
   title: `apisix, ${title}`,
   router: apisixRouter,
-  target: targetOf([REF], { router: 'apisix' }),
-  written: [REF],
-  world: mapWorld(valid(http), (object) => stated(object, {}, condition)),
-  worlds: httpArbitrary.map((random) => valid(random, { ingressClassName: 'apisix' })),
+  target: targetOf([ROUTE_REF], { router: 'apisix' }),
+  written: [ROUTE_REF],
+  world: mapWorld(buildAcceptedSnapshot(http), (object) => withStatusCondition(object, {}, condition)),
+  worlds: httpArbitrary.map((random) => buildAcceptedSnapshot(random, { ingressClassName: 'apisix' })),
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
-  // weight: a whole number: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/apisix.yaml.
+  // The CRD requires an integer weight: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/apisix.yaml.
   faults: (object) =>
-    httpOf(object).flatMap(({ backends, upstreams }) =>
+    getHttpRules(object).flatMap(({ backends, upstreams }) =>
       [backends, upstreams].flatMap((list) => weightFaults(asArray(list), { most: Number.MAX_SAFE_INTEGER })),
     ),
-  settle: (world) => mapWorld(world, (object) => stated(object, {}, condition)),
+  settle: (world) => mapWorld(world, (object) => withStatusCondition(object, {}, condition)),
   refuse: {
-    world: (world) => mapWorld(world, (object) => stated(object, { status: 'False' }, condition)),
+    world: (world) => mapWorld(world, (object) => withStatusCondition(object, { status: 'False' }, condition)),
     code: 'route-not-accepted',
   },
-  splits: splitsBy([reading]),
-  foreign: foreignBy([reading]),
-  inserts: [insertEntry, insertRule],
+  splits: splitsBy([backendReader]),
+  foreign: foreignBy([backendReader]),
+  inserts: [prependBackend, prependRule],
   revert: (_object, start) => start,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
 });
 
-routerConformance({ ...fixtureOf('one rule with one backend', [rule(0, [entry('checkout')])]), oneBackend });
+routerConformance({
+  ...buildFixture('one rule with one backend', [buildHttpRule(0, [buildBackend('checkout')])]),
+  oneBackend,
+});
 routerConformance(
-  fixtureOf(
+  buildFixture(
     'others, ports and an upstream, by the controller before version 2',
     [
-      rule(0, [entry('search', 3), { ...entry('checkout', 7, 'http'), resolveGranularity: 'service' }]),
-      rule(1, [entry('checkout'), entry('checkout', 30, 8080)], { upstreams: [{ name: 'outside' }] }),
-      rule(2, [entry('search')]),
+      buildHttpRule(0, [
+        buildBackend('search', 3),
+        { ...buildBackend('checkout', 7, 'http'), resolveGranularity: 'service' },
+      ]),
+      buildHttpRule(1, [buildBackend('checkout'), buildBackend('checkout', 30, 8080)], {
+        upstreams: [{ name: 'outside' }],
+      }),
+      buildHttpRule(2, [buildBackend('search')]),
     ],
     'ResourcesAvailable',
   ),

@@ -18,29 +18,36 @@ const ref: ObjectRef = {
 const target = targetOf([ref], { router: 'apisix' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = driverOf({ router: apisixRouter, target, written: [ref] }, guard);
-const upstreamRef = (name: string): ObjectRef => ({ ...ref, kind: 'ApisixUpstream', plural: 'apisixupstreams', name });
-const upstream = (name: string, spec: object = { scheme: 'grpc' }) => ({
-  ref: upstreamRef(name),
-  object: objectFor(upstreamRef(name), spec),
+const buildUpstreamRef = (name: string): ObjectRef => ({
+  ...ref,
+  kind: 'ApisixUpstream',
+  plural: 'apisixupstreams',
+  name,
+});
+const buildPlacedUpstream = (name: string, spec: object = { scheme: 'grpc' }) => ({
+  ref: buildUpstreamRef(name),
+  object: objectFor(buildUpstreamRef(name), spec),
 });
 
-const http = [{ name: 'main', match: { paths: ['/*'] }, backends: [{ serviceName: 'checkout', servicePort: 80 }] }];
-const route = (spec: object = {}): KubeObject => objectFor(ref, { http, ...spec });
-const worldWith = (object: KubeObject, ...upstreams: readonly string[]): World =>
-  worldOf([{ ref, object }, ...upstreams.map((name) => upstream(name))]);
+const httpRules = [
+  { name: 'main', match: { paths: ['/*'] }, backends: [{ serviceName: 'checkout', servicePort: 80 }] },
+];
+const buildApisixRoute = (spec: object = {}): KubeObject => objectFor(ref, { http: httpRules, ...spec });
+const buildSnapshot = (object: KubeObject, ...upstreams: readonly string[]): World =>
+  worldOf([{ ref, object }, ...upstreams.map((name) => buildPlacedUpstream(name))]);
 
-describe('what the controller says', () => {
-  const { world, original } = driver.start(worldWith(route()));
-  const now = driver.set(world, 1000, original);
+describe("weight verification by the ApisixRoute's status", () => {
+  const { world, original } = driver.start(buildSnapshot(buildApisixRoute()));
+  const shifted = driver.set(world, 1000, original);
   const verify = (conditions: unknown) =>
     apisixRouter.verify(
-      driver.read(mapWorld(now, (object) => ({ ...object, status: { conditions } }))),
+      driver.read(mapWorld(shifted, (object) => ({ ...object, status: { conditions } }))),
       target,
       toWeightOnlyTraffic(1000),
       original,
     );
 
-  test('of this generation confirms, of an earlier one does not', () => {
+  test("confirms a weight only by an Accepted condition for the ApisixRoute's current generation", () => {
     expect(verify([{ type: 'Accepted', status: 'True', observedGeneration: 4 }])).toEqual({
       kind: 'reached',
       rung: 'V1',
@@ -49,23 +56,24 @@ describe('what the controller says', () => {
     expect(verify([{ type: 'Accepted', status: 'True' }])).toMatchObject({ kind: 'pending' });
   });
 
-  test('nothing at all is less than a confirmation: the settle time is waited for', () => {
+  test('falls back to the settle time (V0) if the ApisixRoute has no known condition', () => {
     expect(verify(undefined)).toEqual({ kind: 'reached', rung: 'V0' });
     expect(verify([{ type: 'Other', status: 'False' }])).toEqual({ kind: 'reached', rung: 'V0' });
   });
 });
 
-describe('what is refused or warned of', () => {
-  const told = (world: World, to = target) => apisixRouter.check(driver.read(world), to);
-  const findings = (world: World, to = target) =>
-    told(world, to).filter(({ rule }) => rule !== 'apisix-transient-errors');
+describe('APISIX pre-flight findings', () => {
+  const listAllFindings = (world: World, rolloutTarget = target) =>
+    apisixRouter.check(driver.read(world), rolloutTarget);
+  const listFindings = (world: World, rolloutTarget = target) =>
+    listAllFindings(world, rolloutTarget).filter(({ rule }) => rule !== 'apisix-transient-errors');
 
-  test('that the entry of the canary can disturb stable is told before it is there, and not after', () => {
-    const world = worldWith(route());
+  test('reports that adding the canary can cause transient errors, only before the rollout starts', () => {
+    const world = buildSnapshot(buildApisixRoute());
 
-    expect(told(world)).toHaveLength(1);
-    expect(findings(world)).toEqual([]);
-    expect(told(driver.start(world).world)).toEqual([]);
+    expect(listAllFindings(world)).toHaveLength(1);
+    expect(listFindings(world)).toEqual([]);
+    expect(listAllFindings(driver.start(world).world)).toEqual([]);
   });
 
   test.each([
@@ -76,25 +84,27 @@ describe('what is refused or warned of', () => {
     ],
     ['one that is disabled is not', { name: 'traffic-split', enable: false }, 0],
     ['nor another', { name: 'cors', enable: true }, 0],
-  ])('%s', (_name, plugin, count) => {
-    const found = findings(worldWith(route({ http: [{ ...http[0], plugins: [plugin] }] })));
+  ])('rejects only an enabled traffic-split plugin: %s', (_name, plugin, count) => {
+    const findings = listFindings(buildSnapshot(buildApisixRoute({ http: [{ ...httpRules[0], plugins: [plugin] }] })));
 
-    expect(found.filter((one) => /apisix-traffic-split-plugin .*spec\.http\[0\]/.test(lineOf(one)))).toHaveLength(
-      count,
-    );
-    expect(found).toHaveLength(count);
+    expect(
+      findings.filter((finding) => /apisix-traffic-split-plugin .*spec\.http\[0\]/.test(lineOf(finding))),
+    ).toHaveLength(count);
+    expect(findings).toHaveLength(count);
   });
 
-  test('a rollout that is open on a route with such a plugin goes on', () => {
+  test('continues a started rollout on a route with a traffic-split plugin', () => {
     const { world, original } = driver.start(
-      worldWith(route({ http: [{ ...http[0], plugins: [{ name: 'traffic-split', enable: true }] }] })),
+      buildSnapshot(
+        buildApisixRoute({ http: [{ ...httpRules[0], plugins: [{ name: 'traffic-split', enable: true }] }] }),
+      ),
     );
 
     expect(apisixRouter.check(driver.read(driver.set(world, 1000, original)), target, original)).toEqual([]);
   });
 
-  test('an ApisixUpstream of the Service, where the canary has none', () => {
-    expect(findings(worldWith(route(), 'checkout'))).toEqual([
+  test('rejects an ApisixUpstream for stable if the canary has none', () => {
+    expect(listFindings(buildSnapshot(buildApisixRoute(), 'checkout'))).toEqual([
       expect.objectContaining({
         severity: 'error',
         code: 'policy-mismatch',
@@ -102,26 +112,26 @@ describe('what is refused or warned of', () => {
         advice: expect.stringMatching(/`copy.*ApisixUpstream`.*ApisixUpstream shop\/checkout-canary/),
       }),
     ]);
-    expect(findings(worldWith(route(), 'checkout', 'checkout-canary'))).toEqual([]);
-    expect(findings(worldWith(route(), 'checkout-canary'))).toEqual([]);
+    expect(listFindings(buildSnapshot(buildApisixRoute(), 'checkout', 'checkout-canary'))).toEqual([]);
+    expect(listFindings(buildSnapshot(buildApisixRoute(), 'checkout-canary'))).toEqual([]);
   });
 
-  test('an ApisixUpstream that is copied for the canary is in nobody’s way', () => {
-    const to = targetOf([ref], {
+  test("accepts stable's ApisixUpstream if it is copied for the canary", () => {
+    const rolloutTarget = targetOf([ref], {
       router: 'apisix',
-      companions: [{ ref: upstreamRef('checkout-canary'), body: { spec: { scheme: 'grpc' } } }],
+      companions: [{ ref: buildUpstreamRef('checkout-canary'), body: { spec: { scheme: 'grpc' } } }],
     });
 
-    expect(findings(worldWith(route(), 'checkout'), to)).toEqual([]);
+    expect(listFindings(buildSnapshot(buildApisixRoute(), 'checkout'), rolloutTarget)).toEqual([]);
   });
 
-  test('an ApisixUpstream of the canary that was left behind is told by what it has otherwise', () => {
+  test("warns about a canary ApisixUpstream that differs from stable's, and names the fields", () => {
     const upstreams = [
-      upstream('checkout', { scheme: 'https', retries: 2, passHost: 'node' }),
-      upstream('checkout-canary', { scheme: 'http', retries: 2 }),
+      buildPlacedUpstream('checkout', { scheme: 'https', retries: 2, passHost: 'node' }),
+      buildPlacedUpstream('checkout-canary', { scheme: 'http', retries: 2 }),
     ];
 
-    expect(findings(worldOf([{ ref, object: route() }, ...upstreams]))).toEqual([
+    expect(listFindings(worldOf([{ ref, object: buildApisixRoute() }, ...upstreams]))).toEqual([
       expect.objectContaining({
         severity: 'warning',
         rule: 'apisix-upstream-mismatch',
@@ -136,30 +146,32 @@ describe('what is refused or warned of', () => {
     [{ loadbalancer: { type: 'chash', hashOn: 'cookie', key: 'a' } }, 1],
     [{ portLevelSettings: [{ port: 80, loadbalancer: { type: 'chash', key: 'remote_addr' } }] }, 1],
     [{ loadbalancer: { type: 'ewma' } }, 0],
-  ])('users who are held on a pod are not held on a version: %j', (spec, count) => {
-    const upstreams = ['checkout', 'checkout-canary'].map((name) => upstream(name, spec));
-    const found = findings(worldOf([{ ref, object: route() }, ...upstreams]));
+  ])('reports pod affinity only for a chash load balancer: %j', (spec, count) => {
+    const upstreams = ['checkout', 'checkout-canary'].map((name) => buildPlacedUpstream(name, spec));
+    const findings = listFindings(worldOf([{ ref, object: buildApisixRoute() }, ...upstreams]));
 
-    expect(found.filter((one) => /route-pod-affinity .*chash/.test(lineOf(one)))).toHaveLength(count);
-    expect(found).toHaveLength(count);
+    expect(findings.filter((finding) => /route-pod-affinity .*chash/.test(lineOf(finding)))).toHaveLength(count);
+    expect(findings).toHaveLength(count);
   });
 
-  test('a stream rule has one backend: its connections stay with stable', () => {
+  test("warns before the rollout that a stream rule's connections stay on stable", () => {
     const stream = [{ name: 'tcp', protocol: 'TCP', backend: { serviceName: 'checkout', servicePort: 9000 } }];
 
-    expect(findings(worldWith(route({ stream })))).toEqual([
+    expect(listFindings(buildSnapshot(buildApisixRoute({ stream })))).toEqual([
       expect.objectContaining({
         severity: 'warning',
         rule: 'route-partial-split',
         message: expect.stringMatching(/spec\.stream/),
       }),
     ]);
-    expect(findings(driver.start(worldWith(route({ stream }))).world)).toEqual([]);
+    expect(listFindings(driver.start(buildSnapshot(buildApisixRoute({ stream }))).world)).toEqual([]);
   });
 
-  test('a route of another namespace leads to Services of its own', () => {
-    const other = { ...route(), metadata: { ...route().metadata, namespace: 'edge' } };
+  test('does not auto-detect an ApisixRoute in another namespace', () => {
+    const other = { ...buildApisixRoute(), metadata: { ...buildApisixRoute().metadata, namespace: 'edge' } };
 
-    expect(apisixRouter.candidates([other, route()], { namespace: 'shop', name: 'checkout' })).toEqual([ref]);
+    expect(apisixRouter.candidates([other, buildApisixRoute()], { namespace: 'shop', name: 'checkout' })).toEqual([
+      ref,
+    ]);
   });
 });

@@ -17,14 +17,14 @@ const ref = createObjectRef(
   'shop',
   'checkout',
 );
-const nodeRef: ObjectRef = { ...ref, kind: 'VirtualNode', plural: 'virtualnodes', name: 'checkout-canary' };
+const canaryNodeRef: ObjectRef = { ...ref, kind: 'VirtualNode', plural: 'virtualnodes', name: 'checkout-canary' };
 
-const entry = (name: string, weight: number, port?: number): UnknownRecord => ({
+const buildWeightedTarget = (name: string, weight: number, port?: number): UnknownRecord => ({
   virtualNodeRef: { name },
   weight,
   ...(port === undefined ? {} : { port }),
 });
-const route = (name: string, targets: readonly UnknownRecord[], protocol = 'httpRoute') => ({
+const buildMeshRoute = (name: string, targets: readonly UnknownRecord[], protocol = 'httpRoute') => ({
   name,
   [protocol]: {
     match: { prefix: `/${name}` },
@@ -32,72 +32,77 @@ const route = (name: string, targets: readonly UnknownRecord[], protocol = 'http
     timeout: { perRequest: { unit: 's', value: 5 } },
   },
 });
-const node: KubeObject = {
+const canaryNode: KubeObject = {
   apiVersion: API_VERSION,
   kind: 'VirtualNode',
-  metadata: { name: nodeRef.name, namespace: 'shop' },
+  metadata: { name: canaryNodeRef.name, namespace: 'shop' },
 };
-const routerOf = (routes: unknown): KubeObject => ({
+const buildVirtualRouter = (routes: unknown): KubeObject => ({
   apiVersion: API_VERSION,
   kind: 'VirtualRouter',
   metadata: { name: 'checkout', namespace: 'shop', uid: 'uid-1', generation: 2, resourceVersion: '5' },
   spec: { listeners: [{ portMapping: { port: 80, protocol: 'http' } }], routes } as UnknownRecord,
 });
-const taken = (object: KubeObject, status = 'True'): KubeObject => ({
+const withActiveStatus = (object: KubeObject, status = 'True'): KubeObject => ({
   ...object,
   status: {
     observedGeneration: object.metadata.generation ?? 0,
     conditions: [{ type: 'VirtualRouterActive', status }],
   },
 });
-const worldWith = (routes: unknown): World =>
+const buildSnapshot = (routes: unknown): World =>
   worldOf([
-    { ref, object: taken(routerOf(routes)) },
-    { ref: nodeRef, object: node },
+    { ref, object: withActiveStatus(buildVirtualRouter(routes)) },
+    { ref: canaryNodeRef, object: canaryNode },
   ]);
 
-const actionOf = (one: unknown): readonly UnknownRecord[] => {
-  const { name: _name, ...protocols } = asRecord(one);
+const getWeightedTargets = (route: unknown): readonly UnknownRecord[] => {
+  const { name: _name, ...protocols } = asRecord(route);
   const [fields] = Object.values(protocols);
   return asArray(asRecord(asRecord(fields)['action'])['weightedTargets']).map(asRecord);
 };
-const nameOf = (one: UnknownRecord): unknown => asRecord(one['virtualNodeRef'])['name'];
-const routesOf = (object: KubeObject): readonly UnknownRecord[] =>
+const getNodeName = (target: UnknownRecord): unknown => asRecord(target['virtualNodeRef'])['name'];
+const getRoutes = (object: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])['routes']).map(asRecord);
-const sum = (entries: readonly UnknownRecord[]): number => entries.reduce((all, { weight }) => all + Number(weight), 0);
+const sumWeights = (entries: readonly UnknownRecord[]): number =>
+  entries.reduce((total, { weight }) => total + Number(weight), 0);
 
-const withTargets = (
+const withEditedTargets = (
   object: KubeObject,
   edit: (targets: readonly UnknownRecord[]) => readonly UnknownRecord[],
 ): KubeObject => ({
   ...object,
   spec: {
     ...asRecord(object['spec']),
-    routes: routesOf(object).map((one) => {
-      const [[protocol = '', fields] = []] = Object.entries(one).filter(([key]) => key !== 'name');
+    routes: getRoutes(object).map((route) => {
+      const [[protocol = '', fields] = []] = Object.entries(route).filter(([key]) => key !== 'name');
       return {
-        ...one,
-        [protocol]: { ...asRecord(fields), action: { weightedTargets: edit(actionOf(one)) } },
+        ...route,
+        [protocol]: { ...asRecord(fields), action: { weightedTargets: edit(getWeightedTargets(route)) } },
       };
     }),
   },
 });
 
-/** Without our entries, each target as its part of the whole. */
-const foreign = (object: KubeObject): unknown => {
+/**
+ * Returns the VirtualRouter with the canary's targets merged into stable's, and each weight as a share of its route's
+ * total.
+ */
+const readUnownedFields = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
-  const parts = withTargets(object, (targets) =>
+  const normalized = withEditedTargets(object, (targets) =>
     targets
-      .filter((one) => nameOf(one) !== 'checkout-canary')
-      .map((one) => {
-        const copies = nameOf(one) === 'checkout' ? targets.filter((other) => nameOf(other) === 'checkout-canary') : [];
-        return { ...one, weight: (Number(one['weight']) + sum(copies)) / (sum(targets) || 1) };
+      .filter((target) => getNodeName(target) !== 'checkout-canary')
+      .map((target) => {
+        const copies =
+          getNodeName(target) === 'checkout' ? targets.filter((other) => getNodeName(other) === 'checkout-canary') : [];
+        return { ...target, weight: (Number(target['weight']) + sumWeights(copies)) / (sumWeights(targets) || 1) };
       }),
   );
-  return { ...parts, metadata, status: null };
+  return { ...normalized, metadata, status: null };
 };
 
-const arbitrary = fc
+const snapshotArbitrary = fc
   .array(
     fc.tuple(
       fc.constantFrom('httpRoute', 'http2Route', 'grpcRoute', 'tcpRoute'),
@@ -107,36 +112,42 @@ const arbitrary = fc
     { minLength: 1, maxLength: 4 },
   )
   .map((routes) =>
-    worldWith([
-      route('first', [entry('search', 10)]),
-      ...routes.map(([protocol, weight, withIdle], index) =>
-        route(
+    buildSnapshot([
+      buildMeshRoute('first', [buildWeightedTarget('search', 10)]),
+      ...routes.map(([protocol, weight, hasIdleTarget], index) =>
+        buildMeshRoute(
           `route-${index}`,
-          [...(withIdle ? [entry('old', 0, 8080)] : []), entry('checkout', weight, 8080)],
+          [
+            ...(hasIdleTarget ? [buildWeightedTarget('old', 0, 8080)] : []),
+            buildWeightedTarget('checkout', weight, 8080),
+          ],
           protocol,
         ),
       ),
     ]),
   );
 
-const APPMESH = 'github.com/aws/aws-app-mesh-controller-for-k8s at 7588d12, apis/appmesh/v1beta2';
-const ofRoute: Fares = { how: 'not touched', source: `${APPMESH}/virtualrouter_types.go (HTTPRoute): the route's` };
-const ofNone: Fares = {
+const CONTROLLER_SOURCE = 'github.com/aws/aws-app-mesh-controller-for-k8s at 7588d12, apis/appmesh/v1beta2';
+const routeLevelSetting: Fares = {
   how: 'not touched',
-  source: `${APPMESH}/virtualnode_types.go (VirtualNodeSpec): there is none`,
+  source: `${CONTROLLER_SOURCE}/virtualrouter_types.go (HTTPRoute): the route's`,
 };
-/** The canary's node is the user's own. */
-const ofNode = (field: string): Fares => {
+const unsupportedSetting: Fares = {
+  how: 'not touched',
+  source: `${CONTROLLER_SOURCE}/virtualnode_types.go (VirtualNodeSpec): there is none`,
+};
+/** The user creates the canary's VirtualNode, so a listener setting that only stable's has causes a warning. */
+const buildNodeSetting = (field: string): Fares => {
   const listeners = [{ portMapping: { port: 8080, protocol: 'http' }, [field]: {} }];
   return {
     how: 'warned of',
-    source: `${APPMESH}/virtualnode_types.go (Listener)`,
+    source: `${CONTROLLER_SOURCE}/virtualnode_types.go (Listener)`,
     world: new Map([
-      ...worldWith([route('a', [entry('checkout', 1)])]),
+      ...buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('checkout', 1)])]),
       ...worldOf([
         {
-          ref: { ...nodeRef, name: 'checkout' },
-          object: { ...node, metadata: { name: 'checkout', namespace: 'shop' }, spec: { listeners } },
+          ref: { ...canaryNodeRef, name: 'checkout' },
+          object: { ...canaryNode, metadata: { name: 'checkout', namespace: 'shop' }, spec: { listeners } },
         },
       ]),
     ]),
@@ -145,15 +156,15 @@ const ofNode = (field: string): Fares => {
   };
 };
 const oneBackend: OneBackend = {
-  authentication: ofNode('tls'),
-  rewrites: ofRoute,
-  stickiness: ofNone,
-  'health checks': ofNode('healthCheck'),
-  'TLS to the pods': ofNode('tls'),
-  'timeouts and buffers': ofNode('timeout'),
-  retries: ofRoute,
-  'rate limits': ofNone,
-  'choice of a pod': ofNode('outlierDetection'),
+  authentication: buildNodeSetting('tls'),
+  rewrites: routeLevelSetting,
+  stickiness: unsupportedSetting,
+  'health checks': buildNodeSetting('healthCheck'),
+  'TLS to the pods': buildNodeSetting('tls'),
+  'timeouts and buffers': buildNodeSetting('timeout'),
+  retries: routeLevelSetting,
+  'rate limits': unsupportedSetting,
+  'choice of a pod': buildNodeSetting('outlierDetection'),
 };
 
 const fixture: RouterFixture = {
@@ -161,56 +172,65 @@ const fixture: RouterFixture = {
   router: appMeshRouter,
   target: targetOf([ref], { router: 'appmesh' }),
   written: [ref],
-  world: worldWith([
-    route('a', [entry('old', 0), entry('checkout', 100)]),
-    route('b', [entry('checkout', 1, 8080)], 'grpcRoute'),
+  world: buildSnapshot([
+    buildMeshRoute('a', [buildWeightedTarget('old', 0), buildWeightedTarget('checkout', 100)]),
+    buildMeshRoute('b', [buildWeightedTarget('checkout', 1, 8080)], 'grpcRoute'),
   ]),
-  worlds: arbitrary,
+  worlds: snapshotArbitrary,
   weights: [100, 500, 2000, 5000, 8000, 10_000],
   faults: schemaFaults(virtualRouter),
-  settle: (world) => new Map([...world].map(([key, object]) => [key, object === node ? object : taken(object)])),
+  settle: (world) =>
+    new Map([...world].map(([key, object]) => [key, object === canaryNode ? object : withActiveStatus(object)])),
   refuse: null,
   splits: (world) =>
     [...world.values()]
-      .flatMap(routesOf)
-      .map(actionOf)
-      .filter((targets) => targets.some((one) => nameOf(one) === 'checkout'))
+      .flatMap(getRoutes)
+      .map(getWeightedTargets)
+      .filter((targets) => targets.some((target) => getNodeName(target) === 'checkout'))
       .map((targets) => ({
-        stable: sum(targets.filter((one) => nameOf(one) === 'checkout')),
-        canary: sum(targets.filter((one) => nameOf(one) === 'checkout-canary')),
+        stable: sumWeights(targets.filter((target) => getNodeName(target) === 'checkout')),
+        canary: sumWeights(targets.filter((target) => getNodeName(target) === 'checkout-canary')),
       })),
-  foreign,
+  foreign: readUnownedFields,
   inserts: [
-    (object) => withTargets(object, (targets) => [entry('new', 0), ...targets]),
+    (object) => withEditedTargets(object, (targets) => [buildWeightedTarget('new', 0), ...targets]),
     (object) => ({
       ...object,
-      spec: { ...asRecord(object['spec']), routes: [route('new', [entry('search', 1)]), ...routesOf(object)] },
+      spec: {
+        ...asRecord(object['spec']),
+        routes: [buildMeshRoute('new', [buildWeightedTarget('search', 1)]), ...getRoutes(object)],
+      },
     }),
   ],
   revert: (_object, start) => start,
   broken: [
     wrong(
       'a router that leads elsewhere',
-      worldWith([route('a', [entry('search', 1)])]),
+      buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('search', 1)])]),
       'route-no-stable-backend',
       /Service checkout/,
     ),
     wrong(
       'targets that are no list',
-      worldWith([{ name: 'a', httpRoute: { action: { weightedTargets: {} } } }]),
+      buildSnapshot([{ name: 'a', httpRoute: { action: { weightedTargets: {} } } }]),
       'route-unreadable',
       /spec\.routes\[0\]\.httpRoute\.action\.weightedTargets/,
     ),
-    wrong('routes that are no list', worldWith('x'), 'route-unreadable', /spec\.routes is/),
+    wrong('routes that are no list', buildSnapshot('x'), 'route-unreadable', /spec\.routes is/),
     wrong(
       'weights that cannot be multiplied',
-      worldWith([route('a', [entry('checkout', 50), entry('search', 51)])]),
+      buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('checkout', 50), buildWeightedTarget('search', 51)])]),
       'route-weights-inexact',
       /2.*100/,
     ),
     wrong(
       'a canary without a node',
-      worldOf([{ ref, object: taken(routerOf([route('a', [entry('checkout', 1)])])) }]),
+      worldOf([
+        {
+          ref,
+          object: withActiveStatus(buildVirtualRouter([buildMeshRoute('a', [buildWeightedTarget('checkout', 1)])])),
+        },
+      ]),
       'appmesh-node-missing',
       /VirtualNode shop\/checkout-canary/,
     ),

@@ -5,27 +5,27 @@ import { lineOf } from '../../conformance/router-fixture.ts';
 import { seenOf, worldOf } from '../../conformance/world.ts';
 import { targetOf } from './routes.ts';
 
-const type = { apiVersion: 'appmesh.k8s.aws/v1beta2', kind: 'VirtualRouter', plural: 'virtualrouters' };
-const ref = createObjectRef(type, 'shop', 'checkout');
+const virtualRouterKind = { apiVersion: 'appmesh.k8s.aws/v1beta2', kind: 'VirtualRouter', plural: 'virtualrouters' };
+const ref = createObjectRef(virtualRouterKind, 'shop', 'checkout');
 const target = targetOf([ref], { router: 'appmesh' });
 
-const ACTIVE = { observedGeneration: 2, conditions: [{ type: 'VirtualRouterActive', status: 'True' }] };
-const seenWith = (weightedTargets: readonly object[], status: object = ACTIVE, protocol = 'httpRoute') => {
+const ACTIVE_STATUS = { observedGeneration: 2, conditions: [{ type: 'VirtualRouterActive', status: 'True' }] };
+const buildCache = (weightedTargets: readonly object[], status: object = ACTIVE_STATUS, protocol = 'httpRoute') => {
   const object = {
-    apiVersion: type.apiVersion,
-    kind: type.kind,
+    apiVersion: virtualRouterKind.apiVersion,
+    kind: virtualRouterKind.kind,
     metadata: { name: 'checkout', namespace: 'shop', generation: 2 },
     spec: { routes: [{ [protocol]: { action: { weightedTargets } } }] },
     status,
   } as KubeObject;
   return seenOf(worldOf([{ ref, object }]), appMeshRouter.reads(target));
 };
-const checked = (weightedTargets: readonly object[], status?: object) =>
-  appMeshRouter.check(seenWith(weightedTargets, status), target);
+const runCheck = (weightedTargets: readonly object[], status?: object) =>
+  appMeshRouter.check(buildCache(weightedTargets, status), target);
 
 describe('App Mesh', () => {
-  test('says that the service has ended, and where to go', () => {
-    const [warning] = checked([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]).filter(
+  test("warns about App Mesh's end of life, and suggests the Gateway API", () => {
+    const [warning] = runCheck([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]).filter(
       ({ severity }) => severity === 'warning',
     );
 
@@ -35,50 +35,56 @@ describe('App Mesh', () => {
 
   test.each([
     ['says nothing', {}],
-    ['is about an older generation', { ...ACTIVE, observedGeneration: 1 }],
-    ['says no', { ...ACTIVE, conditions: [{ type: 'VirtualRouterActive', status: 'False' }] }],
-  ])('is refused before the first write where the status %s', (_name, status) => {
+    ['is about an older generation', { ...ACTIVE_STATUS, observedGeneration: 1 }],
+    ['says no', { ...ACTIVE_STATUS, conditions: [{ type: 'VirtualRouterActive', status: 'False' }] }],
+  ])('rejects a VirtualRouter before the first write if its status %s', (_name, status) => {
     const stable = [{ virtualNodeRef: { name: 'checkout' }, weight: 1 }];
-    const codes = (findings: ReturnType<typeof checked>) => findings.map(({ code }) => code);
+    const listCodes = (findings: ReturnType<typeof runCheck>) => findings.map(({ code }) => code);
 
-    expect(codes(checked(stable, status))).toContain('route-not-accepted');
-    expect(codes(checked(stable))).not.toContain('route-not-accepted');
+    expect(listCodes(runCheck(stable, status))).toContain('route-not-accepted');
+    expect(listCodes(runCheck(stable))).not.toContain('route-not-accepted');
   });
 
   test.each([
     ['tcpRoute', true],
     ['httpRoute', false],
-  ])('says of a %s whether open connections stay', (protocol, isSaid) => {
-    const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }], ACTIVE, protocol);
+  ])('reports that open connections keep their version only for a TCP route: %s', (protocol, isReported) => {
+    const cache = buildCache([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }], ACTIVE_STATUS, protocol);
 
-    expect(appMeshRouter.check(seen, target).some(({ rule }) => rule === 'route-splits-connections')).toBe(isSaid);
+    expect(appMeshRouter.check(cache, target).some(({ rule }) => rule === 'route-splits-connections')).toBe(isReported);
   });
 
-  test('tells what the node of the canary has otherwise than that of stable', () => {
-    const node = (name: string, spec: object) => {
-      const at = { ...ref, kind: 'VirtualNode', plural: 'virtualnodes', name };
-      return { ref: at, object: { ...at, metadata: { name, namespace: 'shop' }, spec } as unknown as KubeObject };
+  test("warns if the canary's VirtualNode has different listeners from stable's", () => {
+    const buildPlacedNode = (name: string, spec: object) => {
+      const nodeRef = { ...ref, kind: 'VirtualNode', plural: 'virtualnodes', name };
+      return {
+        ref: nodeRef,
+        object: { ...nodeRef, metadata: { name, namespace: 'shop' }, spec } as unknown as KubeObject,
+      };
     };
     const tls = { listeners: [{ tls: { mode: 'STRICT' } }] };
-    const found = (canary: object) => {
-      const nodes = worldOf([node('checkout', { ...tls, podSelector: {} }), node('checkout-canary', canary)]);
-      const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
-      const findings = appMeshRouter.check({ ...seen, objects: new Map([...seen.objects, ...nodes]) }, target);
+    const listMismatches = (canary: object) => {
+      const nodes = worldOf([
+        buildPlacedNode('checkout', { ...tls, podSelector: {} }),
+        buildPlacedNode('checkout-canary', canary),
+      ]);
+      const cache = buildCache([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
+      const findings = appMeshRouter.check({ ...cache, objects: new Map([...cache.objects, ...nodes]) }, target);
       return findings.filter(({ code }) => code === 'policy-mismatch').map(lineOf);
     };
 
-    expect(found({ backends: [] })).toEqual([
+    expect(listMismatches({ backends: [] })).toEqual([
       expect.stringMatching(
         /warning appmesh-node-mismatch .*VirtualNode shop\/checkout-canary.*VirtualNode checkout.*listeners/,
       ),
     ]);
-    expect(found(tls)).toEqual([]);
+    expect(listMismatches(tls)).toEqual([]);
   });
 
-  test('tells its entries by the names of their nodes', () => {
-    const seen = seenWith([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
+  test('identifies the written weighted targets by their VirtualNode names', () => {
+    const cache = buildCache([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
 
-    expect(Object.values(appMeshRouter.fields(seen, target))).toEqual([
+    expect(Object.values(appMeshRouter.fields(cache, target))).toEqual([
       [
         'spec.routes[0].httpRoute.action.weightedTargets[virtualNodeRef.name=checkout-canary]',
         'spec.routes[0].httpRoute.action.weightedTargets[virtualNodeRef.name=checkout].weight',
@@ -86,8 +92,8 @@ describe('App Mesh', () => {
     ]);
   });
 
-  test('does not take a node of the same name in another namespace, or one by its ARN, for stable', () => {
-    const findings = checked([
+  test('does not mistake a VirtualNode in another namespace, or one given by ARN, for stable', () => {
+    const findings = runCheck([
       { virtualNodeRef: { name: 'checkout', namespace: 'other' }, weight: 1 },
       { virtualNodeARN: 'arn:aws:appmesh:::checkout', weight: 1 },
     ]);

@@ -6,7 +6,7 @@ import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.t
 import { objectAt, seenOf, sendAll, type World, write } from '../../conformance/world.ts';
 import { backendsOf, httpRoute, mapRoutes, routeOf, routesWorld, rulesOf, targetOf } from './routes.ts';
 
-// One claimed HTTPRoute, and what a driver would do with it.
+// An HTTPRoute that carries a rollout's fencing tokens, and helpers that run the Gateway API router on it.
 
 export const ref = httpRoute();
 export const target = targetOf([ref]);
@@ -18,7 +18,8 @@ export const claimed = (world: World): World =>
   }));
 export const worldOfRules = (rules: readonly unknown[]): World =>
   claimed(routesWorld({ ref, object: routeOf(ref, rules) }));
-export const read = (world: World, to: Target = target) => seenOf(world, gatewayApiRouter.reads(to));
+export const read = (world: World, rolloutTarget: Target = target) =>
+  seenOf(world, gatewayApiRouter.reads(rolloutTarget));
 export const planned = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)) =>
   gatewayApiRouter.plan(read(world), target, toWeightOnlyTraffic(weight), guard, original);
 export const requests = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)) => {
@@ -28,7 +29,7 @@ export const requests = (world: World, weight: number, original = gatewayApiRout
 };
 export const set = (world: World, weight: number, original = gatewayApiRouter.original(read(world), target)): World =>
   sendAll(world, requests(world, weight, original));
-export const entries = (world: World, rule = 0) => backendsOf(rulesOf(objectAt(world, ref))[rule]);
+export const entries = (world: World, ruleIndex = 0) => backendsOf(rulesOf(objectAt(world, ref))[ruleIndex]);
 export const change = (world: World, edit: (rules: unknown[]) => unknown): World => {
   const route: KubeObject = structuredClone(objectAt(world, ref));
   const rules = structuredClone(rulesOf(route)) as unknown[];

@@ -3,7 +3,7 @@ import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.t
 import type { World } from '../../conformance/world.ts';
 import { objectFor, worldWith } from './lists.ts';
 
-/** ServiceSplitters of Consul, for tests. Nothing here asks the adapter anything. */
+/** Builders of Consul ServiceSplitters for tests. They are independent of the adapter under test. */
 
 export const SPLITTER: ObjectRef = {
   apiVersion: 'consul.hashicorp.com/v1alpha1',
@@ -13,15 +13,18 @@ export const SPLITTER: ObjectRef = {
   name: 'checkout',
 };
 
-export const entry = (service: string, weight: number, more: UnknownRecord = {}): UnknownRecord => ({
+export const entry = (service: string, weight: number, extraFields: UnknownRecord = {}): UnknownRecord => ({
   service,
   weight,
-  ...more,
+  ...extraFields,
 });
 export const splitsIn = (object: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])['splits']).map(asRecord);
 
-/** As the controller writes it: github.com/hashicorp/consul-k8s at a507b1d, control-plane/api/v1alpha1/status.go. */
+/**
+ * Adds the Synced condition as Consul's controller writes it: github.com/hashicorp/consul-k8s at a507b1d,
+ * control-plane/api/v1alpha1/status.go.
+ */
 export const synced = (object: KubeObject, status = 'True', reason?: string, message?: string): KubeObject => ({
   ...object,
   status: { conditions: [{ type: 'Synced', status, reason, message }], lastSyncedTime: '2026-01-01T00:00:00Z' },

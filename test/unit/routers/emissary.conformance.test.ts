@@ -12,9 +12,9 @@ import { mapping, mappingOf, mappingWorld, splitsOf, untouched } from './mapping
 import { targetOf } from './routes.ts';
 
 const weights = [100, 500, 1200, 2000, 5000, 8000, 9900, 10_000];
-const of = (spec: object, metadata: object = {}) => mappingWorld(mappingOf(mapping(), spec, metadata));
+const buildSnapshot = (spec: object, metadata: object = {}) => mappingWorld(mappingOf(mapping(), spec, metadata));
 
-const specs = fc.record(
+const specArbitrary = fc.record(
   {
     service: fc.constantFrom(
       'checkout',
@@ -32,23 +32,28 @@ const specs = fc.record(
   },
   { requiredKeys: ['service', 'hostname', 'prefix'] },
 );
-const others = [
+const otherMappings = [
   mappingOf(mapping('search'), { prefix: '/search/', service: 'search' }),
   mappingOf(mapping('mirror'), { service: 'checkout', shadow: true, prefix: '/mirror/' }),
 ];
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a Mapping that does not exist', worldOf([]), 'route-missing', /Mapping shop\/checkout/),
-  wrong('a Mapping that leads elsewhere', of({ service: 'search' }), 'route-no-stable-backend', /Service checkout/),
   wrong(
-    'a Mapping that leads to the Service of another namespace',
-    of({ service: 'checkout.other:80' }),
+    'a Mapping that leads elsewhere',
+    buildSnapshot({ service: 'search' }),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  wrong('a Mapping that only mirrors', of({ shadow: true }), 'route-no-stable-backend', /Service checkout/),
-  wrong('a Mapping whose service is no text', of({ service: { name: 'checkout' } }), 'route-unreadable'),
-  wrong('a Mapping with a weight', of({ weight: 90 }), 'emissary-mapping-group', /weight/),
+  wrong(
+    'a Mapping that leads to the Service of another namespace',
+    buildSnapshot({ service: 'checkout.other:80' }),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong('a Mapping that only mirrors', buildSnapshot({ shadow: true }), 'route-no-stable-backend', /Service checkout/),
+  wrong('a Mapping whose service is no text', buildSnapshot({ service: { name: 'checkout' } }), 'route-unreadable'),
+  wrong('a Mapping with a weight', buildSnapshot({ weight: 90 }), 'emissary-mapping-group', /weight/),
   wrong(
     'a Mapping that shares its prefix',
     mappingWorld(mappingOf(mapping(), {}), mappingOf(mapping('beta'), { service: 'beta', weight: 10 })),
@@ -62,47 +67,48 @@ const broken: RouterFixture['broken'] = [
   ),
 ];
 
-const EMISSARY = 'github.com/emissary-ingress/emissary at v4.1.0, python/ambassador/src/ambassador';
-/** A field of the Mapping that leads to the Service. */
-const ofMapping = (field: string, value: unknown): Fares => ({
+const EMISSARY_SOURCE = 'github.com/emissary-ingress/emissary at v4.1.0, python/ambassador/src/ambassador';
+/** Describes a setting that is a field of each Service's own Mapping. */
+const buildMappingSetting = (field: string, value: unknown): Fares => ({
   how: 'with each backend',
-  source: `${EMISSARY}/ir/irhttpmappinggroup.py (add_mapping, add_cluster_for_mapping), envoy/v3/v3route.py`,
-  world: of({ [field]: value }),
+  source: `${EMISSARY_SOURCE}/ir/irhttpmappinggroup.py (add_mapping, add_cluster_for_mapping), envoy/v3/v3route.py`,
+  world: buildSnapshot({ [field]: value }),
   read: (world, service) =>
     [...world.values()].map((object) => asRecord(object['spec'])).find((spec) => spec['service'] === `${service}:80`)?.[
       field
     ],
 });
 const oneBackend: OneBackend = {
-  authentication: ofMapping('bypass_auth', true),
-  rewrites: ofMapping('host_rewrite', 'checkout.example'),
+  authentication: buildMappingSetting('bypass_auth', true),
+  rewrites: buildMappingSetting('host_rewrite', 'checkout.example'),
   stickiness: {
     how: 'warned of',
-    source: `${EMISSARY}/envoy/v3/v3route.py: each Mapping is a route of its own, which is drawn for each request`,
-    world: of({ load_balancer: { policy: 'ring_hash', source_ip: true } }),
+    source: `${EMISSARY_SOURCE}/envoy/v3/v3route.py: each Mapping is a route of its own, which is drawn for each request`,
+    world: buildSnapshot({ load_balancer: { policy: 'ring_hash', source_ip: true } }),
     rule: 'route-pod-affinity',
     data: /load_balancer ring_hash/,
   },
-  'health checks': ofMapping('health_checks', [{ health_check: { http: { path: '/' } } }]),
-  'TLS to the pods': ofMapping('tls', 'pods'),
-  'timeouts and buffers': ofMapping('timeout_ms', 9000),
-  retries: ofMapping('retry_policy', { retry_on: '5xx', num_retries: 2 }),
-  'rate limits': ofMapping('labels', { ambassador: [{ group: [{ generic_key: { value: 'a' } }] }] }),
-  'choice of a pod': ofMapping('load_balancer', { policy: 'least_request' }),
+  'health checks': buildMappingSetting('health_checks', [{ health_check: { http: { path: '/' } } }]),
+  'TLS to the pods': buildMappingSetting('tls', 'pods'),
+  'timeouts and buffers': buildMappingSetting('timeout_ms', 9000),
+  retries: buildMappingSetting('retry_policy', { retry_on: '5xx', num_retries: 2 }),
+  'rate limits': buildMappingSetting('labels', { ambassador: [{ group: [{ generic_key: { value: 'a' } }] }] }),
+  'choice of a pod': buildMappingSetting('load_balancer', { policy: 'least_request' }),
 };
 
-const fixtureOf = (title: string, ref: ObjectRef, world: RouterFixture['world']): RouterFixture => ({
+const buildFixture = (title: string, ref: ObjectRef, world: RouterFixture['world']): RouterFixture => ({
   title,
   router: emissaryRouter,
   target: targetOf([ref], { router: 'emissary' }),
   written: [{ ...ref, name: 'checkout-canary' }],
   kept: [ref],
   world,
-  worlds: specs.map((spec) => mappingWorld(mappingOf(ref, spec), ...others)),
+  worlds: specArbitrary.map((spec) => mappingWorld(mappingOf(ref, spec), ...otherMappings)),
   weights,
-  // github.com/emissary-ingress/emissary/v3 3.9.1, python/ambassador/ir/irbasemappinggroup.py (normalize_weights_in_mappings).
+  // The weight limit is from github.com/emissary-ingress/emissary/v3 3.9.1, python/ambassador/ir/irbasemappinggroup.py
+  // (normalize_weights_in_mappings).
   faults: (object) => weightFaults([object['spec']], { most: 100 }),
-  settle: (now) => now,
+  settle: (unchanged) => unchanged,
   refuse: null,
   splits: splitsOf,
   foreign: untouched,
@@ -114,14 +120,14 @@ const fixtureOf = (title: string, ref: ObjectRef, world: RouterFixture['world'])
     (object: KubeObject): KubeObject => ({ ...object, spec: { timeout_ms: 1, ...(object['spec'] as object) } }),
   ],
   revert: (object) => object,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: false,
 });
 
-routerConformance({ ...fixtureOf('emissary, one Mapping', mapping(), of({})), oneBackend });
+routerConformance({ ...buildFixture('emissary, one Mapping', mapping(), buildSnapshot({})), oneBackend });
 routerConformance({
-  ...fixtureOf(
+  ...buildFixture(
     'emissary, a Mapping of v2 among others',
     mapping('checkout', 'v2'),
     mappingWorld(
@@ -130,7 +136,7 @@ routerConformance({
         host: 'shop.example',
         service: 'https://checkout.shop',
       }),
-      ...others,
+      ...otherMappings,
     ),
   ),
   broken: [],

@@ -10,19 +10,22 @@ import { targetOf } from './routes.ts';
 
 const target = targetOf([mapping()], { router: 'emissary' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const made = mapping('checkout-canary');
-const driver = driverOf({ router: emissaryRouter, target, written: [made], kept: target.routes } as never, guard);
-const madeFrom = (spec: object, metadata: object = {}) => {
+const canaryMappingRef = mapping('checkout-canary');
+const driver = driverOf(
+  { router: emissaryRouter, target, written: [canaryMappingRef], kept: target.routes } as never,
+  guard,
+);
+const createCanaryMapping = (spec: object, metadata: object = {}) => {
   const { world, original } = driver.start(mappingWorld(mappingOf(mapping(), spec, metadata)));
-  return objectAt(driver.set(world, 0, original), made);
+  return objectAt(driver.set(world, 0, original), canaryMappingRef);
 };
-const found = (world: World, severity: 'error' | 'warning') =>
+const listFindings = (world: World, severity: 'error' | 'warning') =>
   emissaryRouter
     .check(driver.read(world), target)
     .filter((finding) => finding.severity === severity)
     .map(lineOf);
 
-const later = (world: World, original: Json) => emissaryRouter.check(driver.read(world), target, original);
+const checkDuringRollout = (world: World, original: Json) => emissaryRouter.check(driver.read(world), target, original);
 
 describe("the canary's Mapping", () => {
   test.each([
@@ -31,14 +34,14 @@ describe("the canary's Mapping", () => {
     ['checkout.shop:8080', 'checkout-canary.shop:8080'],
     ['http://checkout', 'http://checkout-canary'],
     ['https://checkout.shop.svc.cluster.local:443', 'https://checkout-canary.shop.svc.cluster.local:443'],
-  ])('leads for %s to %s', (service, canary) => {
-    expect(asRecord(madeFrom({ service })['spec'])['service']).toBe(canary);
+  ])("rewrites the Mapping's service %s to %s for the canary", (service, canary) => {
+    expect(asRecord(createCanaryMapping({ service })['spec'])['service']).toBe(canary);
   });
 
-  test('copies the rest of the spec, with a name of its own for its counters', () => {
+  test("copies the spec of stable's Mapping, and gives the canary its own stats_name", () => {
     const spec = { headers: { 'x-team': 'a' }, timeout_ms: 4000, stats_name: 'shop' };
 
-    expect(madeFrom(spec)['spec']).toEqual({
+    expect(createCanaryMapping(spec)['spec']).toEqual({
       hostname: 'shop.example',
       prefix: '/',
       service: 'checkout-canary:80',
@@ -50,38 +53,41 @@ describe("the canary's Mapping", () => {
     });
   });
 
-  test('adds no header that would send the requests of stable to the canary', () => {
-    // What a Module sets for all Mappings holds where one says nothing.
+  test("disables add_linkerd_headers, whose header would send stable's requests to the canary", () => {
+    // A Mapping that does not set add_linkerd_headers inherits the value from Emissary's Module.
     for (const spec of [{ add_linkerd_headers: true }, {}])
-      expect(asRecord(madeFrom(spec)['spec'])['add_linkerd_headers']).toBe(false);
+      expect(asRecord(createCanaryMapping(spec)['spec'])['add_linkerd_headers']).toBe(false);
   });
 
-  test('has the labels that Hosts select by, and none of a delivery tool', () => {
-    const { labels } = madeFrom({}, { labels: { hosts: 'public', 'argocd.argoproj.io/instance': 'shop' } }).metadata;
+  test("copies the Mapping's labels that Hosts select by, but not those of GitOps tools", () => {
+    const { labels } = createCanaryMapping(
+      {},
+      { labels: { hosts: 'public', 'argocd.argoproj.io/instance': 'shop' } },
+    ).metadata;
 
     expect(labels).toEqual({ hosts: 'public', 'app.kubernetes.io/managed-by': 'canary-rollout' });
   });
 });
 
-describe('the check', () => {
-  const base = mappingOf(mapping(), {});
+describe('Emissary pre-flight findings', () => {
+  const stableMapping = mappingOf(mapping(), {});
 
   test.each([
     [{ auto_host_rewrite: true }, /emissary-host-rewrite/],
     [{ add_linkerd_headers: true }, /mesh-destination-header/],
     [{ load_balancer: { policy: 'ring_hash', cookie: { name: 'a' } } }, /route-pod-affinity .*load_balancer ring_hash/],
     [{ load_balancer: { policy: 'maglev', header: 'x-user' } }, /route-pod-affinity .*load_balancer maglev/],
-  ])('warns of what the canary gets otherwise: %j', (spec, message) => {
+  ])('warns about a Mapping setting that behaves differently with a canary: %j', (spec, message) => {
     const world = mappingWorld(mappingOf(mapping(), spec));
 
-    expect(found(world, 'error')).toEqual([]);
-    expect(found(world, 'warning')).toEqual([expect.stringMatching(message)]);
+    expect(listFindings(world, 'error')).toEqual([]);
+    expect(listFindings(world, 'warning')).toEqual([expect.stringMatching(message)]);
   });
 
-  test('says nothing of what both versions get', () => {
+  test('does not warn about Mapping settings that apply equally to both versions', () => {
     const spec = { host_rewrite: 'a.example', load_balancer: { policy: 'least_request' }, tls: 'pods', grpc: true };
 
-    expect(found(mappingWorld(mappingOf(mapping(), spec)), 'warning')).toEqual([]);
+    expect(listFindings(mappingWorld(mappingOf(mapping(), spec)), 'warning')).toEqual([]);
   });
 
   test.each([
@@ -91,10 +97,10 @@ describe('the check', () => {
     ['an address', { service: '10.0.0.1:80' }],
     ['a bracketed address', { service: 'http://[::1]:80' }],
     ['a path in the service', { service: 'http://checkout/a' }],
-  ])('%s leads not to the Service', (_name, spec) => {
+  ])('does not treat a Mapping with %s as a route to the Service', (_name, spec) => {
     const world = mappingWorld(mappingOf(mapping(), spec));
 
-    expect(found(world, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
+    expect(listFindings(world, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
     expect(emissaryRouter.candidates([...world.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 
@@ -103,43 +109,43 @@ describe('the check', () => {
     ['another host', { hostname: 'beta.example' }],
     ['other headers', { headers: { 'x-beta': '1' } }],
     ['a mirror', { shadow: true }],
-  ])('a Mapping beside it with %s is no rival', (_name, spec) => {
+  ])('accepts a second Mapping that is in another group: %s', (_name, spec) => {
     const other = mappingOf(mapping('beta'), { service: 'beta', ...spec });
 
-    expect(found(mappingWorld(base, other), 'error')).toEqual([]);
+    expect(listFindings(mappingWorld(stableMapping, other), 'error')).toEqual([]);
   });
 
   test.each([
     ['its host in the older field', { hostname: undefined, host: 'shop.example' }],
     ['defaults written out', { precedence: 0, method: 'GET', headers: {}, query_parameters: {}, prefix_exact: false }],
     ['its header as an expression', { headers: undefined, regex_headers: {} }],
-  ])('a Mapping of the same group, with %s, is a rival', (_name, spec) => {
+  ])('rejects a second Mapping in the same group, with %s', (_name, spec) => {
     const other = mappingOf(mapping('beta'), { service: 'beta', ...spec });
 
-    expect(found(mappingWorld(base, other), 'error')).toEqual([
+    expect(listFindings(mappingWorld(stableMapping, other), 'error')).toEqual([
       expect.stringMatching(/emissary-mapping-group .*Mapping beta/),
     ]);
   });
 
-  test('every host is none, where no labels choose', () => {
+  test('puts a Mapping without a hostname in the same group as one with `hostname: *`', () => {
     const other = mappingOf(mapping('beta'), { service: 'beta', hostname: '*' });
 
-    expect(found(mappingWorld(mappingOf(mapping(), { hostname: undefined }), other), 'error')).toEqual([
+    expect(listFindings(mappingWorld(mappingOf(mapping(), { hostname: undefined }), other), 'error')).toEqual([
       expect.stringMatching(/emissary-mapping-group .*Mapping beta/),
     ]);
   });
 
-  test('a rival, or a weight, that comes during the rollout is told', () => {
-    const { world, original } = driver.start(mappingWorld(base));
-    const moved = driver.set(world, 500, original);
-    const rival = mappingOf(mapping('beta'), { service: 'beta', weight: 30 });
-    const weighed = write(moved, mapping(), {
-      ...base,
-      metadata: objectAt(moved, mapping()).metadata,
-      spec: { ...asRecord(base['spec']), weight: 10 },
+  test("warns if a competing Mapping or a weight on stable's Mapping appears during the rollout", () => {
+    const { world, original } = driver.start(mappingWorld(stableMapping));
+    const shifted = driver.set(world, 500, original);
+    const competingMapping = mappingOf(mapping('beta'), { service: 'beta', weight: 30 });
+    const withStableWeight = write(shifted, mapping(), {
+      ...stableMapping,
+      metadata: objectAt(shifted, mapping()).metadata,
+      spec: { ...asRecord(stableMapping['spec']), weight: 10 },
     });
 
-    expect(later(new Map([...moved, ...mappingWorld(rival)]), original)).toMatchObject([
+    expect(checkDuringRollout(new Map([...shifted, ...mappingWorld(competingMapping)]), original)).toMatchObject([
       {
         severity: 'warning',
         code: 'route-changed',
@@ -147,7 +153,7 @@ describe('the check', () => {
         message: expect.stringMatching(/Mapping beta/),
       },
     ]);
-    expect(later(weighed, original)).toMatchObject([
+    expect(checkDuringRollout(withStableWeight, original)).toMatchObject([
       {
         severity: 'warning',
         code: 'route-changed',
@@ -155,29 +161,32 @@ describe('the check', () => {
         message: expect.stringMatching(/weight/),
       },
     ]);
-    expect(later(moved, original)).toEqual([]);
+    expect(checkDuringRollout(shifted, original)).toEqual([]);
   });
 
-  test('without a host, Mappings of other labels belong to other Hosts', () => {
-    const without = (name: string, host: string, service: string) =>
+  test('groups Mappings without a hostname by their labels, which select the Host', () => {
+    const buildHostlessMapping = (name: string, host: string, service: string) =>
       mappingOf(mapping(name), { hostname: undefined, service }, { labels: { host } });
-    const stable = without('checkout', 'a', 'checkout');
+    const stable = buildHostlessMapping('checkout', 'a', 'checkout');
 
-    expect(found(mappingWorld(stable, without('beta', 'b', 'beta')), 'error')).toEqual([]);
-    expect(found(mappingWorld(stable, without('beta', 'a', 'beta')), 'error')).toEqual([
+    expect(listFindings(mappingWorld(stable, buildHostlessMapping('beta', 'b', 'beta')), 'error')).toEqual([]);
+    expect(listFindings(mappingWorld(stable, buildHostlessMapping('beta', 'a', 'beta')), 'error')).toEqual([
       expect.stringMatching(/emissary-mapping-group .*\*\/.*Mapping beta/),
     ]);
   });
 
-  test('warns of a resolver, which may ask Consul', () => {
-    expect(found(mappingWorld(mappingOf(mapping(), { resolver: 'consul-dc1' })), 'warning')).toEqual([
+  test('warns about a Mapping with a resolver, which may use Consul', () => {
+    expect(listFindings(mappingWorld(mappingOf(mapping(), { resolver: 'consul-dc1' })), 'warning')).toEqual([
       expect.stringMatching(/emissary-resolver/),
     ]);
   });
 
-  test('bounds what it quotes', () => {
+  test('truncates a long status reason of an inactive Mapping', () => {
     const reason = 'x'.repeat(5000);
-    const [message = ''] = found(mappingWorld({ ...base, status: { state: 'Inactive', reason } }), 'error');
+    const [message = ''] = listFindings(
+      mappingWorld({ ...stableMapping, status: { state: 'Inactive', reason } }),
+      'error',
+    );
 
     expect(message.length).toBeLessThan(300);
   });

@@ -10,49 +10,63 @@ import { edit, pass, routesIn, SERVER, split, upstream, worldWith } from './virt
 const target = targetOf([SERVER], { router: 'f5' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = driverOf({ router: f5Router, target, written: [SERVER] }, guard);
-const simple = [{ path: '/', action: pass('main') }];
+const singleActionRoutes = [{ path: '/', action: pass('main') }];
 
-describe('a rewritePath, which splits write otherwise than an action', () => {
-  const proxy = (rewritePath: string) => ({ proxy: { upstream: 'main', rewritePath } });
-  const errors = (routes: readonly unknown[], original?: Parameters<typeof f5Router.check>[2]) =>
+describe('rewritePath, which F5 NGINX renders differently for splits than for an action', () => {
+  const buildRewriteAction = (rewritePath: string) => ({ proxy: { upstream: 'main', rewritePath } });
+  const listErrors = (routes: readonly unknown[], original?: Parameters<typeof f5Router.check>[2]) =>
     f5Router.check(driver.read(worldWith(routes)), target, original).filter(({ severity }) => severity === 'error');
 
-  test.each(['= /pay', '=/pay', '^~ /pay', '^~/pay'])('is refused where all requests would fail: %s', (path) => {
-    expect(errors([{ path, action: proxy('/v2') }])).toEqual([
-      {
-        rule: 'f5-rewrite-path',
-        severity: 'error',
-        code: 'route-unsupported',
-        where: 'VirtualServer shop/checkout',
-        message: expect.stringMatching(/spec\.routes\[0\].*rewritePath.*=.*500/),
-        advice: expect.stringMatching(/~ \^\/pay\$.*replicas/),
-      },
-    ]);
-  });
+  test.each(['= /pay', '=/pay', '^~ /pay', '^~/pay'])(
+    'rejects rewritePath on a path with a modifier, where all requests would fail: %s',
+    (path) => {
+      expect(listErrors([{ path, action: buildRewriteAction('/v2') }])).toEqual([
+        {
+          rule: 'f5-rewrite-path',
+          severity: 'error',
+          code: 'route-unsupported',
+          where: 'VirtualServer shop/checkout',
+          message: expect.stringMatching(/spec\.routes\[0\].*rewritePath.*=.*500/),
+          advice: expect.stringMatching(/~ \^\/pay\$.*replicas/),
+        },
+      ]);
+    },
+  );
 
-  test.each(['/a+b', '/pay(1)', '/pay?'])('is refused where the path is no expression of itself: %s', (path) => {
-    expect(errors([{ path, action: proxy('/v2') }])).toMatchObject([{ message: expect.stringMatching(/ 500/) }]);
-  });
+  test.each(['/a+b', '/pay(1)', '/pay?'])(
+    'rejects rewritePath on a prefix path that contains regex characters: %s',
+    (path) => {
+      expect(listErrors([{ path, action: buildRewriteAction('/v2') }])).toMatchObject([
+        { message: expect.stringMatching(/ 500/) },
+      ]);
+    },
+  );
 
-  test('is refused where an expression matches further on in a path, unless that is allowed', () => {
+  test('rejects rewritePath on an unanchored regex path, and offers `allow`', () => {
     const message = expect.stringMatching(/start with \^.*500/);
-    expect(errors([{ path: '~ /pay$', action: proxy('/v2') }])).toMatchObject([
+    expect(listErrors([{ path: '~ /pay$', action: buildRewriteAction('/v2') }])).toMatchObject([
       { rule: 'f5-rewrite-path', message, allow: 'rewritePath' },
     ]);
-    expect(errors([{ path: '~ .*/pay$', action: proxy('/v2') }])).toEqual([]);
+    expect(listErrors([{ path: '~ .*/pay$', action: buildRewriteAction('/v2') }])).toEqual([]);
   });
 
-  test('is refused for gRPC, where it has no effect yet', () => {
+  test('rejects rewritePath on a gRPC upstream, and suggests removing it', () => {
     const grpc = [upstream('main', 'checkout', { type: 'grpc' })];
-    const found = f5Router.check(driver.read(worldWith([{ path: '/pay', action: proxy('/v2') }], grpc)), target);
+    const findings = f5Router.check(
+      driver.read(worldWith([{ path: '/pay', action: buildRewriteAction('/v2') }], grpc)),
+      target,
+    );
 
-    expect(found).toMatchObject([{ severity: 'error', advice: expect.stringMatching(/Remove.*rewritePath/) }]);
+    expect(findings).toMatchObject([{ severity: 'error', advice: expect.stringMatching(/Remove.*rewritePath/) }]);
   });
 
-  test('is warned of where letters of another case would fail', () => {
-    const found = f5Router.check(driver.read(worldWith([{ path: '~* ^/pay$', action: proxy('/v2') }])), target);
+  test('warns about rewritePath on a case-insensitive regex path', () => {
+    const findings = f5Router.check(
+      driver.read(worldWith([{ path: '~* ^/pay$', action: buildRewriteAction('/v2') }])),
+      target,
+    );
 
-    expect(found).toMatchObject([
+    expect(findings).toMatchObject([
       { severity: 'warning', rule: 'f5-rewrite-path', message: expect.stringMatching(/case-insensitive/) },
     ]);
   });
@@ -60,60 +74,66 @@ describe('a rewritePath, which splits write otherwise than an action', () => {
   test.each([
     ['/pay', '/v2'],
     ['~ ^/pay/(.*)$', '/v2/$1'],
-  ])('is refused where paths would be encoded twice, unless that is allowed: %s', (path, to) => {
-    expect(errors([{ path, action: proxy(to) }])).toMatchObject([
+  ])('rejects a rewritePath that would URL-encode paths twice, and offers `allow`: %s', (path, rewritePath) => {
+    expect(listErrors([{ path, action: buildRewriteAction(rewritePath) }])).toMatchObject([
       { code: 'route-unsupported', message: expect.stringMatching(/%2520/), allow: 'rewritePath' },
     ]);
   });
 
   test.each([
-    ['a regular expression that is replaced by one path', [{ path: '~ ^/pay$', action: proxy('/v2') }]],
+    ['a regular expression that is replaced by one path', [{ path: '~ ^/pay$', action: buildRewriteAction('/v2') }]],
     [
       'splits that are there already',
-      [{ path: '= /pay', splits: [{ weight: 100, action: proxy('/v2') }, split(0, 'search')] }],
+      [{ path: '= /pay', splits: [{ weight: 100, action: buildRewriteAction('/v2') }, split(0, 'search')] }],
     ],
     [
       'a route with matches, which is written alike',
-      [{ path: '/pay', matches: [{ conditions: [], action: proxy('/v3') }], action: proxy('/v2') }],
+      [
+        {
+          path: '/pay',
+          matches: [{ conditions: [], action: buildRewriteAction('/v3') }],
+          action: buildRewriteAction('/v2'),
+        },
+      ],
     ],
     [
       'the action of others',
-      [{ path: '= /s', action: { proxy: { upstream: 'search', rewritePath: '/' } } }, ...simple],
+      [{ path: '= /s', action: { proxy: { upstream: 'search', rewritePath: '/' } } }, ...singleActionRoutes],
     ],
     ['an action that only sets headers', [{ path: '/', action: { proxy: { upstream: 'main', requestHeaders: {} } } }]],
-  ])('is no matter in %s', (_name, routes) => {
-    expect(errors(routes)).toEqual([]);
+  ])('reports no rewritePath error for %s', (_name, routes) => {
+    expect(listErrors(routes)).toEqual([]);
   });
 
-  test('is none where a rollout is open on such a route: it goes on, and back', () => {
-    const routes = [{ path: '= /pay', action: proxy('/v2') }];
+  test('continues and rolls back a started rollout on a route with an unsupported rewritePath', () => {
+    const routes = [{ path: '= /pay', action: buildRewriteAction('/v2') }];
     const { world, original } = driver.start(worldWith(routes));
-    const now = driver.set(world, 1000, original);
+    const shifted = driver.set(world, 1000, original);
 
-    expect(f5Router.check(driver.read(now), target, original)).toEqual([]);
-    expect(driver.share(driver.set(now, 2000, original), original)).toBe(2000);
-    expect(routesIn(objectAt(driver.restore(driver.back(now, original), original), SERVER))).toEqual(routes);
+    expect(f5Router.check(driver.read(shifted), target, original)).toEqual([]);
+    expect(driver.share(driver.set(shifted, 2000, original), original)).toBe(2000);
+    expect(routesIn(objectAt(driver.restore(driver.back(shifted, original), original), SERVER))).toEqual(routes);
   });
 });
 
-describe('what the controller does otherwise for splits than for one action', () => {
-  const found = (routes: readonly unknown[], changes: object = {}, spec: Readonly<Record<string, unknown>> = {}) =>
+describe('other settings that F5 NGINX treats differently for splits than for an action', () => {
+  const runCheck = (routes: readonly unknown[], changes: object = {}, spec: Readonly<Record<string, unknown>> = {}) =>
     f5Router.check(
       driver.read(
-        edit(worldWith(routes, [upstream('main', 'checkout', changes), upstream('search')]), (one) =>
-          withSpec(one, spec),
+        edit(worldWith(routes, [upstream('main', 'checkout', changes), upstream('search')]), (server) =>
+          withSpec(server, spec),
         ),
       ),
       target,
     );
-  const split100 = [{ path: '/', splits: [split(100, 'main'), split(0, 'search')] }];
+  const alreadySplitRoutes = [{ path: '/', splits: [split(100, 'main'), split(0, 'search')] }];
 
   test.each(['50m', '2G', '1025k', '0'])(
-    'a body of up to %s is refused: the limit of the server holds before',
+    "rejects client-max-body-size %s, because with splits the server's lower limit applies first",
     (size) => {
       const limit = { 'client-max-body-size': size };
 
-      expect(found(simple, limit)).toMatchObject([
+      expect(runCheck(singleActionRoutes, limit)).toMatchObject([
         {
           severity: 'error',
           rule: 'f5-body-size',
@@ -122,22 +142,22 @@ describe('what the controller does otherwise for splits than for one action', ()
           allow: 'client-max-body-size',
         },
       ]);
-      expect(found(simple, limit, { 'server-snippets': `client_max_body_size ${size};` })).toEqual([]);
-      expect(found(split100, limit)).toEqual([]);
+      expect(runCheck(singleActionRoutes, limit, { 'server-snippets': `client_max_body_size ${size};` })).toEqual([]);
+      expect(runCheck(alreadySplitRoutes, limit)).toEqual([]);
     },
   );
 
-  test('one that the server takes too is no matter', () => {
-    expect(found(simple, { 'client-max-body-size': '1m' })).toEqual([]);
-    expect(found(simple, { 'client-max-body-size': 'much' })).toEqual([]);
+  test("accepts a client-max-body-size that is within the server's default or cannot be parsed", () => {
+    expect(runCheck(singleActionRoutes, { 'client-max-body-size': '1m' })).toEqual([]);
+    expect(runCheck(singleActionRoutes, { 'client-max-body-size': 'much' })).toEqual([]);
   });
 
-  test('a pod that is chosen by $uri is refused: all requests would go to one', () => {
-    expect(found(simple, { 'lb-method': 'hash $uri consistent' })).toMatchObject([
+  test('rejects `lb-method: hash $uri`, because splits would send all requests to one pod', () => {
+    expect(runCheck(singleActionRoutes, { 'lb-method': 'hash $uri consistent' })).toMatchObject([
       { severity: 'error', rule: 'f5-uri-hash', allow: 'lb-method' },
     ]);
-    expect(found(simple, { 'lb-method': 'hash $request_uri consistent' })).toEqual([]);
-    expect(found(split100, { 'lb-method': 'hash $uri' })).toEqual([]);
+    expect(runCheck(singleActionRoutes, { 'lb-method': 'hash $request_uri consistent' })).toEqual([]);
+    expect(runCheck(alreadySplitRoutes, { 'lb-method': 'hash $uri' })).toEqual([]);
   });
 
   test.each([
@@ -146,70 +166,80 @@ describe('what the controller does otherwise for splits than for one action', ()
     ['location /pay/static { root /x; }', 1],
     ['# rewrite nothing', 0],
     ['proxy_set_header X-Location here;', 0],
-  ])('snippets about the path are refused, others are not: %s', (text, count) => {
+  ])('rejects only location-snippets that depend on the request path: %s', (text, count) => {
     const routes = [{ path: '/pay', 'location-snippets': text, action: pass('main') }];
 
-    expect(found(routes).map(({ allow }) => allow)).toEqual(Array.from({ length: count }, () => 'location-snippets'));
+    expect(runCheck(routes).map(({ allow }) => allow)).toEqual(
+      Array.from({ length: count }, () => 'location-snippets'),
+    );
   });
 
-  test('a path that NGINX completes by a slash is warned of, with the route that does so always', () => {
-    const bare = { path: '= /pay', action: { redirect: { url: `\${scheme}://\${host}/pay/`, code: 301 } } };
-    const [warning, ...others] = found([{ path: '/pay/', action: pass('main') }]);
+  test('warns about a path with a trailing slash unless a route redirects the path without it', () => {
+    const redirectRoute = { path: '= /pay', action: { redirect: { url: `\${scheme}://\${host}/pay/`, code: 301 } } };
+    const [warning, ...others] = runCheck([{ path: '/pay/', action: pass('main') }]);
 
     expect(others).toEqual([]);
-    expect(warning).toMatchObject({ severity: 'warning', advice: expect.stringContaining(bare.action.redirect.url) });
-    expect(found([bare, { path: '/pay/', action: pass('main') }])).toEqual([]);
+    expect(warning).toMatchObject({
+      severity: 'warning',
+      advice: expect.stringContaining(redirectRoute.action.redirect.url),
+    });
+    expect(runCheck([redirectRoute, { path: '/pay/', action: pass('main') }])).toEqual([]);
   });
 
-  describe('regular expressions, of which the first counts: a route with splits overtakes those before it', () => {
-    const ordered = (first: string, own: string) =>
-      found([
+  describe('the order of regex routes, where a route with splits moves ahead of earlier ones', () => {
+    const checkPathOrder = (first: string, stablePath: string) =>
+      runCheck([
         { path: first, action: pass('search') },
-        { path: own, action: pass('main') },
+        { path: stablePath, action: pass('main') },
       ]).map(lineOf);
 
-    test('one that would take all requests of another is refused', () => {
-      expect(ordered('~ ^/pay/cards/\\d+$', '~ ^/pay')).toEqual([
+    test('rejects a regex route that would take all requests of an earlier regex route', () => {
+      expect(checkPathOrder('~ ^/pay/cards/\\d+$', '~ ^/pay')).toEqual([
         expect.stringMatching(/error f5-regex-order .*spec\.routes\[0\].*spec\.routes\[1\].*requests/),
       ]);
-      expect(ordered('~ ^/pay/cards', '~* ^/PAY/.*$')).toHaveLength(1);
+      expect(checkPathOrder('~ ^/pay/cards', '~* ^/PAY/.*$')).toHaveLength(1);
     });
 
-    test('one that might take some is warned of', () => {
-      expect(ordered('~ \\.png$', '~ ^/pay')).toEqual([expect.stringMatching(/warning f5-regex-order .*match/)]);
-      expect(ordered('~ ^/pay/(a|b)$', '~ ^/pay/(c|d)$')).toEqual([expect.stringMatching(/^warning f5-regex-order /)]);
+    test('warns about a regex route that may take some requests of an earlier regex route', () => {
+      expect(checkPathOrder('~ \\.png$', '~ ^/pay')).toEqual([expect.stringMatching(/warning f5-regex-order .*match/)]);
+      expect(checkPathOrder('~ ^/pay/(a|b)$', '~ ^/pay/(c|d)$')).toEqual([
+        expect.stringMatching(/^warning f5-regex-order /),
+      ]);
     });
 
     test.each([
       ['that begin otherwise', '~ ^/search', '~ ^/pay'],
       ['beside a path that is none', '^~ /pay/cards', '~ ^/pay'],
       ['beside an exact path', '~ ^/pay', '= /pay'],
-    ])('those %s are left alone', (_name, first, own) => {
-      expect(ordered(first, own)).toEqual([]);
+    ])('accepts regex routes that cannot conflict, such as those %s', (_name, first, stablePath) => {
+      expect(checkPathOrder(first, stablePath)).toEqual([]);
     });
 
-    test('one that has splits already stands before all others as it is', () => {
+    test('accepts an earlier regex route that already has splits, because it keeps its priority', () => {
       const first = { path: '~ ^/pay/cards', splits: [split(50, 'search'), { weight: 50, action: { return: {} } }] };
 
-      expect(found([first, { path: '~ ^/pay', action: pass('main') }])).toEqual([]);
+      expect(runCheck([first, { path: '~ ^/pay', action: pass('main') }])).toEqual([]);
     });
   });
 });
 
-describe('a path that splits write without its quotes', () => {
-  const errors = (path: string) =>
+describe('regex paths that F5 NGINX renders without quotes for splits', () => {
+  const listErrors = (path: string) =>
     f5Router
       .check(driver.read(worldWith([{ path, action: pass('main') }])), target)
       .filter(({ severity }) => severity === 'error');
 
-  test.each(['~ ^/pay/[0-9]{3}$', '~* ^/a b$', '~ ^/a;b$', "~ ^/a'b$"])('is refused: %s', (path) => {
-    expect(errors(path)).toMatchObject([{ rule: 'f5-unquoted-regex' }]);
-  });
+  test.each(['~ ^/pay/[0-9]{3}$', '~* ^/a b$', '~ ^/a;b$', "~ ^/a'b$"])(
+    'rejects a regex path that needs quotes in the NGINX config: %s',
+    (path) => {
+      expect(listErrors(path)).toMatchObject([{ rule: 'f5-unquoted-regex' }]);
+    },
+  );
 
   test.each(['/pay', '~ ^/pay/[0-9]+$', '~* ^/a$', '= /pay'])(
-    'is fine where it has nothing to be quoted: %s',
+    'accepts a path that does not need quotes in the NGINX config: %s',
     (path) => {
-      expect(errors(path)).toEqual([]);
+      expect(listErrors(path)).toEqual([]);
     },
   );
 });

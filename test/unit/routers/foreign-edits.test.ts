@@ -15,52 +15,54 @@ import { cases } from '../../many.ts';
 import { objectFor } from './lists.ts';
 import { targetOf } from './routes.ts';
 
-// What anybody may do to rules and entries while a rollout has its own among them, told without the help of the adapters.
+// Applies random external edits to a route's rules and backends during a rollout. Routes are read independently of the
+// adapters.
 
-interface Entry {
+interface Backend {
   readonly name: string;
   readonly port: number;
   readonly weight?: number | undefined;
 }
 
-interface Form {
+interface RouteFormat {
   readonly router: TrafficRouter;
   readonly ref: ObjectRef;
-  /** The list of rules, and in each that of entries. */
+  /** `rules` is the spec field that lists the rules, and `entries` is the field of a rule that lists its backends. */
   readonly rules: string;
   readonly entries: string;
   readonly match: (index: number) => UnknownRecord;
-  readonly write: (entry: Entry) => UnknownRecord;
+  readonly write: (entry: Backend) => UnknownRecord;
   readonly name: (entry: UnknownRecord) => unknown;
-  /** What an entry without a weight counts, of how many; all 0 may be even. */
-  readonly absent: (of: number) => number;
-  /** An entry without others gets everything, whatever its weight is. */
+  /** Returns the effective weight of a backend without one, given the number of backends in its rule. */
+  readonly absent: (backendCount: number) => number;
+  /** True if a rule's only backend gets all traffic, regardless of its weight. */
   readonly isAllAlone?: boolean;
+  /** True if traffic is split evenly when all weights are 0. */
   readonly isEven?: boolean;
 }
 
-const at = (apiVersion: string, kind: string, plural: string): ObjectRef =>
+const buildRouteRef = (apiVersion: string, kind: string, plural: string): ObjectRef =>
   createObjectRef({ apiVersion, kind, plural }, 'shop', 'checkout');
-const weighed = ({ weight }: Entry): UnknownRecord => (weight === undefined ? {} : { weight });
-const plain = {
-  write: (entry: Entry) => ({ name: entry.name, port: entry.port, ...weighed(entry) }),
+const buildWeightField = ({ weight }: Backend): UnknownRecord => (weight === undefined ? {} : { weight });
+const namedBackendFormat = {
+  write: (entry: Backend) => ({ name: entry.name, port: entry.port, ...buildWeightField(entry) }),
   name: (entry: UnknownRecord) => entry['name'],
 };
 
-const FORMS: readonly Form[] = [
+const ROUTE_FORMATS: readonly RouteFormat[] = [
   {
-    ...plain,
+    ...namedBackendFormat,
     router: gatewayApiRouter,
-    ref: at('gateway.networking.k8s.io/v1', 'HTTPRoute', 'httproutes'),
+    ref: buildRouteRef('gateway.networking.k8s.io/v1', 'HTTPRoute', 'httproutes'),
     rules: 'rules',
     entries: 'backendRefs',
     match: (index) => ({ matches: [{ path: { value: `/${index}` } }] }),
     absent: () => 1,
   },
   {
-    ...plain,
+    ...namedBackendFormat,
     router: traefikRouter,
-    ref: at('traefik.io/v1alpha1', 'IngressRouteTCP', 'ingressroutetcps'),
+    ref: buildRouteRef('traefik.io/v1alpha1', 'IngressRouteTCP', 'ingressroutetcps'),
     rules: 'routes',
     entries: 'services',
     match: (index) => ({ match: `HostSNI(\`${index}.example\`)` }),
@@ -68,9 +70,9 @@ const FORMS: readonly Form[] = [
     isAllAlone: true,
   },
   {
-    ...plain,
+    ...namedBackendFormat,
     router: contourRouter,
-    ref: at('projectcontour.io/v1', 'HTTPProxy', 'httpproxies'),
+    ref: buildRouteRef('projectcontour.io/v1', 'HTTPProxy', 'httpproxies'),
     rules: 'routes',
     entries: 'services',
     match: (index) => ({ conditions: [{ prefix: `/${index}` }] }),
@@ -79,39 +81,39 @@ const FORMS: readonly Form[] = [
   },
   {
     router: apisixRouter,
-    ref: at('apisix.apache.org/v2', 'ApisixRoute', 'apisixroutes'),
+    ref: buildRouteRef('apisix.apache.org/v2', 'ApisixRoute', 'apisixroutes'),
     rules: 'http',
     entries: 'backends',
     match: (index) => ({ name: `rule-${index}` }),
-    write: (entry) => ({ serviceName: entry.name, servicePort: entry.port, ...weighed(entry) }),
+    write: (entry) => ({ serviceName: entry.name, servicePort: entry.port, ...buildWeightField(entry) }),
     name: ({ serviceName }) => serviceName,
     absent: () => 100,
   },
   {
     router: istioRouter,
-    ref: at('networking.istio.io/v1', 'VirtualService', 'virtualservices'),
+    ref: buildRouteRef('networking.istio.io/v1', 'VirtualService', 'virtualservices'),
     rules: 'http',
     entries: 'route',
     match: (index) => ({ match: [{ uri: { prefix: `/${index}` } }] }),
-    write: (entry) => ({ destination: { host: entry.name, port: { number: entry.port } }, ...weighed(entry) }),
+    write: (entry) => ({ destination: { host: entry.name, port: { number: entry.port } }, ...buildWeightField(entry) }),
     name: ({ destination }) => asRecord(destination)['host'],
-    absent: (of) => (of === 1 ? 1 : 0),
+    absent: (backendCount) => (backendCount === 1 ? 1 : 0),
     isAllAlone: true,
   },
 ];
 
 const STABLE = 'checkout';
 const CANARY = 'checkout-canary';
-const entryArbitrary = fc.record({
+const backendArbitrary = fc.record({
   name: fc.constantFrom('search', 'pay', STABLE),
   port: fc.constantFrom(80, 81),
   weight: fc.constantFrom(undefined, 0, 1, 2, 3, 50, 100),
 });
-const rulesArbitrary = fc.array(fc.array(entryArbitrary, { minLength: 1, maxLength: 3 }), {
+const rulesArbitrary = fc.array(fc.array(backendArbitrary, { minLength: 1, maxLength: 3 }), {
   minLength: 1,
   maxLength: 3,
 });
-const KINDS = [
+const EDIT_KINDS = [
   'turn',
   'drop',
   'lose-canary',
@@ -123,81 +125,92 @@ const KINDS = [
   'copy-rule',
 ] as const;
 const editsArbitrary = fc.array(
-  fc.record({ kind: fc.constantFrom(...KINDS), rule: fc.nat(3), at: fc.nat(3), weight: fc.constantFrom(0, 1, 5, 100) }),
+  fc.record({
+    kind: fc.constantFrom(...EDIT_KINDS),
+    rule: fc.nat(3),
+    at: fc.nat(3),
+    weight: fc.constantFrom(0, 1, 5, 100),
+  }),
   { maxLength: 4 },
 );
 type Edit = typeof editsArbitrary extends fc.Arbitrary<(infer One)[]> ? One : never;
 
-describe.each(FORMS)('whatever somebody does to a $ref.kind during the rollout', (form) => {
-  const { router, ref, rules, entries, match, name, absent } = form;
+describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the rollout', (format) => {
+  const { router, ref, rules, entries, match, name, absent } = format;
   const target = targetOf([ref], { router: router.name });
   const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = driverOf({ router, target, written: [ref] }, guard);
-  const specFor = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
+  const buildSpec = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
     [rules]: lists.map((list, index) => ({ ...match(index), [entries]: list })),
   });
-  const listsIn = (world: World): readonly (readonly UnknownRecord[])[] =>
+  const readBackendLists = (world: World): readonly (readonly UnknownRecord[])[] =>
     asArray(asRecord(objectAt(world, ref)['spec'])[rules]).map((rule) =>
       asArray(asRecord(rule)[entries]).map(asRecord),
     );
-  const total = (list: readonly UnknownRecord[]): number => {
-    const all = list.reduce(
+  const sumEffectiveWeights = (list: readonly UnknownRecord[]): number => {
+    const totalWeight = list.reduce(
       (sum, entry) =>
-        sum + Number(list.length === 1 && form.isAllAlone === true ? 1 : (entry['weight'] ?? absent(list.length))),
+        sum + Number(list.length === 1 && format.isAllAlone === true ? 1 : (entry['weight'] ?? absent(list.length))),
       0,
     );
-    return all === 0 && form.isEven === true ? 1 : all;
+    return totalWeight === 0 && format.isEven === true ? 1 : totalWeight;
   };
-  const others = (world: World) =>
-    listsIn(world).map((list) => list.map(name).filter((one) => one !== STABLE && one !== CANARY));
+  const listOtherBackends = (world: World) =>
+    readBackendLists(world).map((list) =>
+      list.map(name).filter((backendName) => backendName !== STABLE && backendName !== CANARY),
+    );
   const hasCanary = (list: readonly UnknownRecord[]): boolean => list.some((entry) => name(entry) === CANARY);
 
-  const edited = (world: World, { kind, rule, at: place, weight }: Edit): World => {
-    const lists = listsIn(world).map((list) => [...list]);
+  const applyEdit = (world: World, { kind, rule, at: position, weight }: Edit): World => {
+    const lists = readBackendLists(world).map((list) => [...list]);
     const list = lists[rule % lists.length] ?? [];
-    const lose = (wanted: string | undefined): void => {
-      const index = wanted === undefined ? place % list.length : list.findIndex((entry) => name(entry) === wanted);
+    const removeBackend = (backendName: string | undefined): void => {
+      const index =
+        backendName === undefined ? position % list.length : list.findIndex((entry) => name(entry) === backendName);
       if (index >= 0 && list.length > 1) list.splice(index, 1);
     };
     const change: Readonly<Record<Edit['kind'], () => unknown>> = {
-      turn: () => list.push(...list.splice(0, place % list.length)),
-      drop: () => lose(undefined),
-      'lose-canary': () => lose(CANARY),
-      'lose-stable': () => lose(STABLE),
-      add: () => list.splice(place, 0, form.write({ name: `new-${place}`, port: 80, weight })),
-      weigh: () => list.splice(place % list.length, 1, { ...list[place % list.length], weight }),
+      turn: () => list.push(...list.splice(0, position % list.length)),
+      drop: () => removeBackend(undefined),
+      'lose-canary': () => removeBackend(CANARY),
+      'lose-stable': () => removeBackend(STABLE),
+      add: () => list.splice(position, 0, format.write({ name: `new-${position}`, port: 80, weight })),
+      weigh: () => list.splice(position % list.length, 1, { ...list[position % list.length], weight }),
       'drop-rule': () => lists.length > 1 && lists.splice(rule % lists.length, 1),
-      'add-rule': () => lists.splice(rule, 0, [form.write({ name: STABLE, port: 80, weight: 1 })]),
+      'add-rule': () => lists.splice(rule, 0, [format.write({ name: STABLE, port: 80, weight: 1 })]),
       'copy-rule': () => lists.splice(rule, 0, structuredClone(list)),
     };
     change[kind]();
-    return write(world, ref, { ...objectAt(world, ref), spec: specFor(lists) });
+    return write(world, ref, { ...objectAt(world, ref), spec: buildSpec(lists) });
   };
 
-  test('going back and restoring touch nothing of others, and leave no rule without weight', () => {
+  test('rollback and restore keep all other backends, and leave no rule with a total weight of 0', () => {
     fc.assert(
       fc.property(rulesArbitrary, fc.constantFrom(100, 5000, 10_000), editsArbitrary, (lists, weight, edits) => {
-        const start = worldOf([{ ref, object: objectFor(ref, specFor(lists.map((list) => list.map(form.write)))) }]);
+        const start = worldOf([
+          { ref, object: objectFor(ref, buildSpec(lists.map((list) => list.map(format.write)))) },
+        ]);
         const errors = router.check(driver.read(start), target).filter(({ severity }) => severity === 'error');
         fc.pre(errors.every(({ code }) => code === 'route-not-accepted'));
         const { world, original } = driver.start(start);
         const shifted = driver.set(world, weight, original);
-        const now = edits.reduce(edited, shifted);
-        const wasEmpty = listsIn(now).map((list) => total(list) === 0);
-        const [later] = router
+        const edited = edits.reduce(applyEdit, shifted);
+        const wasEmpty = readBackendLists(edited).map((list) => sumEffectiveWeights(list) === 0);
+        const [afterDeferredRollback] = router
           .planDeferredRollback(driver.read(shifted), target, guard)
-          .map((request) => send(now, request));
-        const home = driver.back(now, original);
-        const end = driver.restore(home, original);
+          .map((request) => send(edited, request));
+        const rolledBack = driver.back(edited, original);
+        const restored = driver.restore(rolledBack, original);
 
-        for (const after of [home, end, later ?? now]) expect(others(after)).toEqual(others(now));
-        for (const after of [home, end])
-          for (const [index, list] of listsIn(after).entries())
-            expect(total(list) > 0 || wasEmpty[index] === true).toBe(true);
-        expect(listsIn(end).some(hasCanary)).toBe(false);
-        expect(listsIn(driver.restore(now, original)).some(hasCanary)).toBe(false);
-        expect(router.planRollback(driver.read(home), target, guard, original)).toEqual([]);
-        expect(router.restore(driver.read(end), target, original, guard)).toEqual([]);
+        for (const after of [rolledBack, restored, afterDeferredRollback ?? edited])
+          expect(listOtherBackends(after)).toEqual(listOtherBackends(edited));
+        for (const after of [rolledBack, restored])
+          for (const [index, list] of readBackendLists(after).entries())
+            expect(sumEffectiveWeights(list) > 0 || wasEmpty[index] === true).toBe(true);
+        expect(readBackendLists(restored).some(hasCanary)).toBe(false);
+        expect(readBackendLists(driver.restore(edited, original)).some(hasCanary)).toBe(false);
+        expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
+        expect(router.restore(driver.read(restored), target, original, guard)).toEqual([]);
       }),
       { seed: 20_261_122, numRuns: cases(50, 300) },
     );

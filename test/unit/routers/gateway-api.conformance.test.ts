@@ -26,85 +26,97 @@ import {
 } from './routes.ts';
 
 const weights = [10, 50, 100, 500, 1250, 2000, 3330, 5000, 8000, 9990, 10_000];
-const path = (value: string) => ({ matches: [{ path: { type: 'PathPrefix', value } }] });
-const header = { type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'x-arm', value: 'stable' }] } };
+const buildPathMatch = (value: string) => ({ matches: [{ path: { type: 'PathPrefix', value } }] });
+const headerFilter = {
+  type: 'RequestHeaderModifier',
+  requestHeaderModifier: { set: [{ name: 'x-arm', value: 'stable' }] },
+};
 
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
-const entry = (name: string, port: number, weight: number | undefined, filtered: boolean) => ({
+const buildBackendRef = (name: string, port: number, weight: number | undefined, hasFilter: boolean) => ({
   name,
   port,
   ...(weight === undefined ? {} : { weight }),
-  ...(filtered ? { filters: [header] } : {}),
+  ...(hasFilter ? { filters: [headerFilter] } : {}),
 });
-const foreignArbitrary = fc
+const otherBackendArbitrary = fc
   .tuple(fc.constantFrom('search', 'legacy', 'checkout-v2'), fc.constantFrom(80, 81), weightArbitrary, fc.boolean())
-  .map(([name, port, weight, filtered]) => entry(name, port, weight, filtered));
-// Two entries of stable with the same port are one backend written twice: ports differ here as they do in real routes.
+  .map(([name, port, weight, hasFilter]) => buildBackendRef(name, port, weight, hasFilter));
+// Stable's backends get different ports, as in real routes. Two entries with the same port would be one backend listed
+// twice.
 const stableArbitrary = fc
   .tuple(
     fc.constantFrom([80], [80, 8080]),
     fc.array(fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }), { minLength: 2, maxLength: 2 }),
     fc.boolean(),
   )
-  .map(([ports, sizes, filtered]) => ports.map((port, index) => entry('checkout', port, sizes[index], filtered)));
+  .map(([ports, stableWeights, hasFilter]) =>
+    ports.map((port, index) => buildBackendRef('checkout', port, stableWeights[index], hasFilter)),
+  );
 const ruleArbitrary = fc
   .tuple(
     stableArbitrary,
-    fc.array(foreignArbitrary, { maxLength: 3 }),
+    fc.array(otherBackendArbitrary, { maxLength: 3 }),
     fc.nat({ max: 3 }),
     fc.constantFrom('/', '/a', '/b', null),
   )
-  .map(([stable, foreign, at, prefix]) => ({
-    ...(prefix === null ? {} : path(prefix)),
+  .map(([stable, foreign, stableIndex, prefix]) => ({
+    ...(prefix === null ? {} : buildPathMatch(prefix)),
     timeouts: { request: '10s' },
-    backendRefs: [...foreign.slice(0, at), ...stable, ...foreign.slice(at)],
+    backendRefs: [...foreign.slice(0, stableIndex), ...stable, ...foreign.slice(stableIndex)],
   }));
 const redirect = {
-  ...path('/old'),
+  ...buildPathMatch('/old'),
   filters: [{ type: 'RequestRedirect', requestRedirect: { hostname: 'new.example' } }],
 };
 const rulesArbitrary = fc
   .tuple(
     fc.array(ruleArbitrary, { minLength: 1, maxLength: 4 }),
-    fc.array(fc.constantFrom(redirect, { ...path('/x'), backendRefs: [entry('search', 80, 7, false)] }), {
-      maxLength: 2,
-    }),
+    fc.array(
+      fc.constantFrom(redirect, { ...buildPathMatch('/x'), backendRefs: [buildBackendRef('search', 80, 7, false)] }),
+      {
+        maxLength: 2,
+      },
+    ),
     fc.boolean(),
   )
-  .map(([ours, others, before]) => (before ? [...others, ...ours] : [...ours, ...others]));
+  .map(([stableRules, otherRules, areOthersFirst]) =>
+    areOthersFirst ? [...otherRules, ...stableRules] : [...stableRules, ...otherRules],
+  );
 
-const plain = (ref: ObjectRef): KubeObject => routeOf(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
-const one = (object: KubeObject): World => routesWorld({ ref: httpRoute(), object });
+const buildStableOnlyRoute = (ref: ObjectRef): KubeObject =>
+  routeOf(ref, [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
+const buildSingleRouteSnapshot = (object: KubeObject): World => routesWorld({ ref: httpRoute(), object });
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing', /HTTPRoute shop\/checkout/),
   wrong(
     'a route that leads elsewhere',
-    one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
+    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   wrong(
     'a route whose rules are no list',
-    one(routeOf(httpRoute(), [], { rules: 'x' })),
+    buildSingleRouteSnapshot(routeOf(httpRoute(), [], { rules: 'x' })),
     'route-unreadable',
     /spec\.rules is/,
   ),
   wrong(
     'a rule whose backends are no list',
-    one(routeOf(httpRoute(), [{ backendRefs: {} }])),
+    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: {} }])),
     'route-unreadable',
     /spec\.rules\[0\]\.backendRefs/,
   ),
   wrong(
     'a weight that is no whole number',
-    one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }])),
+    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }])),
     'route-unreadable',
     /weights/,
   ),
   wrong(
     'a route whose stable Service has weight 0',
-    one(
+    buildSingleRouteSnapshot(
       routeOf(httpRoute(), [
         {
           backendRefs: [
@@ -119,7 +131,7 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a route that names the canary already',
-    one(
+    buildSingleRouteSnapshot(
       routeOf(httpRoute(), [
         {
           backendRefs: [
@@ -134,7 +146,7 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a rule without a place for one more backend',
-    one(
+    buildSingleRouteSnapshot(
       routeOf(httpRoute(), [
         { backendRefs: [{ name: 'checkout' }, ...Array.from({ length: 15 }, (_, i) => ({ name: `b${i}` }))] },
       ]),
@@ -144,7 +156,7 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a rule whose weights would exceed the limit',
-    one(
+    buildSingleRouteSnapshot(
       routeOf(httpRoute(), [
         {
           backendRefs: [
@@ -159,31 +171,31 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a route that no gateway accepts',
-    worldOf([{ ref: httpRoute(), object: accepted(plain(httpRoute()), { Accepted: 'False' }) }]),
+    worldOf([{ ref: httpRoute(), object: accepted(buildStableOnlyRoute(httpRoute()), { Accepted: 'False' }) }]),
     'route-not-accepted',
     /Gateway infra\/gateway.*HTTPRoute shop\/checkout.*Accepted/,
   ),
   wrong(
     'a route with a backend that is missing',
-    worldOf([{ ref: httpRoute(), object: accepted(plain(httpRoute()), { ResolvedRefs: 'False' }) }]),
+    worldOf([{ ref: httpRoute(), object: accepted(buildStableOnlyRoute(httpRoute()), { ResolvedRefs: 'False' }) }]),
     'route-not-accepted',
     /backends/,
   ),
   wrong(
     'a route without a status',
-    worldOf([{ ref: httpRoute(), object: plain(httpRoute()) }]),
+    worldOf([{ ref: httpRoute(), object: buildStableOnlyRoute(httpRoute()) }]),
     'route-not-accepted',
     /not reported a status for HTTPRoute shop\/checkout/,
   ),
   wrong(
     'a route without parents',
-    one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }] }], { parentRefs: [] })),
+    buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }] }], { parentRefs: [] })),
     'route-not-accepted',
     /parentRefs/,
   ),
   wrong(
     'a route that Argo Rollouts writes',
-    mapRoutes(one(plain(httpRoute())), (route) => ({
+    mapRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(httpRoute())), (route) => ({
       ...route,
       metadata: { ...route.metadata, annotations: { 'argo-rollouts.argoproj.io/managed-by-rollouts': 'x' } },
     })),
@@ -192,7 +204,7 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a route that Flagger made',
-    mapRoutes(one(plain(httpRoute())), (route) => ({
+    mapRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(httpRoute())), (route) => ({
       ...route,
       metadata: {
         ...route.metadata,
@@ -204,10 +216,13 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'a shared rule on a route that another rollout writes',
-    mapRoutes(one(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }, { name: 'search' }] }])), (route) => ({
-      ...route,
-      metadata: { ...route.metadata, annotations: { 'canary-rollout.github.io/holder-0000000000': 't' } },
-    })),
+    mapRoutes(
+      buildSingleRouteSnapshot(routeOf(httpRoute(), [{ backendRefs: [{ name: 'checkout' }, { name: 'search' }] }])),
+      (route) => ({
+        ...route,
+        metadata: { ...route.metadata, annotations: { 'canary-rollout.github.io/holder-0000000000': 't' } },
+      }),
+    ),
     'route-used-by-other-rollout',
   ),
 ];
@@ -216,9 +231,9 @@ const withRules = (route: KubeObject, rules: readonly unknown[]): KubeObject => 
   ...route,
   spec: { ...asRecord(route['spec']), rules },
 });
-const elsewhere = { ...path('/new'), backendRefs: [{ name: 'search', port: 80, weight: 2 }] };
-const toStable = { ...path('/new-too'), backendRefs: [{ name: 'checkout', port: 80, weight: 2 }] };
-const insertEntries = (route: KubeObject): KubeObject =>
+const ruleToOtherService = { ...buildPathMatch('/new'), backendRefs: [{ name: 'search', port: 80, weight: 2 }] };
+const ruleToStable = { ...buildPathMatch('/new-too'), backendRefs: [{ name: 'checkout', port: 80, weight: 2 }] };
+const prependBackends = (route: KubeObject): KubeObject =>
   withRules(
     route,
     rulesOf(route).map((rule) =>
@@ -228,10 +243,11 @@ const insertEntries = (route: KubeObject): KubeObject =>
     ),
   );
 
-const common = {
+const commonFixtureFields = {
   router: gatewayApiRouter,
   weights,
-  // sigs.k8s.io/gateway-api 1.5.1, apis/v1/shared_types.go (BackendRef.Weight), httproute_types.go (backendRefs).
+  // The limits are from sigs.k8s.io/gateway-api 1.5.1, apis/v1/shared_types.go (BackendRef.Weight) and
+  // httproute_types.go (backendRefs).
   faults: (route: KubeObject) =>
     rulesOf(route).flatMap((rule) => weightFaults(backendsOf(rule), { most: 1_000_000, entries: 16 })),
   settle: (world: World) => mapRoutes(world, (route) => accepted(route)),
@@ -242,58 +258,59 @@ const common = {
   splits: splitsOf,
   foreign: foreignOf,
   inserts: [
-    insertEntries,
-    (route: KubeObject) => withRules(route, [elsewhere, ...rulesOf(route)]),
-    (route: KubeObject) => withRules(insertEntries(route), [toStable, elsewhere, ...rulesOf(insertEntries(route))]),
+    prependBackends,
+    (route: KubeObject) => withRules(route, [ruleToOtherService, ...rulesOf(route)]),
+    (route: KubeObject) =>
+      withRules(prependBackends(route), [ruleToStable, ruleToOtherService, ...rulesOf(prependBackends(route))]),
   ],
   revert: (_route: KubeObject, start: KubeObject): KubeObject => start,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
 };
 
-const fixtureOf = (
+const buildFixture = (
   title: string,
   objects: readonly { ref: ObjectRef; rules: readonly unknown[] }[],
   defaults: boolean,
 ): RouterFixture => {
-  const place = (ref: ObjectRef, rules: readonly unknown[]) => {
+  const buildPlacedRoute = (ref: ObjectRef, rules: readonly unknown[]) => {
     const object = routeOf(ref, rules);
     return { ref, object: defaults ? defaulted(object) : object };
   };
   const refs = objects.map(({ ref }) => ref);
   return {
-    ...common,
+    ...commonFixtureFields,
     title: `gateway-api, ${title}${defaults ? ', with the defaults of the CRD' : ''}`,
     target: targetOf(refs),
     written: refs,
-    world: routesWorld(...objects.map(({ ref, rules }) => place(ref, rules))),
+    world: routesWorld(...objects.map(({ ref, rules }) => buildPlacedRoute(ref, rules))),
     worlds: fc
       .tuple(...refs.map(() => rulesArbitrary))
-      .map((all) => routesWorld(...refs.map((ref, index) => place(ref, all[index] ?? [])))),
+      .map((ruleLists) => routesWorld(...refs.map((ref, index) => buildPlacedRoute(ref, ruleLists[index] ?? [])))),
     ...(defaults ? { onWrite: defaulted } : {}),
   };
 };
 
-const shared = [
+const sharedRules = [
   {
-    ...path('/'),
+    ...buildPathMatch('/'),
     name: 'main',
     backendRefs: [
       { name: 'search', port: 80, weight: 3 },
-      { name: 'checkout', port: 80, weight: 7, filters: [header] },
+      { name: 'checkout', port: 80, weight: 7, filters: [headerFilter] },
     ],
   },
   redirect,
   {
-    ...path('/admin'),
+    ...buildPathMatch('/admin'),
     backendRefs: [
       { name: 'checkout', port: 80 },
       { name: 'checkout', port: 8080 },
     ],
   },
   {
-    ...path('/uneven'),
+    ...buildPathMatch('/uneven'),
     backendRefs: [
       { name: 'checkout', port: 80, weight: 2 },
       { name: 'checkout', port: 8080, weight: 5 },
@@ -301,28 +318,28 @@ const shared = [
   },
 ];
 
-for (const defaults of [false, true]) {
+for (const hasCrdDefaults of [false, true]) {
   routerConformance({
-    ...fixtureOf(
+    ...buildFixture(
       'one HTTPRoute with one backend',
       [{ ref: httpRoute(), rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] }],
-      defaults,
+      hasCrdDefaults,
     ),
     oneBackend: httpRouteSettings,
   });
   routerConformance(
-    fixtureOf(
+    buildFixture(
       'one HTTPRoute with foreign backends, ports and filters',
-      [{ ref: httpRoute(), rules: shared }],
-      defaults,
+      [{ ref: httpRoute(), rules: sharedRules }],
+      hasCrdDefaults,
     ),
   );
 }
 routerConformance({
-  ...fixtureOf(
+  ...buildFixture(
     'an HTTPRoute and a GRPCRoute',
     [
-      { ref: httpRoute(), rules: shared },
+      { ref: httpRoute(), rules: sharedRules },
       {
         ref: grpcRoute('checkout-grpc'),
         rules: [
@@ -334,7 +351,7 @@ routerConformance({
   ),
 });
 routerConformance({
-  ...fixtureOf(
+  ...buildFixture(
     'a TLSRoute with a foreign backend',
     [
       {
@@ -354,7 +371,7 @@ routerConformance({
   broken: [],
 });
 routerConformance({
-  ...fixtureOf(
+  ...buildFixture(
     'a TCPRoute of an older version',
     [
       {
@@ -372,14 +389,15 @@ routerConformance({
   broken: [],
 });
 routerConformance({
-  ...fixtureOf(
+  ...buildFixture(
     'an HTTPRoute of the group of Linkerd',
-    [{ ref: { ...httpRoute(), apiVersion: 'policy.linkerd.io/v1beta3' }, rules: shared }],
+    [{ ref: { ...httpRoute(), apiVersion: 'policy.linkerd.io/v1beta3' }, rules: sharedRules }],
     false,
   ),
   broken: [],
 });
 
-const ofTraefik = fixtureOf('an HTTPRoute', [{ ref: httpRoute(), rules: shared }], true);
-const ofIstio = JSON.stringify([...ofTraefik.world]).replaceAll('traefik.io/', 'istio.io/');
-describe('an HTTPRoute of Istio', () => mirrorConformance({ ...ofTraefik, world: new Map(JSON.parse(ofIstio)) }));
+const traefikFixture = buildFixture('an HTTPRoute', [{ ref: httpRoute(), rules: sharedRules }], true);
+const istioSnapshotJson = JSON.stringify([...traefikFixture.world]).replaceAll('traefik.io/', 'istio.io/');
+describe('traffic mirroring on an HTTPRoute served by Istio', () =>
+  mirrorConformance({ ...traefikFixture, world: new Map(JSON.parse(istioSnapshotJson)) }));

@@ -6,22 +6,25 @@ import { lineOf } from '../../conformance/router-fixture.ts';
 import { read, ref, set, simple, target, worldOfRules } from './claimed-route.ts';
 import { accepted, grpcRoute, httpRoute, mapRoutes, routeOf, routesWorld, targetOf } from './routes.ts';
 
-describe('what the gateways say', () => {
+describe("weight verification by an HTTPRoute's parent statuses", () => {
   const start = worldOfRules(simple);
   const original = gatewayApiRouter.original(read(start), target);
   const written = set(start, 1000, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
     gatewayApiRouter.verify(read(mapRoutes(written, edit)), target, toWeightOnlyTraffic(1000), original);
   type Parent = { parentRef: object; controllerName: string; conditions: Record<string, unknown>[] };
-  const parents = (edit: (parents: Parent[]) => Parent[]) => (route: KubeObject) => {
-    const done = accepted(route);
-    const { parents: list } = done['status'] as { parents: Parent[] };
-    return { ...done, status: { parents: edit(structuredClone(list)) } };
+  const editParents = (edit: (editParents: Parent[]) => Parent[]) => (route: KubeObject) => {
+    const acceptedRoute = accepted(route);
+    const { parents: list } = acceptedRoute['status'] as { parents: Parent[] };
+    return { ...acceptedRoute, status: { parents: edit(structuredClone(list)) } };
   };
 
-  test('a controller that sets no observedGeneration is believed, and proves no more than that it was written', () => {
-    const linkerd = parents((list) =>
-      list.map((one) => ({ ...one, conditions: one.conditions.map(({ observedGeneration: _none, ...rest }) => rest) })),
+  test('accepts a status without observedGeneration, but only at the level V0 (written)', () => {
+    const linkerd = editParents((list) =>
+      list.map((parent) => ({
+        ...parent,
+        conditions: parent.conditions.map(({ observedGeneration: _none, ...rest }) => rest),
+      })),
     );
 
     expect(verify(linkerd)).toEqual({ kind: 'reached', rung: 'V0' });
@@ -30,7 +33,7 @@ describe('what the gateways say', () => {
   test.each([
     [
       'a parent without a status',
-      parents(() => []),
+      editParents(() => []),
       /Gateway infra\/gateway to report a status for HTTPRoute shop\/checkout/,
     ],
     [
@@ -46,27 +49,27 @@ describe('what the gateways say', () => {
     ['a verdict that is not made', (route: KubeObject) => accepted(route, { Accepted: 'Unknown' }), /to accept/],
     [
       'a status of another parent only',
-      parents((list) => list.map((one) => ({ ...one, parentRef: { name: 'other' } }))),
+      editParents((list) => list.map((parent) => ({ ...parent, parentRef: { name: 'other' } }))),
       /to report a status/,
     ],
-  ])('%s is waited for', (_name, edit, text) => {
+  ])("keeps waiting if the route's status shows %s", (_name, edit, text) => {
     expect(verify(edit)).toMatchObject({ kind: 'pending', waitingFor: expect.stringMatching(text) });
   });
 
-  test('a controller that has read the weights and misses a backend says so', () => {
+  test('reports the weights as taken if the gateway accepted them but cannot resolve a backend', () => {
     expect(verify((route) => accepted(route, { ResolvedRefs: 'False' }))).toMatchObject({ taken: true });
     expect(verify((route) => accepted(route, { Accepted: 'Unknown' }))).not.toHaveProperty('taken');
   });
 
-  test('a controller that misses a backend is not covered by another that proves no more than the writing', () => {
-    const mixed = parents((list) => [
-      ...list.map((one) => ({
-        ...one,
-        conditions: one.conditions.map(({ observedGeneration: _none, ...rest }) => rest),
+  test('keeps waiting for an unresolved backend even if another controller has reached V0', () => {
+    const mixed = editParents((list) => [
+      ...list.map((parent) => ({
+        ...parent,
+        conditions: parent.conditions.map(({ observedGeneration: _none, ...rest }) => rest),
       })),
-      ...list.map((one) => ({
-        ...one,
-        conditions: one.conditions.map((condition) =>
+      ...list.map((parent) => ({
+        ...parent,
+        conditions: parent.conditions.map((condition) =>
           condition['type'] === 'ResolvedRefs' ? { ...condition, status: 'False' } : condition,
         ),
       })),
@@ -75,14 +78,14 @@ describe('what the gateways say', () => {
     expect(verify(mixed)).toMatchObject({ kind: 'pending', taken: true });
   });
 
-  test('an old refusal is waited out, and a refusal by one of two controllers counts', () => {
-    const old = parents((list) =>
-      list.map((one) => ({ ...one, conditions: [{ type: 'Accepted', status: 'False', observedGeneration: 3 }] })),
+  test('waits on a stale rejection, and reports a current rejection by either of two controllers', () => {
+    const old = editParents((list) =>
+      list.map((parent) => ({ ...parent, conditions: [{ type: 'Accepted', status: 'False', observedGeneration: 3 }] })),
     );
-    const second = parents((list) => [
+    const second = editParents((list) => [
       ...list,
-      ...list.map((one) => ({
-        ...one,
+      ...list.map((parent) => ({
+        ...parent,
         conditions: [{ type: 'Accepted', status: 'False', reason: 'NotAllowed', observedGeneration: 4 }],
       })),
     ]);
@@ -95,17 +98,17 @@ describe('what the gateways say', () => {
     });
   });
 
-  test('a backend that is not known yet refuses a start, and not a rollout under way', () => {
-    const unresolved = (world: typeof start) =>
+  test('an unresolved backend rejects a new rollout, but not one that has started', () => {
+    const checkUnresolvedRoute = (world: typeof start) =>
       gatewayApiRouter
         .check(read(mapRoutes(world, (route) => accepted(route, { ResolvedRefs: 'False' }))), target, original)
         .map(({ code }) => code);
 
-    expect(unresolved(routesWorld({ ref, object: routeOf(ref, simple) }))).toEqual(['route-not-accepted']);
-    expect(unresolved(written)).toEqual([]);
+    expect(checkUnresolvedRoute(routesWorld({ ref, object: routeOf(ref, simple) }))).toEqual(['route-not-accepted']);
+    expect(checkUnresolvedRoute(written)).toEqual([]);
   });
 
-  test('rules that are left out refuse a start: no weight could ever be confirmed', () => {
+  test('rejects a PartiallyInvalid route before the start, because no weight could be confirmed', () => {
     const start = mapRoutes(routesWorld({ ref, object: routeOf(ref, simple) }), (route) =>
       accepted(route, { PartiallyInvalid: 'True' }),
     );
@@ -120,10 +123,10 @@ describe('what the gateways say', () => {
     ]);
   });
 
-  test('a long message of a controller is cut', () => {
-    const long = parents((list) =>
-      list.map((one) => ({
-        ...one,
+  test('truncates a long rejection message from the gateway controller', () => {
+    const long = editParents((list) =>
+      list.map((parent) => ({
+        ...parent,
         conditions: [{ type: 'Accepted', status: 'False', message: 'x'.repeat(5000), observedGeneration: 4 }],
       })),
     );
@@ -133,36 +136,39 @@ describe('what the gateways say', () => {
     expect(verdict.kind === 'refused' && verdict.reason.length < 300).toBe(true);
   });
 
-  test('the settle time is that of the slowest implementation, and a careful one where none is known', () => {
-    const settle = (...names: string[]) =>
+  test('uses the settle time of the slowest gateway, or 5s if none is known', () => {
+    const getSettleMs = (...names: string[]) =>
       gatewayApiRouter.settleMs?.(
         read(
           mapRoutes(
             start,
-            parents((list) => names.flatMap((controllerName) => list.map((one) => ({ ...one, controllerName })))),
+            editParents((list) =>
+              names.flatMap((controllerName) => list.map((parent) => ({ ...parent, controllerName }))),
+            ),
           ),
         ),
         target,
       );
 
-    expect(settle('traefik.io/gateway-controller')).toBe(2000);
-    expect(settle('istio.io/gateway-controller', 'networking.gke.io/gateway')).toBe(120_000);
-    expect(settle('linkerd.io/policy-controller')).toBe(10_000);
-    expect(settle('io.cilium/gateway-controller', 'linkerd.io/policy-controller')).toBe(15_000);
-    expect(settle('unheard.of/controller', 'constructor')).toBe(5000);
-    expect(settle()).toBe(5000);
+    expect(getSettleMs('traefik.io/gateway-controller')).toBe(2000);
+    expect(getSettleMs('istio.io/gateway-controller', 'networking.gke.io/gateway')).toBe(120_000);
+    expect(getSettleMs('linkerd.io/policy-controller')).toBe(10_000);
+    expect(getSettleMs('io.cilium/gateway-controller', 'linkerd.io/policy-controller')).toBe(15_000);
+    expect(getSettleMs('unheard.of/controller', 'constructor')).toBe(5000);
+    expect(getSettleMs()).toBe(5000);
   });
 });
 
-describe('finding routes', () => {
+describe('Gateway API route detection and findings', () => {
   const service = { namespace: 'shop', name: 'checkout' };
-  const found = (...objects: readonly KubeObject[]) => gatewayApiRouter.candidates(objects, service).map(toCacheKey);
+  const listCandidateKeys = (...objects: readonly KubeObject[]) =>
+    gatewayApiRouter.candidates(objects, service).map(toCacheKey);
 
-  test('finds every route with a rule that leads to the Service', () => {
+  test('detects every route with a rule that routes to the Service', () => {
     const grpc = grpcRoute('rpc');
 
     expect(
-      found(
+      listCandidateKeys(
         routeOf(ref, simple),
         routeOf(grpc, [
           { backendRefs: [{ name: 'other' }] },
@@ -178,14 +184,14 @@ describe('finding routes', () => {
     ).toEqual([toCacheKey(ref), toCacheKey(grpc)]);
   });
 
-  test('warns of sessions that outlive weight 0, of grants, and of multiplied weights', () => {
-    const far = { ...ref, namespace: 'edge' };
-    const object = routeOf(far, [
+  test('warns about sessionPersistence and rescaled weights on a route in another namespace', () => {
+    const edgeRef = { ...ref, namespace: 'edge' };
+    const object = routeOf(edgeRef, [
       { sessionPersistence: {}, backendRefs: [{ name: 'checkout', namespace: 'shop' }, { name: 'b' }] },
     ]);
-    const to = targetOf([far]);
+    const edgeTarget = targetOf([edgeRef]);
 
-    const findings = gatewayApiRouter.check(read(routesWorld({ ref: far, object }), to), to);
+    const findings = gatewayApiRouter.check(read(routesWorld({ ref: edgeRef, object }), edgeTarget), edgeTarget);
 
     expect(findings.map(lineOf)).toEqual([
       expect.stringMatching(
@@ -195,7 +201,7 @@ describe('finding routes', () => {
     ]);
   });
 
-  test('names the fields that it will write', () => {
+  test('lists the backendRefs fields that it will write', () => {
     const world = worldOfRules([...simple, { backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
 
     expect(gatewayApiRouter.fields(read(world), target)).toEqual({

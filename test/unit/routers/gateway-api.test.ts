@@ -19,8 +19,8 @@ import {
 } from './claimed-route.ts';
 import { defaulted, weightOf } from './routes.ts';
 
-describe('the patch', () => {
-  test('tests uid, generation, mark and names, and sets both weights at once', () => {
+describe('a weight patch on an HTTPRoute', () => {
+  test('tests the uid, generation, fencing token and backend names, and sets both weights at once', () => {
     const world = worldOfRules([{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const ready = set(world, 0);
 
@@ -39,7 +39,7 @@ describe('the patch', () => {
     ]);
   });
 
-  test('puts a copy of each entry of stable right after it, with its port and filters', () => {
+  test('inserts a canary backend after each stable backend, with the same port and filters', () => {
     const filters = [{ type: 'URLRewrite', urlRewrite: { hostname: 'x' } }];
     const world = worldOfRules([
       {
@@ -62,7 +62,7 @@ describe('the patch', () => {
     ]);
   });
 
-  test('uses a scale of 100 for whole percents and of 1000 for tenths where nobody shares the rule', () => {
+  test('scales a stable-only rule to 100 for whole percentages, and to 1000 for tenths', () => {
     const world = worldOfRules(simple);
 
     expect(entries(set(world, 500)).map(weightOf)).toEqual([95, 5]);
@@ -74,26 +74,29 @@ describe('the patch', () => {
     [500, 500, 2],
     [50, 25, 20],
     [1000, 3, 1],
-  ])('multiplies weights %i and %i by the smallest factor that makes tenths exact: %i', (stable, foreign, factor) => {
-    const world = worldOfRules([
-      {
-        backendRefs: [
-          { name: 'checkout', weight: stable },
-          { name: 'b', weight: foreign },
-        ],
-      },
-    ]);
+  ])(
+    'multiplies the weights %i and %i by %i, the smallest factor that makes tenths exact',
+    (stable, foreign, factor) => {
+      const world = worldOfRules([
+        {
+          backendRefs: [
+            { name: 'checkout', weight: stable },
+            { name: 'b', weight: foreign },
+          ],
+        },
+      ]);
 
-    expect(entries(set(world, 0)).map(weightOf)).toEqual([stable * factor, 0, foreign * factor]);
-  });
+      expect(entries(set(world, 0)).map(weightOf)).toEqual([stable * factor, 0, foreign * factor]);
+    },
+  );
 
-  test('leaves alone a foreign backend without traffic', () => {
+  test("leaves another Service's backend with weight 0 unchanged", () => {
     const world = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'off', weight: 0 }] }]);
 
     expect(entries(set(world, 1000)).map(weightOf)).toEqual([90, 10, 0]);
   });
 
-  test('restores absent weights on a server that defaults them, once', () => {
+  test('restores an omitted weight only once, although the API server defaults it to 1', () => {
     const world = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'b', weight: 3 }] }]);
     const original = gatewayApiRouter.original(read(world), target);
     const canary = sendAll(world, requests(world, 1000, original), defaulted);
@@ -105,12 +108,12 @@ describe('the patch', () => {
   });
 });
 
-describe('a route that somebody edits during the rollout', () => {
+describe('an HTTPRoute that is edited during the rollout', () => {
   const start = worldOfRules(simple);
   const original = gatewayApiRouter.original(read(start), target);
-  const current = (world: World) => gatewayApiRouter.current(read(world), target, original);
+  const readCurrentTraffic = (world: World) => gatewayApiRouter.current(read(world), target, original);
 
-  test('a rule that was added stays with stable and is a warning', () => {
+  test('leaves a rule that was added during the rollout on stable, and warns about it', () => {
     const edited = change(set(start, 1000, original), (rules) =>
       rules.unshift({
         matches: [{ path: { type: 'Exact', value: '/new' } }],
@@ -118,12 +121,12 @@ describe('a route that somebody edits during the rollout', () => {
       }),
     );
 
-    const again = set(edited, 2000, original);
+    const shifted = set(edited, 2000, original);
 
-    expect(entries(again, 0)).toEqual([{ name: 'checkout', port: 80 }]);
-    expect(entries(again, 1).map(weightOf)).toEqual([80, 20]);
-    expect(current(again)).toEqual({ ok: true, value: toWeightOnlyTraffic(2000) });
-    expect(gatewayApiRouter.check(read(again), target, original)).toEqual([
+    expect(entries(shifted, 0)).toEqual([{ name: 'checkout', port: 80 }]);
+    expect(entries(shifted, 1).map(weightOf)).toEqual([80, 20]);
+    expect(readCurrentTraffic(shifted)).toEqual({ ok: true, value: toWeightOnlyTraffic(2000) });
+    expect(gatewayApiRouter.check(read(shifted), target, original)).toEqual([
       expect.objectContaining({
         severity: 'warning',
         code: 'route-changed',
@@ -131,26 +134,26 @@ describe('a route that somebody edits during the rollout', () => {
         message: expect.stringContaining('spec.rules[0]'),
       }),
     ]);
-    expect(lineOf(gatewayApiRouter.check(read(again), target)[0])).toMatch(
+    expect(lineOf(gatewayApiRouter.check(read(shifted), target)[0])).toMatch(
       /route-changed .*no backend for Service checkout-canary/,
     );
   });
 
-  test('our rule is found where its match has changed', () => {
+  test('still finds the split rule after its match has changed', () => {
     const edited = change(set(start, 1000, original), (rules) => {
       rules[0] = { ...(rules[0] as object), matches: [{ path: { type: 'Exact', value: '/other' } }] };
     });
 
     const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
-    expect(current(edited)).toEqual({ ok: true, value: toWeightOnlyTraffic(1000) });
+    expect(readCurrentTraffic(edited)).toEqual({ ok: true, value: toWeightOnlyTraffic(1000) });
     expect(entries(restored)).toEqual([{ name: 'checkout', port: 80 }]);
   });
 
-  test('a rule of ours that is gone is a problem, and the way back has nothing to do for it', () => {
+  test('reports a split rule that was removed, and plans no rollback patch for it', () => {
     const edited = change(set(start, 1000, original), (rules) => rules.splice(0, 1));
 
-    expect(current(edited)).toMatchObject({
+    expect(readCurrentTraffic(edited)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('spec.rules[0] was removed'),
     });
@@ -158,7 +161,7 @@ describe('a route that somebody edits during the rollout', () => {
     expect(gatewayApiRouter.planRollback(read(edited), target, guard, original)).toEqual([]);
   });
 
-  test('a weight set by hand is read as what it means', () => {
+  test('reads manually edited weights of 2 and 1 as a canary share of 33.33%', () => {
     const edited = change(set(start, 1000, original), (rules) => {
       rules[0] = {
         ...simple[0],
@@ -169,57 +172,58 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    expect(current(edited)).toEqual({ ok: true, value: toWeightOnlyTraffic(3333) });
+    expect(readCurrentTraffic(edited)).toEqual({ ok: true, value: toWeightOnlyTraffic(3333) });
   });
 
-  test('an entry that disappeared from one rule of two names the rule', () => {
-    const two = worldOfRules([
+  test('names the rule that lost its canary backend, and repairs it with the next patch', () => {
+    const twoRuleRoute = worldOfRules([
       ...simple,
       { matches: [{ path: { value: '/b' } }], backendRefs: [{ name: 'checkout', port: 80 }] },
     ]);
-    const record = gatewayApiRouter.original(read(two), target);
-    const edited = change(set(two, 1000, record), (rules) => {
+    const savedOriginal = gatewayApiRouter.original(read(twoRuleRoute), target);
+    const edited = change(set(twoRuleRoute, 1000, savedOriginal), (rules) => {
       rules[1] = { matches: [{ path: { value: '/b' } }], backendRefs: [{ name: 'checkout', port: 80 }] };
     });
 
-    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, savedOriginal)).toMatchObject({
       ok: false,
       problem:
         'HTTPRoute shop/checkout spec.rules[0] has 10%, HTTPRoute shop/checkout spec.rules[1] has no canary backend',
     });
-    expect(gatewayApiRouter.current(read(set(edited, 1000, record)), target, record).ok).toBe(true);
+    expect(gatewayApiRouter.current(read(set(edited, 1000, savedOriginal)), target, savedOriginal).ok).toBe(true);
   });
 
-  test('a canary entry left alone in its rule becomes stable again', () => {
+  test("rollback and restore rename the canary backend to stable if stable's was removed", () => {
     const edited = change(set(start, 1000, original), (rules) => {
       rules[0] = { ...simple[0], backendRefs: [{ name: 'checkout-canary', port: 80, weight: 10 }] };
     });
 
-    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
+    const rolledBack = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
     const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
-    expect(current(edited)).toMatchObject({
+    expect(readCurrentTraffic(edited)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('lost its backend for Service checkout'),
     });
-    for (const world of [home, restored]) expect(entries(world)).toEqual([{ name: 'checkout', port: 80, weight: 10 }]);
+    for (const world of [rolledBack, restored])
+      expect(entries(world)).toEqual([{ name: 'checkout', port: 80, weight: 10 }]);
   });
 
-  test('one that is left alone with a weight of 0 gets all of the rule, with its name', () => {
+  test('a rollback turns a lone canary backend with weight 0 into stable with weight 1', () => {
     const start = worldOfRules([{ backendRefs: [{ name: 'checkout', port: 80, weight: 5 }] }]);
     const original = gatewayApiRouter.original(read(start), target);
-    const now = change(set(start, 0, original), ([rule]) => {
+    const edited = change(set(start, 0, original), ([rule]) => {
       (rule as { backendRefs: unknown[] }).backendRefs.shift();
     });
 
-    const home = sendAll(now, gatewayApiRouter.planRollback(read(now), target, guard, original));
-    const end = sendAll(home, gatewayApiRouter.restore(read(home), target, original, guard));
+    const rolledBack = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
+    const restored = sendAll(rolledBack, gatewayApiRouter.restore(read(rolledBack), target, original, guard));
 
-    expect(entries(home)).toEqual([{ name: 'checkout', port: 80, weight: 1 }]);
-    expect(entries(end)).toEqual([{ name: 'checkout', port: 80, weight: 5 }]);
+    expect(entries(rolledBack)).toEqual([{ name: 'checkout', port: 80, weight: 1 }]);
+    expect(entries(restored)).toEqual([{ name: 'checkout', port: 80, weight: 5 }]);
   });
 
-  test('a rule copied with our entry is returned and cleaned too', () => {
+  test('also rolls back and cleans up a rule that was copied with its canary backend', () => {
     const copy = {
       matches: [{ path: { value: '/copy' } }],
       backendRefs: [
@@ -229,19 +233,19 @@ describe('a route that somebody edits during the rollout', () => {
     };
     const edited = change(set(start, 1000, original), (rules) => rules.unshift(copy));
 
-    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
+    const rolledBack = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
     const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, original, guard));
 
     expect(planned(edited, 2000, original)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('spec.rules[0] was added with a backend'),
     });
-    expect(entries(home, 0).map(weightOf)).toEqual([100, 0]);
+    expect(entries(rolledBack, 0).map(weightOf)).toEqual([100, 0]);
     expect(JSON.stringify(objectAt(restored, ref)['spec'])).not.toContain('checkout-canary');
     expect(entries(restored, 1)).toEqual([{ name: 'checkout', port: 80 }]);
   });
 
-  test('an entry of the canary on another port than stable is a problem, and is zeroed on the way back', () => {
+  test("reports a canary backend on a different port from stable's, and rolls it back to 0", () => {
     const edited = change(set(start, 1000, original), (rules) => {
       rules[0] = {
         ...simple[0],
@@ -252,16 +256,16 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
+    const rolledBack = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
 
-    expect(current(edited)).toMatchObject({
+    expect(readCurrentTraffic(edited)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('without a matching stable backend'),
     });
-    expect(entries(home).map(weightOf)).toEqual([100, 0]);
+    expect(entries(rolledBack).map(weightOf)).toEqual([100, 0]);
   });
 
-  test('weights that are all 0 are a problem, and the way back mends them', () => {
+  test('reports weights that are all 0, and a rollback gives stable weight 1', () => {
     const edited = change(set(start, 1000, original), (rules) => {
       rules[0] = {
         ...simple[0],
@@ -272,13 +276,13 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const home = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
+    const rolledBack = sendAll(edited, gatewayApiRouter.planRollback(read(edited), target, guard, original));
 
-    expect(current(edited)).toMatchObject({ ok: false, problem: expect.stringContaining('all 0') });
-    expect(entries(home).map(weightOf)).toEqual([1, 0]);
+    expect(readCurrentTraffic(edited)).toMatchObject({ ok: false, problem: expect.stringContaining('all 0') });
+    expect(entries(rolledBack).map(weightOf)).toEqual([1, 0]);
   });
 
-  test('a multiplied weight that somebody changed is a problem, and stays when the rest is put back', () => {
+  test("reports an edit to another backend's rescaled weight, and keeps it on restore", () => {
     const shared = worldOfRules([
       {
         backendRefs: [
@@ -287,8 +291,8 @@ describe('a route that somebody edits during the rollout', () => {
         ],
       },
     ]);
-    const record = gatewayApiRouter.original(read(shared), target);
-    const edited = change(set(shared, 1000, record), (rules) => {
+    const savedOriginal = gatewayApiRouter.original(read(shared), target);
+    const edited = change(set(shared, 1000, savedOriginal), (rules) => {
       rules[0] = {
         backendRefs: [
           { name: 'checkout', weight: 900 },
@@ -298,13 +302,13 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, record, guard));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, savedOriginal, guard));
 
-    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('weight of b was changed to 500'),
     });
-    expect(planned(edited, 2000, record)).toMatchObject({
+    expect(planned(edited, 2000, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('weight of b was changed to 500'),
     });
@@ -312,15 +316,15 @@ describe('a route that somebody edits during the rollout', () => {
       { name: 'checkout', weight: 1000 },
       { name: 'b', weight: 500 },
     ]);
-    expect(gatewayApiRouter.restore(read(restored), target, record, guard)).toEqual([]);
+    expect(gatewayApiRouter.restore(read(restored), target, savedOriginal, guard)).toEqual([]);
   });
 
-  test('a rule of ours that leads elsewhere now is a problem that names what it lost', () => {
+  test('reports a split rule that was edited to route to another Service', () => {
     const edited = change(set(start, 1000, original), (rules) => {
       rules[0] = { ...simple[0], backendRefs: [{ name: 'other' }] };
     });
 
-    expect(current(edited)).toMatchObject({
+    expect(readCurrentTraffic(edited)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('spec.rules[0] lost its backend for Service checkout'),
     });
@@ -328,10 +332,10 @@ describe('a route that somebody edits during the rollout', () => {
     expect(gatewayApiRouter.restore(read(edited), target, original, guard)).toEqual([]);
   });
 
-  test('stable and canary with less of the rule than they had is a problem, and is set right again', () => {
+  test('reports and repairs a drop in the combined weight of stable and the canary', () => {
     const shared = worldOfRules([{ backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
-    const record = gatewayApiRouter.original(read(shared), target);
-    const edited = change(set(shared, 1000, record), (rules) => {
+    const savedOriginal = gatewayApiRouter.original(read(shared), target);
+    const edited = change(set(shared, 1000, savedOriginal), (rules) => {
       rules[0] = {
         backendRefs: [
           { name: 'checkout', weight: 90 },
@@ -341,44 +345,44 @@ describe('a route that somebody edits during the rollout', () => {
       };
     });
 
-    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('add up to 100 instead of 1000'),
     });
-    expect(entries(set(edited, 1000, record)).map(weightOf)).toEqual([900, 100, 1000]);
+    expect(entries(set(edited, 1000, savedOriginal)).map(weightOf)).toEqual([900, 100, 1000]);
   });
 
-  test('an entry that disappeared from one of two ports is a problem, and is set again', () => {
+  test('reports and re-adds a canary backend that was removed from one of two ports', () => {
     const ports = [
       { name: 'checkout', port: 80 },
       { name: 'checkout', port: 81 },
     ];
-    const both = worldOfRules([{ backendRefs: ports }]);
-    const record = gatewayApiRouter.original(read(both), target);
-    const edited = change(set(both, 1000, record), (rules) => {
+    const twoPortRoute = worldOfRules([{ backendRefs: ports }]);
+    const savedOriginal = gatewayApiRouter.original(read(twoPortRoute), target);
+    const edited = change(set(twoPortRoute, 1000, savedOriginal), (rules) => {
       rules[0] = {
         backendRefs: [ports[0], { ...ports[1], weight: 90 }, { name: 'checkout-canary', port: 81, weight: 10 }],
       };
     });
 
-    expect(gatewayApiRouter.current(read(edited), target, record)).toMatchObject({
+    expect(gatewayApiRouter.current(read(edited), target, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('lost a canary backend'),
     });
-    expect(entries(set(edited, 1000, record)).map(weightOf)).toEqual([90, 10, 90, 10]);
+    expect(entries(set(edited, 1000, savedOriginal)).map(weightOf)).toEqual([90, 10, 90, 10]);
   });
 
-  test('rules that match the same keep their own weights', () => {
-    const twins = worldOfRules([
+  test("restores each rule's own weight when several rules have the same match", () => {
+    const duplicateRuleRoute = worldOfRules([
       { backendRefs: [{ name: 'checkout', weight: 3 }] },
       { backendRefs: [{ name: 'checkout', weight: 8 }] },
     ]);
-    const record = gatewayApiRouter.original(read(twins), target);
-    const edited = change(set(twins, 1000, record), (rules) =>
+    const savedOriginal = gatewayApiRouter.original(read(duplicateRuleRoute), target);
+    const edited = change(set(duplicateRuleRoute, 1000, savedOriginal), (rules) =>
       rules.unshift({ backendRefs: [{ name: 'checkout', weight: 5 }] }),
     );
 
-    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, record, guard));
+    const restored = sendAll(edited, gatewayApiRouter.restore(read(edited), target, savedOriginal, guard));
 
     expect([0, 1, 2].map((rule) => entries(restored, rule).map(weightOf))).toEqual([[5], [3], [8]]);
   });

@@ -2,7 +2,8 @@ import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/k
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { type World, worldOf } from '../../conformance/world.ts';
 
-// RouteTables and VirtualServices of Gloo, for tests. Nothing here asks the adapter anything.
+// Builders and readers of Gloo RouteTables and VirtualServices for tests. They are independent of the adapter under
+// test.
 
 const API_VERSION = 'gateway.solo.io/v1';
 export const routeTable = createObjectRef(
@@ -54,27 +55,27 @@ export const routesOf = ({ kind, ...object }: KubeObject): readonly UnknownRecor
 };
 export const withRoutes = (object: KubeObject, routes: readonly unknown[]): KubeObject => {
   const spec = asRecord(object['spec']);
-  const changed =
+  const newSpec =
     object.kind === 'RouteTable'
       ? { ...spec, routes }
       : { ...spec, virtualHost: { ...asRecord(spec['virtualHost']), routes } };
-  return { ...object, spec: changed };
+  return { ...object, spec: newSpec };
 };
 
-/** The destinations of a route, each with its weight; one alone has all. */
+/** Returns a route's destinations with their weights. A `single` destination gets all traffic. */
 export const entriesOf = ({
   routeAction,
 }: UnknownRecord): readonly { destination: UnknownRecord; weight: number; more: UnknownRecord }[] => {
   const action = asRecord(routeAction);
   if (action['single'] !== undefined) return [{ destination: asRecord(action['single']), weight: 1, more: {} }];
-  return asArray(asRecord(action['multi'])['destinations']).map((one) => {
-    const { destination, weight, ...more } = asRecord(one);
+  return asArray(asRecord(action['multi'])['destinations']).map((entry) => {
+    const { destination, weight, ...more } = asRecord(entry);
     return { destination: asRecord(destination), weight: Number(weight ?? 0), more };
   });
 };
 
 export const nameOf = (destination: UnknownRecord): string => {
-  const named = asRecord(asRecord(destination['kube'])['ref'])['name'];
-  const discovered = String(asRecord(destination['upstream'])['name'] ?? '');
-  return String(named ?? discovered.replace(/^shop-/, '').replace(/-\d+$/, ''));
+  const serviceName = asRecord(asRecord(destination['kube'])['ref'])['name'];
+  const upstreamName = String(asRecord(destination['upstream'])['name'] ?? '');
+  return String(serviceName ?? upstreamName.replace(/^shop-/, '').replace(/-\d+$/, ''));
 };

@@ -27,14 +27,18 @@ import {
 } from './gloo-routes.ts';
 import { targetOf } from './routes.ts';
 
-const sum = (entries: readonly { weight: number }[]): number => entries.reduce((all, { weight }) => all + weight, 0);
-const ofName = (entries: ReturnType<typeof entriesOf>, name: string) =>
+const sumWeights = (entries: readonly { weight: number }[]): number =>
+  entries.reduce((total, { weight }) => total + weight, 0);
+const filterByService = (entries: ReturnType<typeof entriesOf>, name: string) =>
   entries.filter(({ destination }) => nameOf(destination) === name);
-const isSame = (one: UnknownRecord, other: UnknownRecord): boolean =>
-  asRecord(one['kube'])['port'] === asRecord(other['kube'])['port'];
+const haveSamePort = (destination: UnknownRecord, other: UnknownRecord): boolean =>
+  asRecord(destination['kube'])['port'] === asRecord(other['kube'])['port'];
 
-/** Without our entries: each destination with its part of the route. One alone and a list of one mean the same. */
-const foreign = (object: KubeObject): unknown => {
+/**
+ * Returns the object with the canary's destinations merged into stable's, and each weight as a share of its route. A
+ * single destination compares equal to a list of one.
+ */
+const readUnownedFields = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
   const routes = routesOf(object).map((route) => {
     const entries = entriesOf(route);
@@ -42,9 +46,11 @@ const foreign = (object: KubeObject): unknown => {
     const parts = entries
       .filter(({ destination }) => nameOf(destination) !== 'checkout-canary')
       .map(({ destination, weight, more }) => {
-        const copies = ofName(entries, 'checkout-canary').filter((one) => isSame(one.destination, destination));
-        const own = nameOf(destination) === 'checkout' ? weight + sum(copies) : weight;
-        return { destination, more, part: own / (sum(entries) || 1) };
+        const copies = filterByService(entries, 'checkout-canary').filter((canaryEntry) =>
+          haveSamePort(canaryEntry.destination, destination),
+        );
+        const combinedWeight = nameOf(destination) === 'checkout' ? weight + sumWeights(copies) : weight;
+        return { destination, more, part: combinedWeight / (sumWeights(entries) || 1) };
       });
     return { ...route, routeAction: action, parts };
   });
@@ -52,7 +58,7 @@ const foreign = (object: KubeObject): unknown => {
 };
 
 const stableArbitrary = fc.constantFrom(kube('checkout'), kube('checkout', 8080), upstream('checkout'));
-const foreignArbitrary = fc
+const otherDestinationArbitrary = fc
   .tuple(
     fc.constantFrom(kube('search'), upstream('legacy'), { consul: { serviceName: 'old' } }),
     fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined }),
@@ -61,103 +67,120 @@ const foreignArbitrary = fc
 const routeArbitrary = fc.oneof(
   stableArbitrary.map((destination) => single(destination)),
   fc
-    .tuple(fc.array(foreignArbitrary, { maxLength: 2 }), stableArbitrary, fc.integer({ min: 1, max: 1000 }))
+    .tuple(fc.array(otherDestinationArbitrary, { maxLength: 2 }), stableArbitrary, fc.integer({ min: 1, max: 1000 }))
     .map(([others, destination, weight]) => multi([...others, weighted(destination, weight)], '/many')),
 );
 const redirect = { matchers: [{ exact: '/old' }], redirectAction: { hostRedirect: 'new.example' } };
 
-const one = (routes: unknown, state: unknown = 'Accepted', reason?: string): World =>
+const buildRouteTableSnapshot = (routes: unknown, state: unknown = 'Accepted', reason?: string): World =>
   worldOf([{ ref: routeTable, object: withStatus(routeOf(routes), state, reason) }]);
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing', /RouteTable shop\/checkout/),
-  wrong('a route that leads elsewhere', one([single(kube('search'))]), 'route-no-stable-backend', /Service checkout/),
-  wrong('routes that are no list', one({}), 'route-unreadable', /spec\.routes is/),
+  wrong(
+    'a route that leads elsewhere',
+    buildRouteTableSnapshot([single(kube('search'))]),
+    'route-no-stable-backend',
+    /Service checkout/,
+  ),
+  wrong('routes that are no list', buildRouteTableSnapshot({}), 'route-unreadable', /spec\.routes is/),
   wrong(
     'destinations that are no list',
-    one([multi('x')]),
+    buildRouteTableSnapshot([multi('x')]),
     'route-unreadable',
     /spec\.routes\[0\]\.routeAction\.multi\.destinations/,
   ),
   wrong(
     'a destination of the Service without a weight',
-    one([multi([weighted(kube('search'), 1), weighted(kube('checkout'))])]),
+    buildRouteTableSnapshot([multi([weighted(kube('search'), 1), weighted(kube('checkout'))])]),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a route that Gloo rejects',
-    one([single(kube('checkout'))], 'Rejected', 'bad matcher'),
+    buildRouteTableSnapshot([single(kube('checkout'))], 'Rejected', 'bad matcher'),
     'route-not-accepted',
     /RouteTable shop\/checkout.*matcher/,
   ),
-  wrong('a route that Gloo rejects, in numbers', one([single(kube('checkout'))], 2), 'route-not-accepted', /rejected/),
+  wrong(
+    'a route that Gloo rejects, in numbers',
+    buildRouteTableSnapshot([single(kube('checkout'))], 2),
+    'route-not-accepted',
+    /rejected/,
+  ),
   wrong(
     'a route that Gloo warns of',
-    one([single(kube('checkout'))], 'Warning', 'no virtual service'),
+    buildRouteTableSnapshot([single(kube('checkout'))], 'Warning', 'no virtual service'),
     'route-not-accepted',
     /RouteTable shop\/checkout.*virtual/,
   ),
   wrong(
     'a route that delegates',
-    one([{ matchers: [{ prefix: '/' }], delegateAction: { ref: { name: 'b', namespace: 'shop' } } }]),
+    buildRouteTableSnapshot([
+      { matchers: [{ prefix: '/' }], delegateAction: { ref: { name: 'b', namespace: 'shop' } } },
+    ]),
     'gloo-indirect-destination',
     /spec\.routes\[0\].*RouteTable/,
   ),
   wrong(
     'a route to an UpstreamGroup',
-    one([{ routeAction: { upstreamGroup: { name: 'g', namespace: 'gloo-system' } } }]),
+    buildRouteTableSnapshot([{ routeAction: { upstreamGroup: { name: 'g', namespace: 'gloo-system' } } }]),
     'gloo-indirect-destination',
     /UpstreamGroup/,
   ),
   wrong(
     'a route to an Upstream that somebody wrote',
-    one([single({ upstream: { name: 'my-upstream', namespace: 'gloo-system' } })]),
+    buildRouteTableSnapshot([single({ upstream: { name: 'my-upstream', namespace: 'gloo-system' } })]),
     'gloo-indirect-destination',
     /Upstream my-upstream/,
   ),
 ];
 
-const GLOO = 'github.com/solo-io/gloo at 8d57572';
-const ofRoute: Fares = {
+const GLOO_SOURCE = 'github.com/solo-io/gloo at 8d57572';
+const routeLevelSetting: Fares = {
   how: 'not touched',
-  source: `${GLOO}, projects/gloo/pkg/translator/route_config.go (setAction): options of the route`,
+  source: `${GLOO_SOURCE}, projects/gloo/pkg/translator/route_config.go (setAction): options of the route`,
 };
-/** Of what was written into the Upstream instead, test/unit/rules/policies/gloo-upstreams.test.ts tells. */
-const ofService: Fares = {
+/** Settings on the Upstream instead of the Service are covered by test/unit/rules/policies/gloo-upstreams.test.ts. */
+const serviceAnnotationSetting: Fares = {
   how: 'not touched',
-  source: `${GLOO}, projects/gloo/pkg/plugins/kubernetes/serviceconverter: annotations of the Service, which the canary's has too`,
+  source: `${GLOO_SOURCE}, projects/gloo/pkg/plugins/kubernetes/serviceconverter: annotations of the Service, which the canary's has too`,
 };
 const oneBackend: OneBackend = {
-  authentication: ofRoute,
-  rewrites: ofRoute,
+  authentication: routeLevelSetting,
+  rewrites: routeLevelSetting,
   stickiness: {
     how: 'warned of',
-    source: `${GLOO}, projects/gloo/pkg/translator/route_config.go (setWeightedClusters): a cluster is drawn for each request`,
-    world: one([{ ...single(kube('checkout')), options: { lbHash: { hashPolicies: [{ header: 'x-user' }] } } }]),
+    source: `${GLOO_SOURCE}, projects/gloo/pkg/translator/route_config.go (setWeightedClusters): a cluster is drawn for each request`,
+    world: buildRouteTableSnapshot([
+      { ...single(kube('checkout')), options: { lbHash: { hashPolicies: [{ header: 'x-user' }] } } },
+    ]),
     rule: 'route-pod-affinity',
     data: /options\.lbHash/,
   },
-  'health checks': ofService,
-  'TLS to the pods': ofService,
-  'timeouts and buffers': ofRoute,
-  retries: ofRoute,
-  'rate limits': ofRoute,
-  'choice of a pod': ofService,
+  'health checks': serviceAnnotationSetting,
+  'TLS to the pods': serviceAnnotationSetting,
+  'timeouts and buffers': routeLevelSetting,
+  retries: routeLevelSetting,
+  'rate limits': routeLevelSetting,
+  'choice of a pod': serviceAnnotationSetting,
 };
 
-const bySchema = schemaFaults(glooRouteTable, glooVirtualService);
+const listSchemaErrors = schemaFaults(glooRouteTable, glooVirtualService);
 
-/** Destinations without any weight break the route: projects/gloo/pkg/translator/route_config.go (setWeightedClusters). */
-const faultsIn = (object: KubeObject): readonly string[] => [
-  ...bySchema(object),
+/**
+ * Gloo also rejects a route whose destinations all lack a weight: projects/gloo/pkg/translator/route_config.go
+ * (setWeightedClusters).
+ */
+const listControllerErrors = (object: KubeObject): readonly string[] => [
+  ...listSchemaErrors(object),
   ...routesOf(object)
     .map(entriesOf)
-    .filter((entries) => entries.length > 0 && sum(entries) < 1)
+    .filter((entries) => entries.length > 0 && sumWeights(entries) < 1)
     .map(() => 'the total weight is below 1'),
 ];
 
-const fixtureOf = (title: string, routes: readonly unknown[], ref: ObjectRef = routeTable): RouterFixture => ({
+const buildFixture = (title: string, routes: readonly unknown[], ref: ObjectRef = routeTable): RouterFixture => ({
   title: `gloo, ${title}`,
   router: glooRouter,
   target: targetOf([ref], { router: 'gloo' }),
@@ -165,9 +188,9 @@ const fixtureOf = (title: string, routes: readonly unknown[], ref: ObjectRef = r
   world: worldWith(routes, ref),
   worlds: fc
     .array(routeArbitrary, { minLength: 1, maxLength: 4 })
-    .map((all) => worldWith([redirect, ...all, single(kube('search'))], ref)),
+    .map((randomRoutes) => worldWith([redirect, ...randomRoutes, single(kube('search'))], ref)),
   weights: [10, 50, 500, 1250, 5000, 9990, 10_000],
-  faults: faultsIn,
+  faults: listControllerErrors,
   settle: (world) => world,
   refuse: {
     world: (world) => new Map([...world].map(([key, object]) => [key, withStatus(object, 'Rejected', 'no')])),
@@ -177,45 +200,51 @@ const fixtureOf = (title: string, routes: readonly unknown[], ref: ObjectRef = r
     [...world.values()]
       .flatMap(routesOf)
       .map(entriesOf)
-      .filter((entries) => ofName(entries, 'checkout').length > 0)
+      .filter((entries) => filterByService(entries, 'checkout').length > 0)
       .map((entries) => ({
-        stable: sum(ofName(entries, 'checkout')),
-        canary: sum(ofName(entries, 'checkout-canary')),
+        stable: sumWeights(filterByService(entries, 'checkout')),
+        canary: sumWeights(filterByService(entries, 'checkout-canary')),
       })),
-  foreign,
+  foreign: readUnownedFields,
   inserts: [
     (object) => withRoutes(object, [single(kube('search')), ...routesOf(object)]),
     (object) =>
       withRoutes(
         object,
         routesOf(object).map((route) => {
-          const many = asRecord(asRecord(route['routeAction'])['multi'])['destinations'];
-          return many === undefined ? route : { ...route, ...inserted(route, asArray(many)) };
+          const destinations = asRecord(asRecord(route['routeAction'])['multi'])['destinations'];
+          return destinations === undefined
+            ? route
+            : { ...route, ...buildActionWithIdleDestination(route, asArray(destinations)) };
         }),
       ),
   ],
   revert: (_route, start) => start,
-  broken: ref === routeTable ? broken : [],
+  broken: ref === routeTable ? invalidRouteCases : [],
   restores: true,
   testsGeneration: true,
 });
-const inserted = (route: UnknownRecord, many: readonly unknown[]): UnknownRecord => ({
+const buildActionWithIdleDestination = (route: UnknownRecord, destinations: readonly unknown[]): UnknownRecord => ({
   routeAction: {
     ...asRecord(route['routeAction']),
-    multi: { destinations: [weighted(kube('new'), 0), ...many] },
+    multi: { destinations: [weighted(kube('new'), 0), ...destinations] },
   },
 });
 
-const routes = [
+const commonRoutes = [
   redirect,
   single(kube('search'), '/search'),
   multi([weighted(kube('legacy'), 20), weighted(kube('checkout'), 80)], '/api'),
   multi([weighted(kube('checkout', 8080), 100)], '/list'),
 ];
 routerConformance({
-  ...fixtureOf('a RouteTable with single and weighted destinations', [...routes, single(kube('checkout'))]),
+  ...buildFixture('a RouteTable with single and weighted destinations', [...commonRoutes, single(kube('checkout'))]),
   oneBackend,
 });
 routerConformance(
-  fixtureOf('a VirtualService with discovered Upstreams', [...routes, single(upstream('checkout'))], virtualService),
+  buildFixture(
+    'a VirtualService with discovered Upstreams',
+    [...commonRoutes, single(upstream('checkout'))],
+    virtualService,
+  ),
 );

@@ -2,7 +2,7 @@ import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts
 import { asArray, asRecord } from '../../../src/util/shape.ts';
 import { withAnnotations } from './lists.ts';
 
-// Ingresses as users write them, for the routers that work with their annotations.
+// Builders and readers of Ingresses, for the tests of routers that are configured by annotations.
 
 export const ingressRef = (name = 'checkout'): ObjectRef => ({
   apiVersion: 'networking.k8s.io/v1',
@@ -44,7 +44,7 @@ export const ingressRules = (object: KubeObject): readonly unknown[] => asArray(
 export const serviceOf = (path: unknown): string =>
   String(asRecord(asRecord(asRecord(path)['backend'])['service'])['name']);
 
-/** The same of a text that may be none: as an object with a member that no controller knows. */
+/** Parses JSON. Invalid JSON becomes an object with a key that no controller accepts. */
 export const parsed = (text: string): Readonly<Record<string, unknown>> => {
   try {
     return JSON.parse(text);
@@ -53,6 +53,6 @@ export const parsed = (text: string): Readonly<Record<string, unknown>> => {
   }
 };
 
-/** The JSON of an annotation; an absent one is an empty object. */
+/** Parses an annotation as JSON. Returns an empty object if the annotation is missing. */
 export const jsonIn = (object: KubeObject, key: string): Readonly<Record<string, unknown>> =>
   JSON.parse(object.metadata.annotations?.[key] ?? '{}');

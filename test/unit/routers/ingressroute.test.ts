@@ -21,18 +21,18 @@ const driver = driverOf(
   createFencingGuard('shop', 'checkout', 'token-1', 'r-1'),
 );
 
-const specOf = (...lists: readonly (readonly unknown[])[]) => ({
+const buildSpec = (...lists: readonly (readonly unknown[])[]) => ({
   routes: lists.map((services, index) => ({ kind: 'Rule', match: `PathPrefix(\`/${index}\`)`, services })),
 });
-const worldWith = (...lists: readonly (readonly unknown[])[]): World =>
-  worldOf([{ ref, object: objectFor(ref, specOf(...lists)) }]);
-const servicesIn = (world: World): readonly unknown[] =>
+const buildSnapshot = (...lists: readonly (readonly unknown[])[]): World =>
+  worldOf([{ ref, object: objectFor(ref, buildSpec(...lists)) }]);
+const getRouteServices = (world: World): readonly unknown[] =>
   asArray(asRecord(objectAt(world, ref)['spec'])['routes']).map((route) => asRecord(route)['services']);
-const checkout = { name: 'checkout', port: 80 };
+const stableEntry = { name: 'checkout', port: 80 };
 
-test('a Service that is alone gets a copy of its entry beside it, with every setting, and is alone again at the end', () => {
-  const full = {
-    ...checkout,
+test("copies all of stable's IngressRoute settings for the canary, and removes the copy at the end", () => {
+  const entryWithSettings = {
+    ...stableEntry,
     kind: 'Service',
     scheme: 'h2c',
     passHostHeader: false,
@@ -42,108 +42,113 @@ test('a Service that is alone gets a copy of its entry beside it, with every set
     nativeLB: true,
     middlewares: [{ name: 'strip' }],
   };
-  const { world, original } = driver.start(worldWith([full], [{ name: 'search', port: 80 }]));
-  const now = driver.set(world, 1000, original);
+  const { world, original } = driver.start(buildSnapshot([entryWithSettings], [{ name: 'search', port: 80 }]));
+  const shifted = driver.set(world, 1000, original);
 
-  expect(servicesIn(now)).toEqual([
+  expect(getRouteServices(shifted)).toEqual([
     [
-      { ...full, weight: 90 },
-      { ...full, name: 'checkout-canary', weight: 10 },
+      { ...entryWithSettings, weight: 90 },
+      { ...entryWithSettings, name: 'checkout-canary', weight: 10 },
     ],
     [{ name: 'search', port: 80 }],
   ]);
-  expect(servicesIn(driver.restore(now, original))).toEqual([[full], [{ name: 'search', port: 80 }]]);
+  expect(getRouteServices(driver.restore(shifted, original))).toEqual([
+    [entryWithSettings],
+    [{ name: 'search', port: 80 }],
+  ]);
 });
 
-test('a weight of 0 means nothing while the Service is alone: it is split like any, and put back', () => {
-  const { world, original } = driver.start(worldWith([{ ...checkout, weight: 0 }]));
-  const now = driver.set(world, 5000, original);
+test('splits a route whose only Service has weight 0, and restores that weight', () => {
+  const { world, original } = driver.start(buildSnapshot([{ ...stableEntry, weight: 0 }]));
+  const shifted = driver.set(world, 5000, original);
 
   expect(traefikRouter.check(driver.read(world), target).filter(({ severity }) => severity === 'error')).toEqual([]);
-  expect(servicesIn(now)).toEqual([
+  expect(getRouteServices(shifted)).toEqual([
     [
-      { ...checkout, weight: 50 },
-      { ...checkout, name: 'checkout-canary', weight: 50 },
+      { ...stableEntry, weight: 50 },
+      { ...stableEntry, name: 'checkout-canary', weight: 50 },
     ],
   ]);
-  expect(servicesIn(driver.restore(now, original))).toEqual([[{ ...checkout, weight: 0 }]]);
+  expect(getRouteServices(driver.restore(shifted, original))).toEqual([[{ ...stableEntry, weight: 0 }]]);
   expect(traefikRouter.routesToService(objectAt(world, ref), { namespace: 'shop', name: 'checkout' })).toBe(true);
 });
 
-test('a weight of 0 is not put back beside what somebody has added since: nobody would get anything', () => {
-  const { world, original } = driver.start(worldWith([{ ...checkout, weight: 0 }]));
-  const now = objectAt(driver.set(world, 5000, original), ref);
-  const [services] = servicesIn(worldOf([{ ref, object: now }]));
-  const added = specOf([{ name: 'search', port: 80, weight: 0 }, ...asArray(services)]);
-  const moved = worldOf([{ ref, object: { ...now, spec: added } }]);
+test('does not restore weight 0 next to a newly added Service, which would leave no traffic', () => {
+  const { world, original } = driver.start(buildSnapshot([{ ...stableEntry, weight: 0 }]));
+  const shifted = objectAt(driver.set(world, 5000, original), ref);
+  const [services] = getRouteServices(worldOf([{ ref, object: shifted }]));
+  const added = buildSpec([{ name: 'search', port: 80, weight: 0 }, ...asArray(services)]);
+  const edited = worldOf([{ ref, object: { ...shifted, spec: added } }]);
 
-  expect(servicesIn(driver.restore(moved, original))).toEqual([[{ name: 'search', port: 80, weight: 0 }, checkout]]);
+  expect(getRouteServices(driver.restore(edited, original))).toEqual([
+    [{ name: 'search', port: 80, weight: 0 }, stableEntry],
+  ]);
 });
 
-test('one that leads to a TraefikService is no route to the Service: the weights are there', () => {
-  const through = objectFor(ref, specOf([{ name: 'checkout', kind: 'TraefikService' }]));
-  const direct = objectFor({ ...ref, name: 'direct' }, specOf([checkout]));
-  const found = traefikRouter.candidates([through, direct], { namespace: 'shop', name: 'checkout' });
+test('does not auto-detect an IngressRoute that routes to a TraefikService', () => {
+  const viaTraefikService = objectFor(ref, buildSpec([{ name: 'checkout', kind: 'TraefikService' }]));
+  const direct = objectFor({ ...ref, name: 'direct' }, buildSpec([stableEntry]));
+  const candidates = traefikRouter.candidates([viaTraefikService, direct], { namespace: 'shop', name: 'checkout' });
 
-  expect(found.map(({ name }) => name)).toEqual(['direct']);
+  expect(candidates.map(({ name }) => name)).toEqual(['direct']);
 });
 
-describe('what users on stable would notice of a second Service', () => {
-  const errors = (...lists: readonly (readonly unknown[])[]) =>
+describe("IngressRoute settings that a second Service would change for stable's users", () => {
+  const listErrors = (...lists: readonly (readonly unknown[])[]) =>
     traefikRouter
-      .check(driver.read(worldWith(...lists)), target)
+      .check(driver.read(buildSnapshot(...lists)), target)
       .filter(({ severity }) => severity === 'error')
-      .map((one) => ({ code: one.code, message: lineOf(one), allow: one.allow }));
-  const refused = (message: RegExp) => [
+      .map((finding) => ({ code: finding.code, message: lineOf(finding), allow: finding.allow }));
+  const buildExpectedErrors = (message: RegExp) => [
     { code: 'route-unsupported', message: expect.stringMatching(message), allow: 'IngressRoute/checkout' },
   ];
 
   test.each([
     ['a cookie', { sticky: { cookie: { name: 'pod' } } }, /traefik-pod-affinity .*sticky\.cookie/],
     ['an address', { strategy: 'hrw' }, /traefik-pod-affinity .*hrw/],
-  ])('is refused where %s holds them on one pod', (_name, settings, message) => {
-    expect(errors([{ ...checkout, ...settings }])).toEqual(refused(message));
+  ])('rejects an IngressRoute that keeps users on one pod by %s', (_name, settings, message) => {
+    expect(listErrors([{ ...stableEntry, ...settings }])).toEqual(buildExpectedErrors(message));
   });
 
-  test('is refused where Traefik reaches stable by its node ports: the canary has none', () => {
-    expect(errors([{ ...checkout, nodePortLB: true }])).toEqual(refused(/traefik-node-port/));
+  test("rejects nodePortLB, because the canary's Service has no node ports", () => {
+    expect(listErrors([{ ...stableEntry, nodePortLB: true }])).toEqual(buildExpectedErrors(/traefik-node-port/));
   });
 
-  test('is refused where two routes reach the Service with other settings, which would become those of one', () => {
+  test('rejects two routes to the Service with different settings, which Traefik would merge', () => {
     const message =
       /traefik-conflicting-settings .*spec\.routes\[0\]\.services.*spec\.routes\[1\]\.services.*Service checkout.*scheme/;
 
-    expect(errors([checkout], [{ ...checkout, scheme: 'h2c' }])).toEqual(refused(message));
+    expect(listErrors([stableEntry], [{ ...stableEntry, scheme: 'h2c' }])).toEqual(buildExpectedErrors(message));
   });
 
   test.each([
-    ['the settings are the same, one as the default', [checkout], [{ ...checkout, passHostHeader: true }]],
-    ['the port is named otherwise', [checkout], [{ ...checkout, port: 'http', scheme: 'h2c' }]],
+    ['the settings are the same, one as the default', [stableEntry], [{ ...stableEntry, passHostHeader: true }]],
+    ['the port is named otherwise', [stableEntry], [{ ...stableEntry, port: 'http', scheme: 'h2c' }]],
     [
       'they are one already, because neither is alone',
-      [checkout, { name: 'search', port: 80 }],
+      [stableEntry, { name: 'search', port: 80 }],
       [
-        { ...checkout, scheme: 'h2c' },
+        { ...stableEntry, scheme: 'h2c' },
         { name: 'search', port: 80 },
       ],
     ],
-  ])('is nothing where %s', (_name, one, other) => {
-    expect(errors(one, other)).toEqual([]);
+  ])('accepts two routes to the Service if %s', (_name, firstRoute, secondRoute) => {
+    expect(listErrors(firstRoute, secondRoute)).toEqual([]);
   });
 
-  test('is only told of a TraefikService, which was released like this before, unless it holds users on a version', () => {
+  test('only warns about pod or version affinity on a TraefikService', () => {
     const service: ObjectRef = { ...ref, kind: 'TraefikService', plural: 'traefikservices' };
-    const found = (weighted: object) =>
+    const checkTraefikService = (weighted: object) =>
       traefikRouter
         .check(
           seenOf(worldOf([{ ref: service, object: objectFor(service, { weighted }) }]), [service]),
           targetOf([service], { router: 'traefik' }),
         )
         .map(lineOf);
-    const services = [{ ...checkout, nativeLB: true, strategy: 'hrw' }];
+    const services = [{ ...stableEntry, nativeLB: true, strategy: 'hrw' }];
 
-    expect(found({ services })).toEqual([expect.stringMatching(/warning traefik-pod-affinity/)]);
-    expect(found({ services, sticky: { cookie: {} } })).toEqual([
+    expect(checkTraefikService({ services })).toEqual([expect.stringMatching(/warning traefik-pod-affinity/)]);
+    expect(checkTraefikService({ services, sticky: { cookie: {} } })).toEqual([
       expect.stringMatching(/warning route-version-affinity/),
     ]);
   });

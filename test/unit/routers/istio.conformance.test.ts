@@ -23,75 +23,85 @@ import {
 } from './virtual-services.ts';
 
 const HOSTS = ['checkout', 'checkout.shop', 'checkout.shop.svc', 'checkout.shop.svc.cluster.local'] as const;
-const port = (number: number) => ({ port: { number } });
-const uri = (prefix: string): UnknownRecord => ({ match: [{ uri: { prefix } }] });
+const buildPortSelector = (number: number) => ({ port: { number } });
+const buildUriMatch = (prefix: string): UnknownRecord => ({ match: [{ uri: { prefix } }] });
 
-// --- random worlds ----------------------------------------------------------------
+// Generators of random VirtualServices
 
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 900 }), { nil: undefined });
-const foreignArbitrary = fc
+const otherDestinationArbitrary = fc
   .tuple(
     fc.constantFrom('search', 'checkout.other', 'checkout-canary.other', 'checkout.example.com', 'legacy'),
     weightArbitrary,
-    fc.constantFrom({}, { subset: 'v1' }, port(81)),
+    fc.constantFrom({}, { subset: 'v1' }, buildPortSelector(81)),
   )
   .map(([host, weight, rest]) => to(host, weight, rest));
 const stableArbitrary = fc
   .tuple(
     fc.constantFrom(...HOSTS),
-    fc.constantFrom([{}], [port(80)], [{ subset: 'v1' }], [port(80), port(81)], [{ subset: 'v1', ...port(80) }]),
+    fc.constantFrom(
+      [{}],
+      [buildPortSelector(80)],
+      [{ subset: 'v1' }],
+      [buildPortSelector(80), buildPortSelector(81)],
+      [{ subset: 'v1', ...buildPortSelector(80) }],
+    ),
     fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 2, maxLength: 2 }),
     fc.constantFrom<UnknownRecord>({}, { headers: { request: { set: { 'x-arm': 'a' } } } }),
   )
-  .map(([host, rests, sizes, more]) => rests.map((rest, index) => ({ ...to(host, sizes[index], rest), ...more })));
-/** Alone, the weight may be absent, or anything. */
-const aloneArbitrary = fc
+  .map(([host, rests, weights, entryFields]) =>
+    rests.map((rest, index) => ({ ...to(host, weights[index], rest), ...entryFields })),
+  );
+/** A rule's only destination gets all traffic, so its weight may be absent or any value. */
+const soleDestinationArbitrary = fc
   .tuple(fc.constantFrom(...HOSTS), fc.constantFrom(undefined, 0, 1, 100))
   .map(([host, weight]) => [to(host, weight)]);
-const besideArbitrary = fc
-  .tuple(stableArbitrary, fc.array(foreignArbitrary, { maxLength: 3 }), fc.nat({ max: 3 }), fc.boolean())
-  .map(([stable, foreign, at, idle]) => [
-    ...foreign.slice(0, at),
+const sharedDestinationsArbitrary = fc
+  .tuple(stableArbitrary, fc.array(otherDestinationArbitrary, { maxLength: 3 }), fc.nat({ max: 3 }), fc.boolean())
+  .map(([stable, foreign, stableIndex, hasIdleSubset]) => [
+    ...foreign.slice(0, stableIndex),
     ...stable,
-    ...(idle ? [to('checkout', 0, { subset: 'v0' })] : []),
-    ...foreign.slice(at),
+    ...(hasIdleSubset ? [to('checkout', 0, { subset: 'v0' })] : []),
+    ...foreign.slice(stableIndex),
   ])
-  // Beside a subset without weight, an entry without a subset has its weight too.
+  // Keeps lists with several destinations, or whose only destination has an explicit weight.
   .filter((entries) => entries.length > 1 || entries[0]?.['weight'] !== undefined);
 const ruleArbitrary = fc
-  .tuple(fc.oneof(aloneArbitrary, besideArbitrary), fc.constantFrom('/', '/a', '/b', null))
-  .map(([route, prefix]) => ({ ...(prefix === null ? {} : uri(prefix)), timeout: '10s', route }));
-const others: readonly UnknownRecord[] = [
-  { ...uri('/old'), redirect: { uri: '/new' } },
-  { ...uri('/up'), directResponse: { status: 200 } },
-  { ...uri('/search'), route: [to('search')], mirror: { host: 'audit' } },
+  .tuple(fc.oneof(soleDestinationArbitrary, sharedDestinationsArbitrary), fc.constantFrom('/', '/a', '/b', null))
+  .map(([route, prefix]) => ({ ...(prefix === null ? {} : buildUriMatch(prefix)), timeout: '10s', route }));
+const unrelatedRules: readonly UnknownRecord[] = [
+  { ...buildUriMatch('/old'), redirect: { uri: '/new' } },
+  { ...buildUriMatch('/up'), directResponse: { status: 200 } },
+  { ...buildUriMatch('/search'), route: [to('search')], mirror: { host: 'audit' } },
 ];
 const httpArbitrary = fc
   .tuple(
     fc.array(ruleArbitrary, { minLength: 1, maxLength: 3 }),
-    fc.array(fc.constantFrom(...others), { maxLength: 2 }),
+    fc.array(fc.constantFrom(...unrelatedRules), { maxLength: 2 }),
     fc.boolean(),
   )
-  .map(([ours, more, before]) => (before ? [...more, ...ours] : [...ours, ...more]));
+  .map(([stableRules, otherRules, areOthersFirst]) =>
+    areOthersFirst ? [...otherRules, ...stableRules] : [...stableRules, ...otherRules],
+  );
 const specArbitrary = fc
-  .tuple(httpArbitrary, fc.option(besideArbitrary), fc.option(aloneArbitrary))
+  .tuple(httpArbitrary, fc.option(sharedDestinationsArbitrary), fc.option(soleDestinationArbitrary))
   .map(([http, tcp, tls]) => ({
     http,
     ...(tcp === null ? {} : { tcp: [{ match: [{ port: 9000 }], route: tcp }] }),
     ...(tls === null ? {} : { tls: [{ match: [{ port: 443, sniHosts: ['a.example'] }], route: tls }] }),
   }));
 
-// --- broken worlds ------------------------------------------------------------------
+// VirtualServices that the router must reject
 
-const routes = (...route: readonly unknown[]): World => worldWith({ http: [{ route }] });
-const annotated = (world: World, annotations: Record<string, string>): World =>
+const buildSingleRuleSnapshot = (...route: readonly unknown[]): World => worldWith({ http: [{ route }] });
+const withRouteAnnotations = (world: World, annotations: Record<string, string>): World =>
   mapRoutes(world, (route) => ({ ...route, metadata: { ...route.metadata, annotations } }));
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing', /VirtualService shop\/checkout/),
   wrong(
     'a route that leads to the same name in another namespace',
-    routes(to('checkout.other.svc.cluster.local')),
+    buildSingleRuleSnapshot(to('checkout.other.svc.cluster.local')),
     'route-no-stable-backend',
     /Service checkout/,
   ),
@@ -100,12 +110,17 @@ const broken: RouterFixture['broken'] = [
   wrong('a rule that is none', worldWith({ tcp: ['x'] }), 'route-unreadable', /spec\.tcp\[0\]\.route/),
   wrong(
     'a negative weight',
-    routes(to('checkout', 101), to('search', -1)),
+    buildSingleRuleSnapshot(to('checkout', 101), to('search', -1)),
     'route-unreadable',
     /spec\.http\[0\]\.route.*non-negative/,
   ),
-  wrong('a destination without a host', routes({ destination: {} }), 'route-unreadable', /spec\.http\[0\]\.route/),
-  wrong('weights of 0 only', routes(to('checkout', 0), to('search', 0)), 'istio-zero-weights', /0/),
+  wrong(
+    'a destination without a host',
+    buildSingleRuleSnapshot({ destination: {} }),
+    'route-unreadable',
+    /spec\.http\[0\]\.route/,
+  ),
+  wrong('weights of 0 only', buildSingleRuleSnapshot(to('checkout', 0), to('search', 0)), 'istio-zero-weights', /0/),
   wrong(
     'weights of 0 only in a rule of others',
     worldWith({ http: [{ route: [to('checkout')] }, { route: [to('a'), to('b')] }] }),
@@ -114,19 +129,19 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'stable without a weight beside another destination',
-    routes(to('checkout'), to('search', 100)),
+    buildSingleRuleSnapshot(to('checkout'), to('search', 100)),
     'route-already-split',
     /Service checkout.*0/,
   ),
   wrong(
     'a rule that names the canary already',
-    routes(to('checkout', 90), to('checkout-canary.shop.svc.cluster.local', 10)),
+    buildSingleRuleSnapshot(to('checkout', 90), to('checkout-canary.shop.svc.cluster.local', 10)),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   wrong(
     'two subsets of stable that both have weight',
-    routes(to('checkout', 50, { subset: 'v1' }), to('checkout', 50, { subset: 'v2' })),
+    buildSingleRuleSnapshot(to('checkout', 50, { subset: 'v1' }), to('checkout', 50, { subset: 'v2' })),
     'istio-several-subsets',
     /\(v1.*v2\)/,
   ),
@@ -144,7 +159,7 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'an object that istiod does not use',
-    mapRoutes(routes(to('checkout')), (route) => ({
+    mapRoutes(buildSingleRuleSnapshot(to('checkout')), (route) => ({
       ...route,
       status: { observedGeneration: '3', validationMessages: [{ type: { code: 'IST0106' }, level: 'ERROR' }] },
     })),
@@ -153,28 +168,30 @@ const broken: RouterFixture['broken'] = [
   ),
   wrong(
     'weights that would exceed the limit',
-    routes(to('checkout', 1001), to('search', 1)),
+    buildSingleRuleSnapshot(to('checkout', 1001), to('search', 1)),
     'route-weights-inexact',
     /1000.*1000000/,
   ),
   wrong(
     'a route that Argo Rollouts writes',
-    annotated(routes(to('checkout')), { 'argo-rollouts.argoproj.io/managed-by-rollouts': 'x' }),
+    withRouteAnnotations(buildSingleRuleSnapshot(to('checkout')), {
+      'argo-rollouts.argoproj.io/managed-by-rollouts': 'x',
+    }),
     'route-owned-by-controller',
     /Argo Rollouts/,
   ),
 ];
 
-// --- the fixtures ---------------------------------------------------------------------
+// Fixtures for the conformance suite
 
-const withHttp = (route: KubeObject, edit: (http: readonly unknown[]) => readonly unknown[]): KubeObject => {
+const withEditedHttpRules = (route: KubeObject, edit: (http: readonly unknown[]) => readonly unknown[]): KubeObject => {
   const spec = asRecord(route['spec']);
   return { ...route, spec: { ...spec, http: edit(asArray(spec['http'])) } };
 };
-const insertEntries = (route: KubeObject): KubeObject =>
+const prependDestinations = (route: KubeObject): KubeObject =>
   mapEntries(route, (entries) => (entries.length === 1 ? entries : [to('new', 0), ...entries]));
 
-const fixtureOf = (title: string, spec: UnknownRecord): RouterFixture => ({
+const buildFixture = (title: string, spec: UnknownRecord): RouterFixture => ({
   title: `istio, ${title}`,
   router: istioRouter,
   target: targetOf([virtualService()]),
@@ -182,7 +199,8 @@ const fixtureOf = (title: string, spec: UnknownRecord): RouterFixture => ({
   world: worldWith(spec),
   worlds: specArbitrary.map(worldWith),
   weights: [10, 50, 100, 500, 1250, 2000, 3330, 5000, 8000, 9900, 9990, 10_000],
-  // istio.io/istio 1.31, pkg/config/validation/validation.go (validateHTTPRouteDestinations, validateRouteDestinations).
+  // The weight limits are from istio.io/istio 1.31, pkg/config/validation/validation.go (validateHTTPRouteDestinations,
+  // validateRouteDestinations).
   faults: (object) =>
     rulesOf(object).flatMap((rule) => weightFaults(entriesOf(rule), { most: 2 ** 31 - 1, isPositive: true })),
   settle: (world) => world,
@@ -200,68 +218,85 @@ const fixtureOf = (title: string, spec: UnknownRecord): RouterFixture => ({
   splits: splitsOf,
   foreign: foreignOf,
   inserts: [
-    insertEntries,
-    (route) => withHttp(route, (http) => [{ ...uri('/new'), route: [to('search')] }, ...http]),
-    (route) => withHttp(insertEntries(route), (http) => [{ ...uri('/too'), route: [to('checkout', 2)] }, ...http]),
+    prependDestinations,
+    (route) => withEditedHttpRules(route, (http) => [{ ...buildUriMatch('/new'), route: [to('search')] }, ...http]),
+    (route) =>
+      withEditedHttpRules(prependDestinations(route), (http) => [
+        { ...buildUriMatch('/too'), route: [to('checkout', 2)] },
+        ...http,
+      ]),
   ],
   revert: (_route, start) => start,
-  broken,
+  broken: invalidRouteCases,
   restores: true,
   testsGeneration: true,
 });
 
 routerConformance({
-  ...fixtureOf('one destination without a weight', { http: [{ route: [to('checkout')] }] }),
+  ...buildFixture('one destination without a weight', { http: [{ route: [to('checkout')] }] }),
   oneBackend: virtualServiceSettings,
 });
 routerConformance(
-  fixtureOf('destinations by host, of http, tls and tcp', {
+  buildFixture('destinations by host, of http, tls and tcp', {
     http: [
-      { ...uri('/search'), route: [to('search', 100)] },
+      { ...buildUriMatch('/search'), route: [to('search', 100)] },
       {
-        ...uri('/api'),
+        ...buildUriMatch('/api'),
         name: 'api',
         retries: { attempts: 0 },
         route: [
-          to('legacy', 20, port(80)),
-          { ...to('checkout.shop.svc.cluster.local', 80, port(80)), headers: { request: { set: { 'x-team': 'a' } } } },
+          to('legacy', 20, buildPortSelector(80)),
+          {
+            ...to('checkout.shop.svc.cluster.local', 80, buildPortSelector(80)),
+            headers: { request: { set: { 'x-team': 'a' } } },
+          },
         ],
       },
-      ...others,
-      { route: [to('checkout', 0, port(80))] },
+      ...unrelatedRules,
+      { route: [to('checkout', 0, buildPortSelector(80))] },
     ],
-    tls: [{ match: [{ port: 443, sniHosts: ['shop.example'] }], route: [to('checkout', undefined, port(443))] }],
-    tcp: [{ match: [{ port: 9000 }], route: [to('checkout', 3, port(9000)), to('legacy', 7, port(9000))] }],
+    tls: [
+      {
+        match: [{ port: 443, sniHosts: ['shop.example'] }],
+        route: [to('checkout', undefined, buildPortSelector(443))],
+      },
+    ],
+    tcp: [
+      {
+        match: [{ port: 9000 }],
+        route: [to('checkout', 3, buildPortSelector(9000)), to('legacy', 7, buildPortSelector(9000))],
+      },
+    ],
   }),
 );
 routerConformance(
-  fixtureOf('destinations by subset', {
+  buildFixture('destinations by subset', {
     http: [
-      { ...uri('/api'), route: [to('checkout', 100, { subset: 'v1' }), to('checkout', 0, { subset: 'v0' })] },
+      { ...buildUriMatch('/api'), route: [to('checkout', 100, { subset: 'v1' }), to('checkout', 0, { subset: 'v0' })] },
       { route: [to('checkout', undefined, { subset: 'v1' })] },
     ],
   }),
 );
 
-const second = virtualService('checkout-delegate');
+const delegateRef = virtualService('checkout-delegate');
 routerConformance({
-  ...fixtureOf('two VirtualServices, one a delegate', {}),
-  target: targetOf([virtualService(), second]),
-  written: [virtualService(), second],
+  ...buildFixture('two VirtualServices, one a delegate', {}),
+  target: targetOf([virtualService(), delegateRef]),
+  written: [virtualService(), delegateRef],
   world: worldOf([
     { ref: virtualService(), object: serviceOf(virtualService(), { http: [{ route: [to('checkout')] }] }) },
     {
-      ref: second,
+      ref: delegateRef,
       object: {
-        ...serviceOf(second, {}),
-        spec: { http: [{ ...uri('/d'), route: [to('checkout', 60), to('a', 40)] }] },
+        ...serviceOf(delegateRef, {}),
+        spec: { http: [{ ...buildUriMatch('/d'), route: [to('checkout', 60), to('a', 40)] }] },
       },
     },
   ]),
-  worlds: fc.tuple(specArbitrary, specArbitrary).map(([one, other]) =>
+  worlds: fc.tuple(specArbitrary, specArbitrary).map(([firstSpec, secondSpec]) =>
     worldOf([
-      { ref: virtualService(), object: serviceOf(virtualService(), one) },
-      { ref: second, object: serviceOf(second, other) },
+      { ref: virtualService(), object: serviceOf(virtualService(), firstSpec) },
+      { ref: delegateRef, object: serviceOf(delegateRef, secondSpec) },
     ]),
   ),
 });

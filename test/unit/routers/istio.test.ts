@@ -21,48 +21,49 @@ const ref = virtualService();
 const target = targetOf([ref]);
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
-const claimed = (world: World): World => {
+const withFencingTokens = (world: World): World => {
   const object = objectAt(world, ref);
   const annotations = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
   return write(world, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
-const read = (world: World, of: Target = target) => seenOf(world, istioRouter.reads(of));
-const originalOf = (world: World) => istioRouter.original(read(world), target);
-const requests = (world: World, weight: number, original = originalOf(world), of = target) => {
-  const planned = istioRouter.plan(read(world), of, toWeightOnlyTraffic(weight), guard, original);
+const readCache = (world: World, rolloutTarget: Target = target) => seenOf(world, istioRouter.reads(rolloutTarget));
+const recordOriginal = (world: World) => istioRouter.original(readCache(world), target);
+const planRequests = (world: World, weight: number, original = recordOriginal(world), rolloutTarget = target) => {
+  const planned = istioRouter.plan(readCache(world), rolloutTarget, toWeightOnlyTraffic(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
-const set = (world: World, weight: number, original = originalOf(world), of = target): World =>
-  sendAll(world, requests(world, weight, original, of));
-const entries = (world: World) => entriesOf(rulesOf(objectAt(world, ref))[0]);
-const routes = (...route: readonly unknown[]): World => claimed(worldWith({ http: [{ route }] }));
+const setWeight = (world: World, weight: number, original = recordOriginal(world), rolloutTarget = target): World =>
+  sendAll(world, planRequests(world, weight, original, rolloutTarget));
+const getDestinations = (world: World) => entriesOf(rulesOf(objectAt(world, ref))[0]);
+const buildClaimedSnapshot = (...route: readonly unknown[]): World =>
+  withFencingTokens(worldWith({ http: [{ route }] }));
 
-const copyFor = (host: string, ...subsets: readonly string[]): CopiedResource => ({
+const buildDestinationRuleCopy = (host: string, ...subsets: readonly string[]): CopiedResource => ({
   ref: { ...ref, kind: 'DestinationRule', plural: 'destinationrules', name: 'checkout-canary' },
   body: { spec: { host, subsets: subsets.map((name) => ({ name, labels: {} })) } },
 });
 
-describe('the entry of the canary', () => {
+describe("the canary's destination in a VirtualService", () => {
   test.each([
     ['checkout', 'checkout-canary'],
     ['checkout.shop', 'checkout-canary.shop'],
     ['checkout.shop.svc', 'checkout-canary.shop.svc'],
     ['checkout.shop.svc.k8s.example', 'checkout-canary.shop.svc.k8s.example'],
-  ])('of the host %s has the host %s, with the port and the headers of stable', (host, canary) => {
+  ])("maps the host %s to %s for the canary, and copies stable's port and headers", (host, canary) => {
     const headers = { request: { set: { 'x-arm': 'a' } } };
-    const world = routes({ ...to(host, undefined, { port: { number: 80 } }), headers });
+    const world = buildClaimedSnapshot({ ...to(host, undefined, { port: { number: 80 } }), headers });
 
-    expect(entries(set(world, 500))).toEqual([
+    expect(getDestinations(setWeight(world, 500))).toEqual([
       { destination: { host, port: { number: 80 } }, headers, weight: 95 },
       { destination: { host: canary, port: { number: 80 } }, headers, weight: 5 },
     ]);
   });
 
-  test('is told from a Service of the same name in another namespace', () => {
-    const world = routes(to('checkout', 50), to('checkout.other', 30), to('checkout-canary.other', 20));
+  test('does not mistake Services of the same name in another namespace for stable or the canary', () => {
+    const world = buildClaimedSnapshot(to('checkout', 50), to('checkout.other', 30), to('checkout-canary.other', 20));
 
-    expect(entries(set(world, 1000))).toEqual([
+    expect(getDestinations(setWeight(world, 1000))).toEqual([
       to('checkout', 900),
       to('checkout-canary', 100),
       to('checkout.other', 600),
@@ -72,73 +73,86 @@ describe('the entry of the canary', () => {
 
   test.each([
     ['no copy is made', [], {}],
-    ['the copy has no such subset', [copyFor('checkout-canary', 'v2')], {}],
-    ['the copy is for another host', [copyFor('search', 'v1')], {}],
-    ['the copy has it', [copyFor('checkout-canary.shop.svc.cluster.local', 'v1')], { subset: 'v1' }],
-  ])('carries the subset of stable only where its host has it: %s', (_, companions, rest) => {
-    const world = routes(to('checkout', 100, { subset: 'v1' }));
-    const of = { ...target, companions };
+    ['the copy has no such subset', [buildDestinationRuleCopy('checkout-canary', 'v2')], {}],
+    ['the copy is for another host', [buildDestinationRuleCopy('search', 'v1')], {}],
+    ['the copy has it', [buildDestinationRuleCopy('checkout-canary.shop.svc.cluster.local', 'v1')], { subset: 'v1' }],
+  ])("gives the canary stable's subset only if its DestinationRule defines it: %s", (_, companions, rest) => {
+    const world = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
+    const rolloutTarget = { ...target, companions };
 
-    expect(entries(set(world, 1000, originalOf(world), of))).toEqual([
+    expect(getDestinations(setWeight(world, 1000, recordOriginal(world), rolloutTarget))).toEqual([
       to('checkout', 90, { subset: 'v1' }),
       to('checkout-canary', 10, rest),
     ]);
   });
 
-  test('takes a lost entry of stable’s place with its host, and keeps the subset', () => {
-    const of = { ...target, companions: [copyFor('checkout-canary', 'v1')] };
-    const start = routes(to('checkout', 100, { subset: 'v1' }));
-    const world = set(start, 1000, originalOf(start), of);
+  test("a rollback points the canary's destination at stable's host and subset if stable's was removed", () => {
+    const rolloutTarget = { ...target, companions: [buildDestinationRuleCopy('checkout-canary', 'v1')] };
+    const start = buildClaimedSnapshot(to('checkout', 100, { subset: 'v1' }));
+    const world = setWeight(start, 1000, recordOriginal(start), rolloutTarget);
     const lost = write(
       world,
       ref,
-      mapEntries(objectAt(world, ref), (all) => all.slice(1)),
+      mapEntries(objectAt(world, ref), (destinations) => destinations.slice(1)),
     );
 
-    const home = sendAll(lost, istioRouter.planRollback(read(lost), of, guard, originalOf(start)));
+    const rolledBack = sendAll(
+      lost,
+      istioRouter.planRollback(readCache(lost), rolloutTarget, guard, recordOriginal(start)),
+    );
 
-    expect(entries(home)).toEqual([to('checkout', 10, { subset: 'v1' })]);
+    expect(getDestinations(rolledBack)).toEqual([to('checkout', 10, { subset: 'v1' })]);
   });
 });
 
-describe('weights', () => {
-  test('add up to 100, or to 1000 where tenths are asked for', () => {
-    const world = routes(to('checkout'));
+describe('VirtualService weights', () => {
+  test('scales weights to 100, or to 1000 for tenths of a percent', () => {
+    const world = buildClaimedSnapshot(to('checkout'));
 
-    expect(entries(set(world, 2000)).map(({ weight }) => weight)).toEqual([80, 20]);
-    expect(entries(set(world, 150)).map(({ weight }) => weight)).toEqual([985, 15]);
+    expect(getDestinations(setWeight(world, 2000)).map(({ weight }) => weight)).toEqual([80, 20]);
+    expect(getDestinations(setWeight(world, 150)).map(({ weight }) => weight)).toEqual([985, 15]);
   });
 
-  // Absent, it would count 0 beside the canary's: all traffic, or none at all, which freezes the gateway.
-  test.each([9900, 9990, 10_000])('of stable is written with the entry, whatever it is: %i', (weight) => {
-    for (const start of [routes(to('checkout')), routes(to('checkout', 0)), routes(to('checkout', 1))]) {
-      const all = entries(set(start, weight));
+  // Next to the canary's destination, a missing weight counts as 0. The canary would get all traffic, or the total
+  // would be 0, which freezes the gateway's config.
+  test.each([9900, 9990, 10_000])(
+    'always writes an explicit weight for stable when it adds the canary at %i basis points',
+    (weight) => {
+      for (const start of [
+        buildClaimedSnapshot(to('checkout')),
+        buildClaimedSnapshot(to('checkout', 0)),
+        buildClaimedSnapshot(to('checkout', 1)),
+      ]) {
+        const destinations = getDestinations(setWeight(start, weight));
 
-      expect(all.every((entry) => typeof entry['weight'] === 'number')).toBe(true);
-      expect(Number(all[0]?.['weight']) / Number(all[1]?.['weight'])).toBeCloseTo((10_000 - weight) / weight);
-    }
-  });
+        expect(destinations.every((entry) => typeof entry['weight'] === 'number')).toBe(true);
+        expect(Number(destinations[0]?.['weight']) / Number(destinations[1]?.['weight'])).toBeCloseTo(
+          (10_000 - weight) / weight,
+        );
+      }
+    },
+  );
 
-  test('of stable stays written where somebody has put another destination beside it', () => {
-    for (const start of [routes(to('checkout')), routes(to('checkout', 0))]) {
-      const original = originalOf(start);
-      const world = set(start, 2000, original);
-      const beside = write(
+  test('keeps an explicit weight for stable at the end if another destination was added', () => {
+    for (const start of [buildClaimedSnapshot(to('checkout')), buildClaimedSnapshot(to('checkout', 0))]) {
+      const original = recordOriginal(start);
+      const world = setWeight(start, 2000, original);
+      const edited = write(
         world,
         ref,
-        mapEntries(objectAt(world, ref), (all) => [...all, to('search', 0)]),
+        mapEntries(objectAt(world, ref), (destinations) => [...destinations, to('search', 0)]),
       );
 
-      const restored = sendAll(beside, istioRouter.restore(read(beside), target, original, guard));
+      const restored = sendAll(edited, istioRouter.restore(readCache(edited), target, original, guard));
 
-      expect(entries(restored)).toEqual([to('checkout', 100), to('search', 0)]);
-      expect(istioRouter.restore(read(restored), target, original, guard)).toEqual([]);
+      expect(getDestinations(restored)).toEqual([to('checkout', 100), to('search', 0)]);
+      expect(istioRouter.restore(readCache(restored), target, original, guard)).toEqual([]);
     }
   });
 
-  test('are set after tests of host, subset and port', () => {
-    const world = set(routes(to('checkout', 100, { subset: 'v1', port: { number: 80 } })), 500);
-    const tests = requests(world, 1000)
+  test("a weight patch tests each destination's host, subset and port", () => {
+    const world = setWeight(buildClaimedSnapshot(to('checkout', 100, { subset: 'v1', port: { number: 80 } })), 500);
+    const tests = planRequests(world, 1000)
       .flatMap(operationsOf)
       .filter(({ op }) => op === 'test');
 
@@ -153,13 +167,13 @@ describe('weights', () => {
   });
 });
 
-describe('the fields that a plan shows', () => {
-  test('name the entries by their hosts, as they are written', () => {
+describe('the VirtualService fields that a plan lists', () => {
+  test('identifies the written destinations by their hosts, spelled as in the VirtualService', () => {
     const world = worldWith({
       http: [{ route: [to('checkout.shop.svc.k8s.example')] }, { route: [to('checkout', 1), to('search', 1)] }],
     });
 
-    expect(Object.values(istioRouter.fields(read(world), target))).toEqual([
+    expect(Object.values(istioRouter.fields(readCache(world), target))).toEqual([
       [
         'spec.http[0].route[destination.host=checkout-canary.shop.svc.k8s.example]',
         'spec.http[0].route[destination.host=checkout.shop.svc.k8s.example].weight',
@@ -170,76 +184,84 @@ describe('the fields that a plan shows', () => {
   });
 });
 
-describe('subsets of stable’s host', () => {
+describe("subsets of stable's host", () => {
   const v1 = (weight: number) => to('checkout', weight, { subset: 'v1' });
   const v2 = (weight: number) => to('checkout', weight, { subset: 'v2' });
 
   test.each([
     ['first', [v1(100), v2(0)]],
     ['last', [v2(0), v1(100)]],
-  ])('the one that has all of the weight is stable, also while it has none: %s', (_, route) => {
-    const start = routes(...route);
-    const original = originalOf(start);
-    const others = (world: World) =>
-      entries(world).find(({ destination }) => JSON.stringify(destination).includes('v2'));
+  ])('treats the subset that had all weight as stable, even at 100%% canary, if it is listed %s', (_, route) => {
+    const start = buildClaimedSnapshot(...route);
+    const original = recordOriginal(start);
+    const findV2Destination = (world: World) =>
+      getDestinations(world).find(({ destination }) => JSON.stringify(destination).includes('v2'));
     let world = start;
     for (const weight of [0, 5000, 10_000]) {
-      world = set(world, weight, original);
-      expect(istioRouter.current(read(world), target, original)).toEqual({
+      world = setWeight(world, weight, original);
+      expect(istioRouter.current(readCache(world), target, original)).toEqual({
         ok: true,
         value: toWeightOnlyTraffic(weight),
       });
-      expect(others(world)).toEqual(v2(0));
+      expect(findV2Destination(world)).toEqual(v2(0));
     }
-    world = sendAll(world, istioRouter.planRollback(read(world), target, guard, original));
+    world = sendAll(world, istioRouter.planRollback(readCache(world), target, guard, original));
 
-    expect(entries(world).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
-    expect(entries(sendAll(world, istioRouter.restore(read(world), target, original, guard)))).toEqual(route);
+    expect(getDestinations(world).filter(({ weight }) => weight !== 0)).toEqual([v1(100)]);
+    expect(getDestinations(sendAll(world, istioRouter.restore(readCache(world), target, original, guard)))).toEqual(
+      route,
+    );
   });
 
-  test('a weight that somebody gives to another of them during the rollout is not stable’s', () => {
-    const start = routes(v1(100), v2(0));
-    const world = set(start, 5000);
-    const given = write(
+  test('a rollback keeps a weight that was given to another subset during the rollout', () => {
+    const start = buildClaimedSnapshot(v1(100), v2(0));
+    const world = setWeight(start, 5000);
+    const edited = write(
       world,
       ref,
-      mapEntries(objectAt(world, ref), (all) => [...all.slice(0, 2), v2(30)]),
+      mapEntries(objectAt(world, ref), (destinations) => [...destinations.slice(0, 2), v2(30)]),
     );
 
-    const home = sendAll(given, istioRouter.planRollback(read(given), target, guard, originalOf(start)));
+    const rolledBack = sendAll(
+      edited,
+      istioRouter.planRollback(readCache(edited), target, guard, recordOriginal(start)),
+    );
 
-    expect(entries(home)).toEqual([v1(100), to('checkout-canary', 0), v2(30)]);
+    expect(getDestinations(rolledBack)).toEqual([v1(100), to('checkout-canary', 0), v2(30)]);
   });
 });
 
-const deployment = (labels: Record<string, string>): KubeObject => ({
+const buildDeployment = (labels: Record<string, string>): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'checkout', namespace: 'shop' },
   spec: { selector: { matchLabels: { app: 'checkout' } }, template: { metadata: { labels } } },
 });
 
-/** What is found in a VirtualService, with a Deployment and pods beside it. */
-const found = (
+/**
+ * Returns the router's findings for a VirtualService spec, given the namespace's pods and the labels of stable's pod
+ * template.
+ */
+const runCheck = (
   spec: Record<string, unknown>,
   pods: readonly KubeObject[] = [],
   labels: Record<string, string> = {},
 ) => {
-  const [own] = istioRouter.reads(target).filter(({ kind }) => kind === 'Deployment');
-  if (own === undefined || !('name' in own)) throw new Error('the Deployment is not read');
+  const [deploymentRef] = istioRouter.reads(target).filter(({ kind }) => kind === 'Deployment');
+  if (deploymentRef === undefined || !('name' in deploymentRef)) throw new Error('the Deployment is not read');
   const world = worldOf([
     { ref, object: serviceOf(ref, spec) },
-    { ref: own, object: deployment(labels) },
+    { ref: deploymentRef, object: buildDeployment(labels) },
   ]);
-  const seen = { ...read(world), lists: new Map([['pods', pods]]) };
-  return istioRouter.check(seen, target);
+  const cache = { ...readCache(world), lists: new Map([['pods', pods]]) };
+  return istioRouter.check(cache, target);
 };
 
-describe('what surprises', () => {
+describe('Istio pre-flight warnings', () => {
   const http = [{ route: [to('checkout')] }];
 
-  test('nothing in a plain route', () => {
-    expect(found({ http })).toEqual([]);
+  test('reports no findings for a plain VirtualService', () => {
+    expect(runCheck({ http })).toEqual([]);
   });
 
   test.each<[string, Record<string, unknown>, RegExp]>([
@@ -261,59 +283,62 @@ describe('what surprises', () => {
       { http: [...http, { delegate: { name: 'x', namespace: 'infra' } }] },
       /istio-delegate .*spec\.http\[1\].*VirtualService infra\/x/,
     ],
-  ])('%s', (_, spec, message) => {
-    expect(found(spec)).toMatchObject([{ severity: 'warning' }]);
-    expect(lineOf(found(spec)[0])).toMatch(message);
+  ])('warns about a VirtualService with %s', (_, spec, message) => {
+    expect(runCheck(spec)).toMatchObject([{ severity: 'warning' }]);
+    expect(lineOf(runCheck(spec)[0])).toMatch(message);
   });
 
   test.each([
     ['a mirror that is off', { mirror: { host: 'checkout' }, mirrorPercentage: { value: 0 } }],
     ['a mirror elsewhere', { mirrors: [{ destination: { host: 'audit' }, percentage: { value: 5 } }] }],
-  ])('not %s', (_, rest) => {
-    expect(found({ http: [{ ...http[0], ...rest }] })).toEqual([]);
+  ])('does not warn about %s', (_, rest) => {
+    expect(runCheck({ http: [{ ...http[0], ...rest }] })).toEqual([]);
   });
 });
 
-describe('what istiod’s analysis says', () => {
-  const message = (code: unknown, level = 'ERROR') => ({ type: { name: 'x', code }, level });
-  const statusOf = (status: unknown) => {
+describe("istiod's validation messages in the VirtualService's status", () => {
+  const buildValidationMessage = (code: unknown, level = 'ERROR') => ({ type: { name: 'x', code }, level });
+  const checkWithStatus = (status: unknown) => {
     const world = worldOf([{ ref, object: { ...serviceOf(ref, { http: [{ route: [to('checkout')] }] }), status } }]);
-    return istioRouter.check(read(world), target).map(lineOf);
+    return istioRouter.check(readCache(world), target).map(lineOf);
   };
 
-  test('of a host that it does not know is a warning, with the code', () => {
-    expect(statusOf({ observedGeneration: '3', validationMessages: [message('IST0101')] })).toEqual([
-      expect.stringMatching(/warning route-not-accepted .*VirtualService shop\/checkout.*IST0101/),
-    ]);
+  test("reports istiod's unknown-host message IST0101 as a warning with its code", () => {
+    expect(
+      checkWithStatus({ observedGeneration: '3', validationMessages: [buildValidationMessage('IST0101')] }),
+    ).toEqual([expect.stringMatching(/warning route-not-accepted .*VirtualService shop\/checkout.*IST0101/)]);
   });
 
   test.each([
-    ['an older generation', { observedGeneration: '2', validationMessages: [message('IST0106')] }],
-    ['no generation', { validationMessages: [message('IST0106')] }],
-    ['a warning', { observedGeneration: '3', validationMessages: [message('IST0106', 'WARNING')] }],
-    ['no code', { observedGeneration: '3', validationMessages: [message('<b>'), message(7), null] }],
+    ['an older generation', { observedGeneration: '2', validationMessages: [buildValidationMessage('IST0106')] }],
+    ['no generation', { validationMessages: [buildValidationMessage('IST0106')] }],
+    ['a warning', { observedGeneration: '3', validationMessages: [buildValidationMessage('IST0106', 'WARNING')] }],
+    [
+      'no code',
+      { observedGeneration: '3', validationMessages: [buildValidationMessage('<b>'), buildValidationMessage(7), null] },
+    ],
     ['nothing', 'x'],
-  ])('counts only as an error about this generation: %s', (_, status) => {
-    expect(statusOf(status)).toEqual([]);
+  ])('ignores a validation status that is not a coded error for the current generation: %s', (_, status) => {
+    expect(checkWithStatus(status)).toEqual([]);
   });
 });
 
-describe('ambient mode', () => {
+describe('Istio ambient mode', () => {
   const http = [{ route: [to('checkout')] }];
-  const pod = (labels: Record<string, string>): KubeObject => ({
+  const buildAmbientPod = (labels: Record<string, string>): KubeObject => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'checkout-1', labels, annotations: { 'ambient.istio.io/redirection': 'enabled' } },
   });
-  const label = { 'istio.io/dataplane-mode': 'ambient' };
-  const own = { app: 'checkout' };
+  const ambientLabels = { 'istio.io/dataplane-mode': 'ambient' };
+  const stableLabels = { app: 'checkout' };
 
   test.each<[string, unknown]>([
     ['no gateway', undefined],
     ['an empty list', []],
     ['the mesh', ['mesh']],
-  ])('refuses a route of calls inside the mesh, with the way out: %s', (_, gateways) => {
-    const [finding, ...others] = found({ http, gateways }, [], label);
+  ])('rejects a mesh-only VirtualService in ambient mode, and suggests an HTTPRoute: %s', (_, gateways) => {
+    const [finding, ...others] = runCheck({ http, gateways }, [], ambientLabels);
 
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ severity: 'error', allow: 'ambient' });
@@ -321,21 +346,29 @@ describe('ambient mode', () => {
     expect(finding?.advice).toContain('parentRefs: [{group: "", kind: Service, name: checkout}]');
   });
 
-  test('is seen on pods that a label of the namespace has put into it', () => {
-    expect(found({ http, gateways: ['mesh'] }, [pod(own)])).toMatchObject([{ severity: 'error' }]);
-    expect(found({ http, gateways: ['mesh'] }, [pod({ app: 'cart' })])).toEqual([]);
-    expect(found({ http, gateways: ['mesh'] }, [pod(own)], { 'istio.io/dataplane-mode': 'none' })).toEqual([]);
+  test("detects ambient mode from the annotation on stable's pods, unless the template opts out", () => {
+    expect(runCheck({ http, gateways: ['mesh'] }, [buildAmbientPod(stableLabels)])).toMatchObject([
+      { severity: 'error' },
+    ]);
+    expect(runCheck({ http, gateways: ['mesh'] }, [buildAmbientPod({ app: 'cart' })])).toEqual([]);
+    expect(
+      runCheck({ http, gateways: ['mesh'] }, [buildAmbientPod(stableLabels)], { 'istio.io/dataplane-mode': 'none' }),
+    ).toEqual([]);
   });
 
-  test('is no matter for what comes through a gateway, and a warning where both do', () => {
-    expect(found({ http, gateways: ['infra/public'] }, [], label)).toEqual([]);
-    expect(found({ http, gateways: ['infra/public', 'mesh'] }, [], label)).toMatchObject([{ severity: 'warning' }]);
-    expect(found({ http, gateways: undefined, hosts: undefined }, [], label)).toMatchObject([{ severity: 'warning' }]);
+  test('in ambient mode, accepts a gateway-only VirtualService, and warns if the mesh may use it too', () => {
+    expect(runCheck({ http, gateways: ['infra/public'] }, [], ambientLabels)).toEqual([]);
+    expect(runCheck({ http, gateways: ['infra/public', 'mesh'] }, [], ambientLabels)).toMatchObject([
+      { severity: 'warning' },
+    ]);
+    expect(runCheck({ http, gateways: undefined, hosts: undefined }, [], ambientLabels)).toMatchObject([
+      { severity: 'warning' },
+    ]);
   });
 });
 
-describe('without `route`', () => {
-  test('finds what leads to the Service, delegates too, and nothing else', () => {
+describe('VirtualService auto-detection', () => {
+  test('detects only Istio VirtualServices that route to the Service, including delegates', () => {
     const objects = [
       serviceOf(virtualService('a'), { http: [{ route: [to('checkout')] }] }),
       {

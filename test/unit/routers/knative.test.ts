@@ -20,87 +20,95 @@ import {
 } from './ksvc.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const MARKS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
-const COMMITTED = { [guard.holder.key]: 'token-1' };
+const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
+const TOKENS_AFTER_PROMOTION = { [guard.holder.key]: 'token-1' };
 
-const seen = (object: KubeObject): ObjectCache => ({ objects: new Map([[toCacheKey(ref), object]]), lists: new Map() });
+const toCache = (object: KubeObject): ObjectCache => ({
+  objects: new Map([[toCacheKey(ref), object]]),
+  lists: new Map(),
+});
 const original = { [toCacheKey(ref)]: [LATEST] };
 
-/** What `restore` leaves of this traffic. */
-const restored = (
+/** Runs `restore` on a Knative Service with this traffic, and returns the resulting traffic targets. */
+const runRestore = (
   traffic: readonly object[],
   annotations: object,
-  told: Parameters<typeof serviceOf>[1],
-  before = original,
+  serviceState: Parameters<typeof serviceOf>[1],
+  savedTraffic = original,
 ) => {
-  const object = serviceOf(traffic, { ...told, metadata: { annotations } });
-  const world = sendAll(worldOf([{ ref, object }]), knativeRouter.restore(seen(object), target, before, guard));
+  const object = serviceOf(traffic, { ...serviceState, metadata: { annotations } });
+  const world = sendAll(
+    worldOf([{ ref, object }]),
+    knativeRouter.restore(toCache(object), target, savedTraffic, guard),
+  );
   return entriesOf(objectAt(world, ref));
 };
 
-describe('putting spec.traffic back', () => {
-  const ALL_NEW = [pin(STABLE, 0), pin(CANARY, 100)];
+describe("restoring a Knative Service's spec.traffic", () => {
+  const ALL_ON_CANARY = [pin(STABLE, 0), pin(CANARY, 100)];
 
-  test('follows the latest revision again once the new one is stable', () => {
-    expect(restored(ALL_NEW, COMMITTED, { template: NEW, created: CANARY, ready: CANARY })).toEqual([LATEST]);
+  test('restores `latestRevision: true` after the new revision is promoted', () => {
+    expect(
+      runRestore(ALL_ON_CANARY, TOKENS_AFTER_PROMOTION, { template: NEW, created: CANARY, ready: CANARY }),
+    ).toEqual([LATEST]);
   });
 
-  test('names the new revision where the old one was named, with its tag', () => {
-    const before = { [toCacheKey(ref)]: [pin(STABLE, 100, { tag: 'current' })] };
-    const now = [pin(STABLE, 0, { tag: 'current' }), pin(CANARY, 100)];
+  test('moves a pinned traffic target and its tag to the promoted revision', () => {
+    const savedTraffic = { [toCacheKey(ref)]: [pin(STABLE, 100, { tag: 'current' })] };
+    const traffic = [pin(STABLE, 0, { tag: 'current' }), pin(CANARY, 100)];
 
-    expect(restored(now, COMMITTED, { template: NEW, created: CANARY, ready: CANARY }, before)).toEqual([
-      pin(CANARY, 100, { tag: 'current' }),
-    ]);
+    expect(
+      runRestore(traffic, TOKENS_AFTER_PROMOTION, { template: NEW, created: CANARY, ready: CANARY }, savedTraffic),
+    ).toEqual([pin(CANARY, 100, { tag: 'current' })]);
   });
 
   test.each([
     ['is deployed still', { template: NEW, created: CANARY, ready: STABLE }],
     ['is the latest that is ready', { template: OLD, created: 'checkout-00009', ready: CANARY }],
-  ])('never follows the latest revision while the refused one %s', (_name, told) => {
-    expect(restored([pin(STABLE, 95), pin(CANARY, 5)], MARKS, told)).toEqual([pin(STABLE, 100)]);
+  ])('keeps traffic pinned to stable while the rolled-back revision %s', (_name, serviceState) => {
+    expect(runRestore([pin(STABLE, 95), pin(CANARY, 5)], FENCING_TOKENS, serviceState)).toEqual([pin(STABLE, 100)]);
   });
 
-  test('follows it again once another is', () => {
-    const told = { template: OLD, created: 'checkout-00009', ready: 'checkout-00009' };
+  test('restores `latestRevision: true` once a revision other than the canary is the latest', () => {
+    const serviceState = { template: OLD, created: 'checkout-00009', ready: 'checkout-00009' };
 
-    expect(restored([pin(STABLE, 100)], MARKS, told)).toEqual([LATEST]);
+    expect(runRestore([pin(STABLE, 100)], FENCING_TOKENS, serviceState)).toEqual([LATEST]);
   });
 });
 
-describe('traffic of a Service of Knative', () => {
-  test('that somebody has unpinned is all on the canary, and is returned', () => {
+describe('traffic of a Knative Service', () => {
+  test('reads traffic that was unpinned externally as 100% canary, and rolls it back', () => {
     const object = serviceOf([LATEST], {
       template: NEW,
       created: CANARY,
       ready: CANARY,
-      metadata: { annotations: MARKS },
+      metadata: { annotations: FENCING_TOKENS },
     });
 
-    expect(knativeRouter.current(seen(object), target, original)).toEqual({
+    expect(knativeRouter.current(toCache(object), target, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(10_000),
     });
     const world = sendAll(
       worldOf([{ ref, object }]),
-      knativeRouter.planRollback(seen(object), target, guard, original),
+      knativeRouter.planRollback(toCache(object), target, guard, original),
     );
     expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
   });
 
-  test('without a share for the canary does not name it: a revision that is not ready would keep the list from its effect', () => {
-    const object = serviceOf([pin(STABLE, 95), pin(CANARY, 5)], { metadata: { annotations: MARKS } });
+  test("a rollback removes the canary's target, because an unready revision would block the route", () => {
+    const object = serviceOf([pin(STABLE, 95), pin(CANARY, 5)], { metadata: { annotations: FENCING_TOKENS } });
     const world = sendAll(
       worldOf([{ ref, object }]),
-      knativeRouter.planRollback(seen(object), target, guard, original),
+      knativeRouter.planRollback(toCache(object), target, guard, original),
     );
 
     expect(entriesOf(objectAt(world, ref))).toEqual([pin(STABLE, 100)]);
   });
 
-  test('all on the canary still names stable, which is not collected then', () => {
-    const object = serviceOf([pin(STABLE, 50), pin(CANARY, 50)], { metadata: { annotations: MARKS } });
-    const planned = knativeRouter.plan(seen(object), target, toWeightOnlyTraffic(10_000), guard, original);
+  test('keeps a 0% target for stable at 100% canary, so that its revision is not garbage-collected', () => {
+    const object = serviceOf([pin(STABLE, 50), pin(CANARY, 50)], { metadata: { annotations: FENCING_TOKENS } });
+    const planned = knativeRouter.plan(toCache(object), target, toWeightOnlyTraffic(10_000), guard, original);
     if (!planned.ok) throw new Error(planned.problem);
 
     expect(entriesOf(objectAt(sendAll(worldOf([{ ref, object }]), planned.value), ref))).toEqual([
@@ -109,24 +117,24 @@ describe('traffic of a Service of Knative', () => {
     ]);
   });
 
-  test('is not in force while another revision has a part of it, and cannot be set then', () => {
+  test('cannot read or set the weight while a third revision has traffic', () => {
     const object = serviceOf([pin(STABLE, 80), pin('checkout-00005', 10), pin(CANARY, 10)]);
 
-    expect(knativeRouter.current(seen(object), target, original)).toMatchObject({
+    expect(knativeRouter.current(toCache(object), target, original)).toMatchObject({
       ok: false,
       problem: /another revision has 10%/,
     });
-    expect(knativeRouter.plan(seen(object), target, toWeightOnlyTraffic(500), guard, original)).toMatchObject({
+    expect(knativeRouter.plan(toCache(object), target, toWeightOnlyTraffic(500), guard, original)).toMatchObject({
       ok: false,
     });
   });
 
-  test('waits for Knative in its own words', () => {
+  test("quotes Knative's RoutesReady condition while it waits for the weight", () => {
     const object = settled(serviceOf([pin(STABLE, 95), pin(CANARY, 5)]), {
       conditions: [condition('RoutesReady', 'Unknown', 'IngressNotConfigured', 'Ingress has not yet been reconciled.')],
     });
 
-    expect(knativeRouter.verify(seen(object), target, toWeightOnlyTraffic(500), original)).toEqual({
+    expect(knativeRouter.verify(toCache(object), target, toWeightOnlyTraffic(500), original)).toEqual({
       kind: 'pending',
       waitingFor: 'Knative to apply Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
     });

@@ -4,7 +4,7 @@ import type { Target } from '../../../src/model/plan.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { targetOf } from './routes.ts';
 
-// Services of Knative, told without the help of the adapters.
+// Builders and readers of Knative Services and Revisions for tests. They are independent of the adapters under test.
 
 export const ref: ObjectRef = {
   apiVersion: 'serving.knative.dev/v1',
@@ -16,11 +16,11 @@ export const ref: ObjectRef = {
 export const [STABLE, CANARY] = ['checkout-00007', 'checkout-00008'];
 export const revisionRef = (name: string): ObjectRef => createObjectRef(KNATIVE_REVISION_KIND, 'shop', name);
 
-const templateWith = (image: string) => ({
+const buildRevisionTemplate = (image: string) => ({
   metadata: { annotations: { 'autoscaling.knative.dev/max-scale': '10' } },
   spec: { containerConcurrency: 0, containers: [{ name: 'user-container', image, resources: {} }] },
 });
-export const [OLD, NEW] = [templateWith('app:1'), templateWith('app:2')];
+export const [OLD, NEW] = [buildRevisionTemplate('app:1'), buildRevisionTemplate('app:2')];
 
 export const LATEST = { latestRevision: true, percent: 100 };
 export const pin = (revisionName: string, percent: number, rest: object = {}) => ({
@@ -57,23 +57,23 @@ export interface Told {
 export const entriesOf = (object: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])['traffic']).map(asRecord);
 
-/** Its controllers have seen the present generation. */
-export const settled = (object: KubeObject, told: Told = {}): KubeObject => {
-  const before = asRecord(object['status']);
-  const ready = told.ready ?? before['latestReadyRevisionName'] ?? STABLE;
+/** Adds the status that Knative's controllers write once they have observed the Service's current generation. */
+export const settled = (object: KubeObject, options: Told = {}): KubeObject => {
+  const previousStatus = asRecord(object['status']);
+  const ready = options.ready ?? previousStatus['latestReadyRevisionName'] ?? STABLE;
   return {
     ...object,
     status: {
       observedGeneration: object.metadata.generation ?? 0,
-      conditions: told.conditions ?? ['ConfigurationsReady', 'Ready', 'RoutesReady'].map((type) => condition(type)),
-      latestCreatedRevisionName: told.created ?? before['latestCreatedRevisionName'] ?? STABLE,
+      conditions: options.conditions ?? ['ConfigurationsReady', 'Ready', 'RoutesReady'].map((type) => condition(type)),
+      latestCreatedRevisionName: options.created ?? previousStatus['latestCreatedRevisionName'] ?? STABLE,
       latestReadyRevisionName: ready,
       traffic: entriesOf(object).map((entry) => ({ ...entry, revisionName: entry['revisionName'] ?? ready })),
     },
   };
 };
 
-export const serviceOf = (traffic: unknown, told: Told = {}): KubeObject =>
+export const serviceOf = (traffic: unknown, options: Told = {}): KubeObject =>
   settled(
     {
       apiVersion: ref.apiVersion,
@@ -84,11 +84,11 @@ export const serviceOf = (traffic: unknown, told: Told = {}): KubeObject =>
         uid: 'uid-1',
         generation: 3,
         resourceVersion: '10',
-        ...told.metadata,
+        ...options.metadata,
       },
-      spec: { template: told.template ?? OLD, traffic },
+      spec: { template: options.template ?? OLD, traffic },
     },
-    told,
+    options,
   );
 
 export const revisionOf = (
@@ -99,6 +99,6 @@ export const revisionOf = (
   apiVersion: ref.apiVersion,
   kind: 'Revision',
   metadata: { name, namespace: 'shop', uid: `uid-${name}`, generation: 1 },
-  spec: templateWith(image).spec,
+  spec: buildRevisionTemplate(image).spec,
   status: { observedGeneration: 1, conditions },
 });

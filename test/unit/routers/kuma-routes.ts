@@ -2,28 +2,28 @@ import { createObjectRef, type KubeObject, type ObjectRef } from '../../../src/k
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { type World, worldOf } from '../../conformance/world.ts';
 
-// MeshHTTPRoutes, for tests. Nothing here asks the adapter anything.
+// Builders and readers of Kuma's MeshHTTPRoutes for tests. They are independent of the adapter under test.
 
 export const meshRoute = (kind = 'MeshHTTPRoute', plural = 'meshhttproutes'): ObjectRef =>
   createObjectRef({ apiVersion: 'kuma.io/v1alpha1', kind, plural }, 'shop', 'checkout');
 
-/** The three ways to name a Service. */
-export const byName = (name: string, more: UnknownRecord = {}): UnknownRecord => ({
+/** A Kuma backendRef can identify a Service in three ways: by name, by service tag or by labels. */
+export const byName = (name: string, extraFields: UnknownRecord = {}): UnknownRecord => ({
   kind: 'MeshService',
   name,
   port: 80,
-  ...more,
+  ...extraFields,
 });
-export const byTag = (name: string, more: UnknownRecord = {}): UnknownRecord => ({
+export const byTag = (name: string, extraFields: UnknownRecord = {}): UnknownRecord => ({
   kind: 'MeshService',
   name: `${name}_shop_svc_80`,
-  ...more,
+  ...extraFields,
 });
-export const byLabels = (name: string, more: UnknownRecord = {}): UnknownRecord => ({
+export const byLabels = (name: string, extraFields: UnknownRecord = {}): UnknownRecord => ({
   kind: 'MeshService',
   labels: { 'kuma.io/display-name': name, 'k8s.kuma.io/namespace': 'shop', 'kuma.io/zone': 'east' },
   port: 80,
-  ...more,
+  ...extraFields,
 });
 
 export const ruleOf = (backendRefs: readonly unknown[], prefix = '/'): UnknownRecord => ({
@@ -46,24 +46,25 @@ export const nameOf = (entry: unknown): string => {
   const { name, labels } = asRecord(entry);
   return String(name ?? asRecord(labels)['kuma.io/display-name']).split('_')[0] ?? '';
 };
-const namespaceOf = (entry: unknown): unknown => asRecord(entry)['namespace'] ?? 'shop';
-export const isStable = (entry: unknown): boolean => nameOf(entry) === 'checkout' && namespaceOf(entry) === 'shop';
+const getBackendNamespace = (entry: unknown): unknown => asRecord(entry)['namespace'] ?? 'shop';
+export const isStable = (entry: unknown): boolean =>
+  nameOf(entry) === 'checkout' && getBackendNamespace(entry) === 'shop';
 export const isCanary = (entry: unknown): boolean => nameOf(entry) === 'checkout-canary';
 export const weightOf = (entry: unknown): number => Number(asRecord(entry)['weight'] ?? 1);
 export const total = (entries: readonly unknown[]): number =>
-  entries.reduce<number>((all, one) => all + weightOf(one), 0);
+  entries.reduce<number>((sum, entry) => sum + weightOf(entry), 0);
 
-const rulesOf = (to: unknown): readonly UnknownRecord[] => asArray(asRecord(to)['rules']).map(asRecord);
+const getDestinationRules = (to: unknown): readonly UnknownRecord[] => asArray(asRecord(to)['rules']).map(asRecord);
 export const refsOf = (rule: UnknownRecord): readonly unknown[] => asArray(asRecord(rule['default'])['backendRefs']);
 export const allRules = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])['to']).flatMap(rulesOf);
+  asArray(asRecord(object['spec'])['to']).flatMap(getDestinationRules);
 
-/** Each rule with its list of backends changed. */
+/** Applies `edit` to the backendRefs of every rule in the route. */
 export const withRefs = (object: KubeObject, edit: (refs: readonly unknown[]) => readonly unknown[]): KubeObject => {
   const spec = asRecord(object['spec']);
-  const to = asArray(spec['to']).map((one) => ({
-    ...asRecord(one),
-    rules: rulesOf(one).map((rule) => ({
+  const to = asArray(spec['to']).map((destination) => ({
+    ...asRecord(destination),
+    rules: getDestinationRules(destination).map((rule) => ({
       ...rule,
       default: { ...asRecord(rule['default']), backendRefs: edit(refsOf(rule)) },
     })),

@@ -27,47 +27,51 @@ import {
 } from './kuma-routes.ts';
 import { targetOf } from './routes.ts';
 
-/** Without our entries, each with its part of the whole in place of its weight. */
-const foreign = (object: KubeObject): unknown => {
+/**
+ * Returns the route with the canary's backends merged into stable's, and each weight as a share of its rule's total.
+ */
+const readUnownedFields = (object: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
-  const parts = withRefs(object, (refs) =>
+  const normalized = withRefs(object, (refs) =>
     refs
-      .filter((one) => !isCanary(one))
-      .map((one) => {
-        const copies = isStable(one) ? refs.filter((other) => isCanary(other) && sameForm(one, other)) : [];
-        return { ...asRecord(one), weight: total([one, ...copies]) / (total(refs) || 1) };
+      .filter((backend) => !isCanary(backend))
+      .map((backend) => {
+        const copies = isStable(backend)
+          ? refs.filter((other) => isCanary(other) && haveSamePortAndForm(backend, other))
+          : [];
+        return { ...asRecord(backend), weight: total([backend, ...copies]) / (total(refs) || 1) };
       }),
   );
-  return { ...parts, metadata };
+  return { ...normalized, metadata };
 };
-const sameForm = (one: unknown, other: unknown): boolean =>
-  asRecord(one)['port'] === asRecord(other)['port'] &&
-  (asRecord(one)['labels'] === undefined) === (asRecord(other)['labels'] === undefined);
+const haveSamePortAndForm = (backend: unknown, other: unknown): boolean =>
+  asRecord(backend)['port'] === asRecord(other)['port'] &&
+  (asRecord(backend)['labels'] === undefined) === (asRecord(other)['labels'] === undefined);
 
 const weightArbitrary = fc.option(fc.integer({ min: 0, max: 1000 }), { nil: undefined });
-const weighted = (weight: number | undefined): UnknownRecord => (weight === undefined ? {} : { weight });
-const foreignArbitrary = fc
+const buildWeightField = (weight: number | undefined): UnknownRecord => (weight === undefined ? {} : { weight });
+const otherBackendArbitrary = fc
   .tuple(fc.constantFrom('search', 'legacy'), fc.constantFrom(byName, byTag, byLabels), weightArbitrary)
-  .map(([name, form, weight]) => form(name, weighted(weight)));
+  .map(([name, buildBackend, weight]) => buildBackend(name, buildWeightField(weight)));
 const stableArbitrary = fc
   .tuple(fc.constantFrom(byName, byTag, byLabels), fc.option(fc.integer({ min: 1, max: 1000 }), { nil: undefined }))
-  .map(([form, weight]) => form('checkout', weighted(weight)));
+  .map(([buildBackend, weight]) => buildBackend('checkout', buildWeightField(weight)));
 const rulesArbitrary = fc.array(
   fc
-    .tuple(fc.array(foreignArbitrary, { maxLength: 2 }), stableArbitrary, fc.constantFrom('/', '/a', '/b'))
+    .tuple(fc.array(otherBackendArbitrary, { maxLength: 2 }), stableArbitrary, fc.constantFrom('/', '/a', '/b'))
     .map(([others, stable, prefix]) => ruleOf([...others, stable], prefix)),
   { minLength: 1, maxLength: 3 },
 );
 
-const search = toOf([ruleOf([byName('search')])], 'search');
-const elsewhere = (object: KubeObject): KubeObject => {
+const searchDestination = toOf([ruleOf([byName('search')])], 'search');
+const prependDestination = (object: KubeObject): KubeObject => {
   const spec = asRecord(object['spec']);
-  return { ...object, spec: { ...spec, to: [search, ...asArray(spec['to'])] } };
+  return { ...object, spec: { ...spec, to: [searchDestination, ...asArray(spec['to'])] } };
 };
 
-const broken: RouterFixture['broken'] = [
+const invalidRouteCases: RouterFixture['broken'] = [
   wrong('a route that does not exist', worldOf([]), 'route-missing', /MeshHTTPRoute shop\/checkout/),
-  wrong('a route that leads elsewhere', worldWith([search]), 'route-no-stable-backend', /Service checkout/),
+  wrong('a route that leads elsewhere', worldWith([searchDestination]), 'route-no-stable-backend', /Service checkout/),
   wrong('destinations that are no list', worldWith('x'), 'route-unreadable', /spec\.to is/),
   wrong('rules that are no list', worldWith([{ rules: {} }]), 'route-unreadable', /spec\.to.*destinations/),
   wrong(
@@ -106,44 +110,44 @@ const broken: RouterFixture['broken'] = [
   ),
 ];
 
-const KUMA = 'github.com/kumahq/kuma at 348b652, pkg/plugins/policies';
-/** They belong to the MeshService that the route is for, whatever it leads to. */
-const ofRoute = (policy: string): Fares => ({
+const KUMA_SOURCE = 'github.com/kumahq/kuma at 348b652, pkg/plugins/policies';
+/** Describes a policy that applies to the route's destination MeshService, regardless of the backends. */
+const buildRouteLevelSetting = (policy: string): Fares => ({
   how: 'not touched',
-  source: `${KUMA}/${policy}/plugin/v1alpha1/plugin.go (applyToRealResource)`,
+  source: `${KUMA_SOURCE}/${policy}/plugin/v1alpha1/plugin.go (applyToRealResource)`,
 });
-/** By the name of a backend's MeshService, or by the labels of its pods, in objects that no router reads. */
-const ofPolicy = (policy: string): Fares => ({
+/** Describes a policy that selects a backend by its MeshService name or pod labels. No router reads these policies. */
+const buildPerBackendSetting = (policy: string): Fares => ({
   how: 'not touched',
-  source: `${KUMA}/${policy}/plugin/v1alpha1/plugin.go; one that names stable alone is told by the check mesh-policies`,
+  source: `${KUMA_SOURCE}/${policy}/plugin/v1alpha1/plugin.go; one that names stable alone is told by the check mesh-policies`,
 });
 const oneBackend: OneBackend = {
-  authentication: ofPolicy('meshtrafficpermission'),
+  authentication: buildPerBackendSetting('meshtrafficpermission'),
   rewrites: {
     how: 'not touched',
-    source: `${KUMA}/meshhttproute/plugin/v1alpha1/listeners.go (prepareRoutes): filters of the rule`,
+    source: `${KUMA_SOURCE}/meshhttproute/plugin/v1alpha1/listeners.go (prepareRoutes): filters of the rule`,
   },
-  stickiness: ofPolicy('meshloadbalancingstrategy'),
-  'health checks': ofPolicy('meshhealthcheck'),
+  stickiness: buildPerBackendSetting('meshloadbalancingstrategy'),
+  'health checks': buildPerBackendSetting('meshhealthcheck'),
   'TLS to the pods': {
     how: 'not touched',
-    source: `${KUMA}/core/xds/meshroute/clusters.go (GenerateClusters): by the mesh, for each MeshService`,
+    source: `${KUMA_SOURCE}/core/xds/meshroute/clusters.go (GenerateClusters): by the mesh, for each MeshService`,
   },
-  'timeouts and buffers': ofRoute('meshtimeout'),
-  retries: ofRoute('meshretry'),
-  'rate limits': ofPolicy('meshratelimit'),
-  'choice of a pod': ofPolicy('meshloadbalancingstrategy'),
+  'timeouts and buffers': buildRouteLevelSetting('meshtimeout'),
+  retries: buildRouteLevelSetting('meshretry'),
+  'rate limits': buildPerBackendSetting('meshratelimit'),
+  'choice of a pod': buildPerBackendSetting('meshloadbalancingstrategy'),
 };
 
-const fixtureOf = (title: string, to: readonly unknown[], ref = meshRoute()): RouterFixture => ({
+const buildFixture = (title: string, to: readonly unknown[], ref = meshRoute()): RouterFixture => ({
   title: `kuma, ${title}`,
   router: kumaRouter,
   target: targetOf([ref], { router: 'kuma' }),
   written: [ref],
   world: worldWith(to, ref),
-  // A MeshTCPRoute has one rule for a destination.
+  // A MeshTCPRoute allows only one rule per destination.
   worlds: rulesArbitrary.map((rules) =>
-    worldWith([search, toOf(ref.kind === 'MeshTCPRoute' ? rules.slice(0, 1) : rules)], ref),
+    worldWith([searchDestination, toOf(ref.kind === 'MeshTCPRoute' ? rules.slice(0, 1) : rules)], ref),
   ),
   weights: [10, 50, 500, 1250, 5000, 9990, 10_000],
   faults: schemaFaults(meshHttpRoute, meshTcpRoute),
@@ -155,21 +159,21 @@ const fixtureOf = (title: string, to: readonly unknown[], ref = meshRoute()): Ro
       .map(refsOf)
       .filter((refs) => refs.some(isStable))
       .map((refs) => ({ stable: total(refs.filter(isStable)), canary: total(refs.filter(isCanary)) })),
-  foreign,
+  foreign: readUnownedFields,
   inserts: [
-    elsewhere,
+    prependDestination,
     (object) => withRefs(object, (refs) => [byName('new', { weight: 0 }), ...refs]),
-    (object) => elsewhere(withRefs(object, (refs) => [byLabels('new', { weight: 0 }), ...refs])),
+    (object) => prependDestination(withRefs(object, (refs) => [byLabels('new', { weight: 0 }), ...refs])),
   ],
   revert: (_route, start) => start,
-  broken: ref.kind === 'MeshHTTPRoute' ? broken : [],
+  broken: ref.kind === 'MeshHTTPRoute' ? invalidRouteCases : [],
   restores: true,
   testsGeneration: true,
 });
 
 routerConformance({
-  ...fixtureOf('a MeshHTTPRoute with two destinations', [
-    search,
+  ...buildFixture('a MeshHTTPRoute with two destinations', [
+    searchDestination,
     toOf([
       ruleOf([byName('legacy', { weight: 20 }), byName('checkout', { weight: 80 })], '/api'),
       ruleOf([byName('checkout')]),
@@ -178,12 +182,12 @@ routerConformance({
   oneBackend,
 });
 routerConformance(
-  fixtureOf('backends by tag and by labels', [
+  buildFixture('backends by tag and by labels', [
     toOf([ruleOf([byTag('checkout')], '/tag'), ruleOf([byLabels('checkout', { weight: 3 })], '/labels')]),
   ]),
 );
 routerConformance(
-  fixtureOf(
+  buildFixture(
     'a MeshTCPRoute',
     [toOf([{ default: { backendRefs: [byName('checkout', { port: 5432 })] } }])],
     meshRoute('MeshTCPRoute', 'meshtcproutes'),

@@ -2,61 +2,74 @@ import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts
 import { asRecord } from '../../../src/util/shape.ts';
 import { type Placed, type World, worldOf } from '../../conformance/world.ts';
 
-// How the objects of a router split traffic, told without the help of its adapter: as lists of Services with weights.
+// Reads the traffic split from a router's objects as lists of weighted Services, independently of the adapter under
+// test.
 
-/** One destination; `rest` is the entry without its weight. */
+/** One backend of a traffic split. `rest` holds all fields of its entry except the weight. */
 export interface Item {
   readonly name: string;
   readonly weight: number;
   readonly rest: unknown;
-  /** The port, where stable may be there with several: its copy for the canary has the same. */
+  /** The backend's port, if stable can be listed with several ports. The matching canary backend has the same value. */
   readonly pair?: string;
 }
 
-/** How one kind of object is read. */
+/** Describes how to read the weighted backends from one kind of object. */
 export interface Reading {
   readonly kind: string;
-  /** Each place that splits traffic. */
+  /** Returns one list of backends for each place in the object that splits traffic. */
   readonly lists: (object: KubeObject) => readonly (readonly Item[])[];
-  /** The object without what the router may write. */
+  /** Returns the object without the fields that the router may write. */
   readonly blank: (object: KubeObject) => unknown;
 }
 
 const STABLE = 'checkout';
 const CANARY = 'checkout-canary';
 
-const sum = (items: readonly Item[]): number => items.reduce((total, { weight }) => total + weight, 0);
-const named = (items: readonly Item[], name: string): readonly Item[] => items.filter((item) => item.name === name);
+const sumWeights = (backends: readonly Item[]): number => backends.reduce((total, { weight }) => total + weight, 0);
+const filterByName = (backends: readonly Item[], name: string): readonly Item[] =>
+  backends.filter((backend) => backend.name === name);
 
-/** What stable and canary get in each place that leads to stable. */
-export const splitsBy = (readings: readonly Reading[]) => (world: World) =>
+/** Creates a function that returns stable's and the canary's weight for each backend list that contains stable. */
+export const splitsBy = (readers: readonly Reading[]) => (world: World) =>
   [...world.values()]
-    .flatMap((object) => readings.filter(({ kind }) => kind === object.kind).flatMap(({ lists }) => lists(object)))
-    .filter((items) => named(items, STABLE).length > 0)
-    .map((items) => ({ stable: sum(named(items, STABLE)), canary: sum(named(items, CANARY)) }));
+    .flatMap((object) => readers.filter(({ kind }) => kind === object.kind).flatMap(({ lists }) => lists(object)))
+    .filter((backends) => filterByName(backends, STABLE).length > 0)
+    .map((backends) => ({
+      stable: sumWeights(filterByName(backends, STABLE)),
+      canary: sumWeights(filterByName(backends, CANARY)),
+    }));
 
-const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
-const fraction = (part: number, whole: number): string => {
-  const common = divisor(part, whole) || 1;
+const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
+const formatReducedFraction = (part: number, whole: number): string => {
+  const common = greatestCommonDivisor(part, whole) || 1;
   return `${part / common}/${whole / common}`;
 };
 
-/** The object without our entries, with each weight as its part of the place: in proportion, nobody else may notice us. */
+/**
+ * Creates a function that returns the parts of an object that the router must not change. Canary backends are merged
+ * into stable's, and weights become fractions, because the router may rescale weights but must keep the other backends'
+ * shares.
+ */
 export const foreignBy =
-  (readings: readonly Reading[]) =>
+  (readers: readonly Reading[]) =>
   (object: KubeObject): unknown => {
-    const reading = readings.find(({ kind }) => kind === object.kind);
-    if (reading === undefined) return object;
+    const reader = readers.find(({ kind }) => kind === object.kind);
+    if (reader === undefined) return object;
     const { generation: _generation, resourceVersion: _version, ...metadata } = object.metadata;
     return {
-      blank: reading.blank({ ...object, metadata, status: null }),
-      lists: reading.lists(object).map((items) => {
-        return items
+      blank: reader.blank({ ...object, metadata, status: null }),
+      lists: reader.lists(object).map((backends) => {
+        return backends
           .filter(({ name }) => name !== CANARY)
-          .map((item) => {
-            const copies = named(items, CANARY).filter(({ pair }) => pair === item.pair);
-            const own = item.weight + (item.name === STABLE ? sum(copies) : 0);
-            return { name: item.name, rest: item.rest, of: fraction(own, sum(items)) };
+          .map((backend) => {
+            const copies = filterByName(backends, CANARY).filter(({ pair }) => pair === backend.pair);
+            const combinedWeight = backend.weight + (backend.name === STABLE ? sumWeights(copies) : 0);
+            return {
+              name: backend.name,
+              rest: backend.rest,
+              of: formatReducedFraction(combinedWeight, sumWeights(backends)),
+            };
           });
       }),
     };
@@ -106,10 +119,10 @@ export const worldWith =
   (...objects: readonly KubeObject[]): World =>
     worldOf(objects.map((object) => place(object, plural)));
 
-/** Every object of the world changed. */
+/** Applies `change` to every object in the snapshot. */
 export const mapWorld = (world: World, change: (object: KubeObject) => KubeObject): World =>
   new Map([...world].map(([key, object]) => [key, change(object)]));
 
-/** The parts of a text that a patch must not change. */
+/** Returns the annotations without the given keys. A patch must not change the remaining ones. */
 export const without = (annotations: Readonly<Record<string, string>> | undefined, keys: readonly string[]): unknown =>
   Object.fromEntries(Object.entries(annotations ?? {}).filter(([key]) => !keys.includes(key)));

@@ -3,7 +3,7 @@ import type { Target } from '../../../src/model/plan.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { type Placed, type World, worldOf } from '../../conformance/world.ts';
 
-// Routes as the Gateway API has them, for tests. Nothing here asks the adapter anything.
+// Builders and readers of Gateway API routes for tests. They are independent of the adapter under test.
 
 export const GROUP = 'gateway.networking.k8s.io';
 export const httpRoute = (name = 'checkout'): ObjectRef => ({
@@ -52,7 +52,7 @@ export const routeOf = (ref: ObjectRef, rules: readonly unknown[], changes: Unkn
   spec: { parentRefs: [{ name: 'gateway', namespace: 'infra' }], rules, ...changes },
 });
 
-/** The CRD's defaults, as the API server fills them in on every write. */
+/** Fills in the CRD's defaults, as the API server does on every write. */
 export const defaulted = (route: KubeObject): KubeObject => {
   const spec = asRecord(route['spec']);
   return {
@@ -74,7 +74,7 @@ export const defaulted = (route: KubeObject): KubeObject => {
   };
 };
 
-const condition = (type: string, status: string, observedGeneration: number, reason = type) => ({
+const buildCondition = (type: string, status: string, observedGeneration: number, reason = type) => ({
   type,
   status,
   reason,
@@ -82,7 +82,10 @@ const condition = (type: string, status: string, observedGeneration: number, rea
   observedGeneration,
 });
 
-/** Every parent of the route has taken its present generation. */
+/**
+ * Adds a status in which every parent has accepted the route's current generation. `conditions` overrides single
+ * conditions.
+ */
 export const accepted = (route: KubeObject, conditions: Readonly<Record<string, string>> = {}): KubeObject => ({
   ...route,
   status: {
@@ -90,7 +93,7 @@ export const accepted = (route: KubeObject, conditions: Readonly<Record<string, 
       parentRef: { group: GROUP, kind: 'Gateway', ...asRecord(parent) },
       controllerName: 'traefik.io/gateway-controller',
       conditions: Object.entries({ Accepted: 'True', ResolvedRefs: 'True', ...conditions }).map(([type, status]) =>
-        condition(type, status, route.metadata.generation ?? 0),
+        buildCondition(type, status, route.metadata.generation ?? 0),
       ),
     })),
   },
@@ -105,37 +108,43 @@ export const mapRoutes = (world: World, change: (route: KubeObject) => KubeObjec
 export const routesWorld = (...placed: readonly Placed[]): World =>
   worldOf(placed.map(({ ref, object }) => ({ ref, object: accepted(object) })));
 
-const nameOf = (entry: unknown): unknown => asRecord(entry)['name'];
-const isStable = (entry: unknown): boolean =>
-  nameOf(entry) === 'checkout' && (asRecord(entry)['kind'] ?? 'Service') === 'Service';
-const isCanary = (entry: unknown): boolean => nameOf(entry) === 'checkout-canary';
+const getBackendName = (entry: unknown): unknown => asRecord(entry)['name'];
+const isStableBackend = (entry: unknown): boolean =>
+  getBackendName(entry) === 'checkout' && (asRecord(entry)['kind'] ?? 'Service') === 'Service';
+const isCanaryBackend = (entry: unknown): boolean => getBackendName(entry) === 'checkout-canary';
 export const weightOf = (entry: unknown): number => {
   const weight = asRecord(entry)['weight'];
   return typeof weight === 'number' ? weight : 1;
 };
-const sum = (entries: readonly unknown[]): number =>
+const sumWeights = (entries: readonly unknown[]): number =>
   entries.reduce<number>((total, entry) => total + weightOf(entry), 0);
 
 export const rulesOf = (route: KubeObject): readonly UnknownRecord[] =>
   asArray(asRecord(route['spec'])['rules']).map(asRecord);
 export const backendsOf = (rule: UnknownRecord | undefined): readonly unknown[] => asArray(rule?.['backendRefs']);
 
-/** What stable and canary get in each rule that leads to stable. */
+/** Returns stable's and the canary's weight for each rule that routes to stable. */
 export const splitsOf = (world: World) =>
   [...world.values()]
     .filter(isRoute)
     .flatMap(rulesOf)
     .map(backendsOf)
-    .filter((entries) => entries.some(isStable))
-    .map((entries) => ({ stable: sum(entries.filter(isStable)), canary: sum(entries.filter(isCanary)) }));
+    .filter((entries) => entries.some(isStableBackend))
+    .map((entries) => ({
+      stable: sumWeights(entries.filter(isStableBackend)),
+      canary: sumWeights(entries.filter(isCanaryBackend)),
+    }));
 
-const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b));
-const fraction = (part: number, whole: number): string => {
-  const common = divisor(part, whole) || 1;
+const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
+const formatReducedFraction = (part: number, whole: number): string => {
+  const common = greatestCommonDivisor(part, whole) || 1;
   return `${part / common}/${whole / common}`;
 };
 
-/** The route without our entries, with each weight as its part of the rule: in proportion, nobody else may notice us. */
+/**
+ * Returns the parts of a route that the router must not change. Canary backends are merged into stable's, and weights
+ * become fractions, because the router may rescale weights but must keep the other backends' shares.
+ */
 export const foreignOf = (route: KubeObject): unknown => {
   const { generation: _generation, resourceVersion: _version, ...metadata } = route.metadata;
   const spec = asRecord(route['spec']);
@@ -147,16 +156,22 @@ export const foreignOf = (route: KubeObject): unknown => {
       ...spec,
       rules: rulesOf(route).map((rule) => {
         const entries = backendsOf(rule);
-        if (!entries.some(isStable)) return rule;
-        const kept = entries.filter((entry) => !isCanary(entry));
-        const stables = kept.filter(isStable);
+        if (!entries.some(isStableBackend)) return rule;
+        const userBackends = entries.filter((entry) => !isCanaryBackend(entry));
+        const stableBackends = userBackends.filter(isStableBackend);
         return {
           ...rule,
-          backendRefs: kept.map((entry) => {
-            // Each of stable's entries with its copy is as much of the rule as it was alone.
-            const copies = entries.filter((one) => isCanary(one) && asRecord(one)['port'] === asRecord(entry)['port']);
-            const own = weightOf(entry) + (isStable(entry) ? sum(copies) : 0);
-            return { ...asRecord(entry), weight: fraction(own, sum(entries)), of: stables.length };
+          backendRefs: userBackends.map((entry) => {
+            // A stable backend and its canary copy together must have the share that the stable backend had alone.
+            const canaryBackends = entries.filter(
+              (other) => isCanaryBackend(other) && asRecord(other)['port'] === asRecord(entry)['port'],
+            );
+            const combinedWeight = weightOf(entry) + (isStableBackend(entry) ? sumWeights(canaryBackends) : 0);
+            return {
+              ...asRecord(entry),
+              weight: formatReducedFraction(combinedWeight, sumWeights(entries)),
+              of: stableBackends.length,
+            };
           }),
         };
       }),

@@ -8,7 +8,7 @@ import { changesOf, lookAt, NEW, object, template } from './snapshots.ts';
 const steps = [{ setWeight: 20 }, { pause: { duration: 30 } }, { analysis: {} }, { setWeight: 50 }, { pause: {} }];
 const pauseConditions = [{ reason: 'CanaryPauseStep' }];
 
-const replicaSet = (tag: string, readyReplicas: number) =>
+const buildReplicaSet = (tag: string, readyReplicas: number) =>
   object(
     'ReplicaSet',
     `web-${tag}`,
@@ -16,49 +16,61 @@ const replicaSet = (tag: string, readyReplicas: number) =>
     { 'rollouts-pod-template-hash': tag },
   );
 
-const bare = (status: object, spec: object = {}, ...more: readonly KubeObject[]) =>
+const buildBareSnapshot = (status: object, spec: object = {}, ...otherObjects: readonly KubeObject[]) =>
   lookAt(
     argoRolloutsController,
     object('Rollout', 'web', {
       spec: { selector: {}, template: template('new'), strategy: { canary: { steps } }, ...spec },
       status: { currentPodHash: 'new', ...status },
     }),
-    replicaSet('old', 3),
-    replicaSet('new', 1),
-    ...more,
+    buildReplicaSet('old', 3),
+    buildReplicaSet('new', 1),
+    ...otherObjects,
   );
-const snapshot: typeof bare = (status, ...rest) => bare({ phase: 'Progressing', stableRS: 'old', ...status }, ...rest);
-const fork: typeof bare = (status, ...rest) => bare({ canary: { stableRS: 'old' }, ...status }, ...rest);
-const said = (reason: string, message: string) => ({ conditions: [{ type: 'Progressing', reason, message }] });
+const buildArgoSnapshot: typeof buildBareSnapshot = (status, ...rest) =>
+  buildBareSnapshot({ phase: 'Progressing', stableRS: 'old', ...status }, ...rest);
+const buildDevtronSnapshot: typeof buildBareSnapshot = (status, ...rest) =>
+  buildBareSnapshot({ canary: { stableRS: 'old' }, ...status }, ...rest);
+const buildProgressingStatus = (reason: string, message: string) => ({
+  conditions: [{ type: 'Progressing', reason, message }],
+});
 
 describe('Argo Rollouts', () => {
   test.each([
     [
       'an abort of the release before is not ours',
-      snapshot({ currentPodHash: 'old', abort: true }),
+      buildArgoSnapshot({ currentPodHash: 'old', abort: true }),
       { phase: 'unnoticed' },
     ],
     [
       'a timed pause waits for nobody, and pods are the share',
-      snapshot({ currentStepIndex: 1, pauseConditions }),
+      buildArgoSnapshot({ currentStepIndex: 1, pauseConditions }),
       { step: 0, wait: null, weight: 2_500 },
     ],
-    ['a weight is not in force while its pods start', snapshot({ currentStepIndex: 3 }), { step: 0 }],
+    ['a weight is not in force while its pods start', buildArgoSnapshot({ currentStepIndex: 3 }), { step: 0 }],
     [
       'a pause without an end is an approval',
-      snapshot({ currentStepIndex: 4, pauseConditions }),
+      buildArgoSnapshot({ currentStepIndex: 4, pauseConditions }),
       { step: 1, wait: 'approval' },
     ],
     [
       'an abort is not over while the canary has users',
-      snapshot({ abort: true }),
+      buildArgoSnapshot({ abort: true }),
       { phase: 'returning', reason: { code: 'aborted-by-user' } },
     ],
-    ['pods that never start are stuck', snapshot(said('ProgressDeadlineExceeded', 'late')), { phase: 'stuck' }],
-    ['stable that is not healthy yet is being promoted', snapshot({ stableRS: 'new' }), { phase: 'promoting' }],
+    [
+      'pods that never start are stuck',
+      buildArgoSnapshot(buildProgressingStatus('ProgressDeadlineExceeded', 'late')),
+      { phase: 'stuck' },
+    ],
+    [
+      'stable that is not healthy yet is being promoted',
+      buildArgoSnapshot({ stableRS: 'new' }),
+      { phase: 'promoting' },
+    ],
     [
       'a weight is a part of maxTrafficWeight',
-      snapshot(
+      buildArgoSnapshot(
         { canary: { weights: { canary: { weight: 20 } } } },
         { strategy: { canary: { steps, trafficRouting: { maxTrafficWeight: 1000 } } } },
       ),
@@ -66,29 +78,31 @@ describe('Argo Rollouts', () => {
     ],
     [
       'what a store answered is not quoted',
-      snapshot({
+      buildArgoSnapshot({
         abort: true,
-        ...said(
+        ...buildProgressingStatus(
           'RolloutAborted',
           'Rollout aborted update to revision 3: Metric "m" assessed Error: "Error Message: key hunter2"',
         ),
       }),
       { reason: { code: 'engine-failed', text: 'Argo Rollouts: Metric "m" assessed Error' } },
     ],
-  ])('%s', (_, seen, standing) => expect(argoRolloutsController.read(seen, NEW)).toMatchObject(standing));
+  ])('reads the progress of an Argo Rollout: %s', (_, snapshot, expected) =>
+    expect(argoRolloutsController.read(snapshot, NEW)).toMatchObject(expected),
+  );
 
-  test('an inconclusive analysis is left for the next step by `resume`', () => {
+  test('`resume` advances to the next step after an inconclusive analysis', () => {
     const status = {
       currentStepIndex: 2,
       pauseConditions: [{ reason: 'InconclusiveAnalysisRun' }],
       canary: { currentStepAnalysisRunStatus: { status: 'Inconclusive' } },
     };
-    expect(changesOf(argoRolloutsController.steer(snapshot(status), 'resume'))).toContain(
+    expect(changesOf(argoRolloutsController.steer(buildArgoSnapshot(status), 'resume'))).toContain(
       'status: /status/currentStepIndex=3',
     );
   });
 
-  const routed = (canary: object, trafficRouting: object = {}) => ({
+  const buildRoutedSpec = (canary: object, trafficRouting: object = {}) => ({
     strategy: { canary: { steps, trafficRouting, ...canary } },
   });
 
@@ -99,8 +113,8 @@ describe('Argo Rollouts', () => {
     [{ istio: { virtualServices: [{ name: 'edge' }] } }],
     [{ nginx: { stableIngresses: ['edge'] } }],
     [{ alb: { ingresses: ['edge'] } }],
-  ])('finds the route of %j', (routing) =>
-    expect(argoRolloutsController.route(snapshot({}, routed({}, routing)))).toBe('edge'),
+  ])('finds the route name in the trafficRouting %j', (routing) =>
+    expect(argoRolloutsController.route(buildArgoSnapshot({}, buildRoutedSpec({}, routing)))).toBe('edge'),
   );
 
   test.each([
@@ -108,25 +122,31 @@ describe('Argo Rollouts', () => {
     [undefined, {}, { istio: {} }, ['b', 'a']],
     ['ping', { stableService: 's', canaryService: 'c' }, { alb: {} }, ['a', 'b']],
     ['ping', { stableService: 's', canaryService: 'c' }, { istio: {} }, ['s', 'c']],
-  ])('with `stablePingPong: %s`, %j and %j the Services are %j', (stablePingPong, fixed, routing, services) => {
-    const pingPong = { pingService: 'a', pongService: 'b' };
-    const { stable, canary } = argoRolloutsController.arms(
-      snapshot({ canary: { stablePingPong } }, routed({ pingPong, ...fixed }, routing)),
-    );
-    expect([stable.service, canary.service]).toEqual(services);
-  });
+  ])(
+    'with `stablePingPong: %s`, Services %j and routing %j, stable and canary are %j',
+    (stablePingPong, fixedServices, routing, services) => {
+      const pingPong = { pingService: 'a', pongService: 'b' };
+      const { stable, canary } = argoRolloutsController.arms(
+        buildArgoSnapshot({ canary: { stablePingPong } }, buildRoutedSpec({ pingPong, ...fixedServices }, routing)),
+      );
+      expect([stable.service, canary.service]).toEqual(services);
+    },
+  );
 
   test.each([
     [[{ weight: 20 }, { weight: 30 }], 2_000],
     [[], 0],
-  ])("an experiment with the destinations %j counts the new version's share", (additional, weight) => {
+  ])("counts only the canary's weight in an experiment with the destinations %j", (additional, weight) => {
     const templates = [
       { specRef: 'canary', weight: 20 },
       { specRef: 'stable', weight: 30 },
     ];
     const status = { canary: { weights: { canary: { weight: 0 }, additional } } };
     expect(
-      argoRolloutsController.read(snapshot(status, routed({ steps: [{ experiment: { templates } }] })), NEW).weight,
+      argoRolloutsController.read(
+        buildArgoSnapshot(status, buildRoutedSpec({ steps: [{ experiment: { templates } }] })),
+        NEW,
+      ).weight,
     ).toBe(weight);
   });
 
@@ -134,50 +154,53 @@ describe('Argo Rollouts', () => {
     [false, { phase: 'returning', weight: null }],
     [true, { phase: 'rolled-back', weight: 0 }],
     [undefined, { phase: 'rolled-back', weight: 0 }],
-  ])('an abort whose weight has `verified: %s` is %j', (verified, standing) => {
+  ])('reads an aborted Rollout whose weights have `verified: %s` as %j', (verified, expected) => {
     const status = { abort: true, canary: { weights: { canary: { weight: 0 }, verified } } };
-    expect(argoRolloutsController.read(snapshot(status, routed({})), NEW)).toMatchObject(standing);
+    expect(argoRolloutsController.read(buildArgoSnapshot(status, buildRoutedSpec({})), NEW)).toMatchObject(expected);
   });
 
   test.each([
     [2, 'promoting', false],
     [1, 'returning', true],
-  ])('two revisions back with a rollback window of %d, an aborted release is %s', (revisions, phase, canAbort) => {
+  ])('with a rollback window of %d, an aborted return to two revisions ago is %s', (revisions, phase, canAbort) => {
     const sets = ['new', 'between', 'old'].map((tag, day) => {
-      const one = replicaSet(tag, 1);
-      return { ...one, metadata: { ...one.metadata, creationTimestamp: `2026-01-0${day + 1}T00:00:00Z` } };
+      const replicaSet = buildReplicaSet(tag, 1);
+      return {
+        ...replicaSet,
+        metadata: { ...replicaSet.metadata, creationTimestamp: `2026-01-0${day + 1}T00:00:00Z` },
+      };
     });
-    const seen = lookAt(
+    const snapshot = lookAt(
       argoRolloutsController,
-      snapshot({ abort: true }, { rollbackWindow: { revisions } }).object,
+      buildArgoSnapshot({ abort: true }, { rollbackWindow: { revisions } }).object,
       ...sets,
     );
-    expect([argoRolloutsController.read(seen, NEW).phase, argoRolloutsController.steer(seen, 'abort').ok]).toEqual([
-      phase,
-      canAbort,
-    ]);
+    expect([
+      argoRolloutsController.read(snapshot, NEW).phase,
+      argoRolloutsController.steer(snapshot, 'abort').ok,
+    ]).toEqual([phase, canAbort]);
   });
 
-  test('an abort after a full promotion is refused, because it would be dropped', () =>
-    expect(changesOf(argoRolloutsController.steer(snapshot({ promoteFull: true }), 'abort'))).toMatch(
+  test('rejects `abort` after a full promotion, because Argo Rollouts would ignore it', () =>
+    expect(changesOf(argoRolloutsController.steer(buildArgoSnapshot({ promoteFull: true }), 'abort'))).toMatch(
       /cannot be stopped/,
     ));
 
-  test('a referenced Deployment with pods of its own gets no image', () => {
-    const seen = snapshot(
+  test('reports a `workloadRef` Deployment that runs its own pods', () => {
+    const snapshot = buildArgoSnapshot(
       {},
       { workloadRef: { kind: 'Deployment', name: 'app' } },
       object('Deployment', 'app', { spec: { replicas: 2 } }),
     );
-    expect(argoRolloutsController.obstacles(seen)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
+    expect(argoRolloutsController.obstacles(snapshot)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
   });
 });
 
-describe("Devtron's fork", () => {
-  test('is told from its origin by its status', () => {
-    const ownerOf = (one: KubeObject) =>
-      EXTERNAL_CONTROLLERS.find((controller) => controller.kind.kind === one.kind && controller.owns(one));
-    expect([ownerOf(fork({}).object), ownerOf(snapshot({}).object)]).toEqual([
+describe("Devtron's fork of Argo Rollouts", () => {
+  test('distinguishes a Devtron Rollout from an Argo Rollout by its status', () => {
+    const findController = (rollout: KubeObject) =>
+      EXTERNAL_CONTROLLERS.find((controller) => controller.kind.kind === rollout.kind && controller.owns(rollout));
+    expect([findController(buildDevtronSnapshot({}).object), findController(buildArgoSnapshot({}).object)]).toEqual([
       devtronController,
       argoRolloutsController,
     ]);
@@ -188,30 +211,37 @@ describe("Devtron's fork", () => {
     [{ canary: { stableRS: 'new' } }, { canary: {} }, 'promoted'],
     [{ blueGreen: { activeSelector: 'new' }, replicas: 2 }, { blueGreen: {} }, 'promoted'],
     [{ recreate: { currentRS: 'new' } }, { recreate: {} }, 'promoted'],
-  ])('without a phase, %j of %j is %s', (status, strategy, phase) =>
+  ])('without `status.phase`, reads the status %j with the strategy %j as %s', (status, strategy, phase) =>
     expect(
-      devtronController.read(fork({ updatedReplicas: 1, availableReplicas: 1, ...status }, { strategy }), NEW).phase,
+      devtronController.read(
+        buildDevtronSnapshot({ updatedReplicas: 1, availableReplicas: 1, ...status }, { strategy }),
+        NEW,
+      ).phase,
     ).toBe(phase),
   );
 
-  test('has its reason in the analysis run, of which only numbers are shown', () => {
+  test('takes the failed metric from the AnalysisRun, and shows only numeric measurements', () => {
     const metricResults = [
       { name: 'body', phase: 'Successful', measurements: [{ value: '{"key":"hunter2"}' }] },
       { name: 'success', phase: 'Failed', failed: 1, measurements: [{ value: '[0.5]' }] },
     ];
-    const standing = devtronController.read(
-      fork({ abort: true }, {}, object('AnalysisRun', 'run', { status: { metricResults } })),
+    const progress = devtronController.read(
+      buildDevtronSnapshot({ abort: true }, {}, object('AnalysisRun', 'run', { status: { metricResults } })),
       NEW,
     );
-    expect(standing).toMatchObject({ reason: { metric: 'success' }, checks: [{ verdict: 'pending' }, { value: 0.5 }] });
-    expect(JSON.stringify(standing)).not.toContain('hunter2');
+    expect(progress).toMatchObject({ reason: { metric: 'success' }, checks: [{ verdict: 'pending' }, { value: 0.5 }] });
+    expect(JSON.stringify(progress)).not.toContain('hunter2');
   });
 
-  test('is steered on the object itself, and cannot abort blue-green', () => {
-    expect(changesOf(devtronController.steer(fork({}), 'abort'))).toEqual(['object: /status/abort=true']);
-    expect(changesOf(devtronController.steer(fork({}), 'promote'))).toEqual(['object: /status/currentStepIndex=5']);
-    expect(changesOf(devtronController.steer(fork({}, { strategy: { blueGreen: {} } }), 'abort'))).toMatch(
-      /only with the canary/,
-    );
+  test('patches a Devtron Rollout without the status subresource, and cannot abort blue-green', () => {
+    expect(changesOf(devtronController.steer(buildDevtronSnapshot({}), 'abort'))).toEqual([
+      'object: /status/abort=true',
+    ]);
+    expect(changesOf(devtronController.steer(buildDevtronSnapshot({}), 'promote'))).toEqual([
+      'object: /status/currentStepIndex=5',
+    ]);
+    expect(
+      changesOf(devtronController.steer(buildDevtronSnapshot({}, { strategy: { blueGreen: {} } }), 'abort')),
+    ).toMatch(/only with the canary/);
   });
 });

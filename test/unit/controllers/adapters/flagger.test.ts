@@ -10,7 +10,7 @@ const analysis = {
   webhooks: [{ name: 'gate', type: 'confirm-promotion' }, { name: 'load' }],
 };
 
-const deployment = (name: string, tag: string, ready: number) =>
+const buildDeployment = (name: string, tag: string, ready: number) =>
   object('Deployment', name, {
     spec: { replicas: 1, template: template(tag) },
     status: {
@@ -22,7 +22,7 @@ const deployment = (name: string, tag: string, ready: number) =>
     },
   });
 
-const snapshot = (
+const buildFlaggerSnapshot = (
   phase: string,
   { spec = {}, status = {}, target = 'new', primary = 'old', ready = 1, turn = LATER, event = '', at = LATER } = {},
 ) =>
@@ -32,30 +32,52 @@ const snapshot = (
       spec: { targetRef: { kind: 'Deployment', name: 'web' }, analysis, ...spec },
       status: { phase, lastAppliedSpec: 'after', conditions: [{ type: 'Promoted', lastUpdateTime: turn }], ...status },
     }),
-    deployment('web', target, 1),
-    deployment('web-primary', primary, ready),
+    buildDeployment('web', target, 1),
+    buildDeployment('web-primary', primary, ready),
     ...(event === '' ? [] : [object('Event', 'e', { message: event, lastTimestamp: at })]),
   );
 
 describe('Flagger', () => {
   test.each([
-    ['the success of the release before is not ours', snapshot('Succeeded'), { phase: 'unnoticed' }],
-    ['nor is its failure, with our hash beside it', snapshot('Failed', { turn: BEFORE }), { phase: 'unnoticed' }],
-    ['nor are its steps', snapshot('Progressing', { status: { lastAppliedSpec: 'before' } }), { phase: 'unnoticed' }],
-    ['at its last gate users stay on the canary', snapshot('WaitingPromotion'), { weight: 5_000, wait: 'approval' }],
-    ['Succeeded waits for the primary', snapshot('Succeeded', { primary: 'new', ready: 0 }), { phase: 'promoting' }],
-    ['Succeeded after an undo is no promotion', snapshot('Succeeded', { target: 'old' }), { phase: 'superseded' }],
+    ['the success of the release before is not ours', buildFlaggerSnapshot('Succeeded'), { phase: 'unnoticed' }],
+    [
+      'nor is its failure, with our hash beside it',
+      buildFlaggerSnapshot('Failed', { turn: BEFORE }),
+      { phase: 'unnoticed' },
+    ],
+    [
+      'nor are its steps',
+      buildFlaggerSnapshot('Progressing', { status: { lastAppliedSpec: 'before' } }),
+      { phase: 'unnoticed' },
+    ],
+    [
+      'at its last gate users stay on the canary',
+      buildFlaggerSnapshot('WaitingPromotion'),
+      { weight: 5_000, wait: 'approval' },
+    ],
+    [
+      'Succeeded waits for the primary',
+      buildFlaggerSnapshot('Succeeded', { primary: 'new', ready: 0 }),
+      { phase: 'promoting' },
+    ],
+    [
+      'Succeeded after an undo is no promotion',
+      buildFlaggerSnapshot('Succeeded', { target: 'old' }),
+      { phase: 'superseded' },
+    ],
     [
       'what was promoted stays so during the next release',
-      snapshot('Progressing', { target: 'next', primary: 'new' }),
+      buildFlaggerSnapshot('Progressing', { target: 'next', primary: 'new' }),
       { phase: 'promoted' },
     ],
     [
       'a failed promotion is no rollback',
-      snapshot('Failed', { primary: 'new', status: { canaryWeight: 100 } }),
+      buildFlaggerSnapshot('Failed', { primary: 'new', status: { canaryWeight: 100 } }),
       { phase: 'stuck', weight: 10_000 },
     ],
-  ])('%s', (_, seen, standing) => expect(flaggerController.read(seen, NEW)).toMatchObject(standing));
+  ])('reads the progress of a Flagger Canary: %s', (_, snapshot, expected) =>
+    expect(flaggerController.read(snapshot, NEW)).toMatchObject(expected),
+  );
 
   test.each([
     ['Halt web.shop advancement request duration 1.2s > 500ms', 'metric-failed', 'request duration 1.2s > 500ms'],
@@ -74,8 +96,8 @@ describe('Flagger', () => {
       'canary-not-ready',
       'canary deployment web.shop not ready: deadline',
     ],
-  ])('gives its reason without addresses and answers: %s', (event, code, text) =>
-    expect(flaggerController.read(snapshot('Failed', { event }), NEW).reason).toMatchObject({
+  ])('takes the failure reason from an Event, without URLs or response bodies: %s', (event, code, text) =>
+    expect(flaggerController.read(buildFlaggerSnapshot('Failed', { event }), NEW).reason).toMatchObject({
       code,
       text: `Flagger: ${text}`,
     }),
@@ -85,12 +107,12 @@ describe('Flagger', () => {
     [undefined, null],
     ['kubernetes', 0],
     ['istio', 10_000],
-  ])('after the last iteration with the provider %s the weight is %s', (provider, weight) => {
-    const seen = snapshot('Progressing', {
+  ])('after the last iteration with the provider %s, reports the weight %s', (provider, weight) => {
+    const snapshot = buildFlaggerSnapshot('Progressing', {
       spec: { provider, analysis: { iterations: 3 } },
       status: { iterations: 4 },
     });
-    expect(flaggerController.read(seen, NEW)).toMatchObject({ phase: 'stepping', weight });
+    expect(flaggerController.read(snapshot, NEW)).toMatchObject({ phase: 'stepping', weight });
   });
 
   test.each([
@@ -100,25 +122,27 @@ describe('Flagger', () => {
     [{ stepWeights: [20, 100, 100] }, []],
     [{ stepWeights: [20, 20], stepWeight: 10 }, []],
     [{ maxWeight: 50, iterations: 3 }, []],
-  ])('an analysis of %j, which may never advance, has the findings %j', (analysis, severities) => {
-    const findings = flaggerController.obstacles(snapshot('Succeeded', { spec: { provider: 'istio', analysis } }));
+  ])('checks whether the analysis %j can advance, and reports %j', (analysis, severities) => {
+    const findings = flaggerController.obstacles(
+      buildFlaggerSnapshot('Succeeded', { spec: { provider: 'istio', analysis } }),
+    );
     expect(findings.map(({ severity }) => severity)).toEqual(severities);
   });
 
-  test('an Event of an earlier release is no reason', () =>
-    expect(flaggerController.read(snapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text).toContain(
-      'no readable Event',
-    ));
+  test('ignores an Event of an earlier release as the failure reason', () =>
+    expect(
+      flaggerController.read(buildFlaggerSnapshot('Failed', { event: 'old', at: BEFORE }), NEW).reason?.text,
+    ).toContain('no readable Event'));
 
   test.each([
     [{ analysis: { stepWeight: 20, maxWeight: 50, interval: '1m30s' } }, '2000/90 4000/90 6000/90'],
     [{ analysis: undefined, canaryAnalysis: { stepWeight: 60, interval: '1s' } }, '6000/10 10000/10'],
     [{ provider: 'kubernetes' }, '0/600'],
-  ])('takes the steps of %j', (spec, steps) =>
+  ])('derives the steps from the Canary spec %j', (spec, steps) =>
     expect(
       flaggerController
-        .steps(snapshot('', { spec }))
-        .map((one) => `${one.weight}/${one.intervalMs / 1000}`)
+        .steps(buildFlaggerSnapshot('', { spec }))
+        .map((step) => `${step.weight}/${step.intervalMs / 1000}`)
         .join(' '),
     ).toBe(steps),
   );
@@ -127,20 +151,19 @@ describe('Flagger', () => {
     ['Promoting', 'abort', /cannot abort a promotion/],
     ['Waiting', 'abort', /before its analysis/],
     ['WaitingPromotion', 'resume', /confirm-promotion webhook \(gate\)/],
-  ] as const)('in %s it cannot %s, and says so', (phase, command, why) =>
-    expect(changesOf(flaggerController.steer(snapshot(phase), command))).toMatch(why),
+  ] as const)('in the phase %s, rejects `%s` and explains why', (phase, command, expectedMessage) =>
+    expect(changesOf(flaggerController.steer(buildFlaggerSnapshot(phase), command))).toMatch(expectedMessage),
   );
 
-  test('an abort lifts a pause, after the count is set', () =>
-    expect(changesOf(flaggerController.steer(snapshot('Progressing', { spec: { suspend: true } }), 'abort'))).toEqual([
-      'status: /status/failedChecks=3',
-      'object: /spec/suspend=false',
-    ]));
+  test('`abort` sets failedChecks to the threshold, then resumes a suspended Canary', () =>
+    expect(
+      changesOf(flaggerController.steer(buildFlaggerSnapshot('Progressing', { spec: { suspend: true } }), 'abort')),
+    ).toEqual(['status: /status/failedChecks=3', 'object: /spec/suspend=false']));
 
   test.each([
-    ['controller-not-ready', snapshot('Initializing')],
-    ['flagger-failed-promotion', snapshot('Failed', { status: { canaryWeight: 100 } })],
-  ])('no image is written while its target has all users (%s)', (rule, seen) =>
-    expect(flaggerController.obstacles(seen)).toMatchObject([{ severity: 'error', rule }]),
+    ['controller-not-ready', buildFlaggerSnapshot('Initializing')],
+    ['flagger-failed-promotion', buildFlaggerSnapshot('Failed', { status: { canaryWeight: 100 } })],
+  ])("rejects a release while the Canary's target Deployment has all traffic (%s)", (rule, snapshot) =>
+    expect(flaggerController.obstacles(snapshot)).toMatchObject([{ severity: 'error', rule }]),
   );
 });

@@ -2,8 +2,8 @@ import { createObjectRef, isListRef, type KubeObject, toCacheKey } from '../../.
 import { type FollowedRevision, REVISION_ANNOTATION } from '../../../../src/model/external-note.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../../src/ports/external-controller.ts';
 
-export const template = (tag: string, mark = tag): object => ({
-  metadata: { annotations: { [REVISION_ANNOTATION]: mark } },
+export const template = (tag: string, revision = tag): object => ({
+  metadata: { annotations: { [REVISION_ANNOTATION]: revision } },
   spec: { containers: [{ name: 'web', image: `web:${tag}` }] },
 });
 
@@ -24,28 +24,34 @@ export const object = (kind: string, name: string, rest: object, labels = {}): K
   ...rest,
 });
 
-/** What the engine asks for, answered from these objects; the first is its own. */
+/**
+ * Builds a snapshot by serving the controller adapter's reads from the given objects. The first is the controller's
+ * custom resource.
+ */
 export const lookAt = (
   controller: ExternalController,
-  own: KubeObject,
+  customResource: KubeObject,
   ...others: readonly KubeObject[]
 ): ControllerSnapshot => {
-  const seen = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
-  const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: own, cache: seen };
+  const cache = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
+  const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: customResource, cache };
   for (const ref of [controller.holder(snapshot), ...controller.reads(snapshot), ...controller.details(snapshot)]) {
-    const ofKind = [own, ...others].filter(({ kind }) => kind === ref.kind);
-    if (isListRef(ref)) seen.lists.set(toCacheKey(ref), ofKind);
-    else seen.objects.set(toCacheKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
+    const ofKind = [customResource, ...others].filter(({ kind }) => kind === ref.kind);
+    if (isListRef(ref)) cache.lists.set(toCacheKey(ref), ofKind);
+    else cache.objects.set(toCacheKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
   }
   return snapshot;
 };
 
-/** `status: /status/abort=true` for each change, or why there is none. */
-export const changesOf = (steered: ReturnType<ExternalController['steer']>): readonly string[] | string =>
-  steered.ok
-    ? steered.value.flatMap(({ subresource = 'object', body }) =>
+/**
+ * Formats each patch operation like `status: /status/abort=true`. Returns the error message if the command was
+ * rejected.
+ */
+export const changesOf = (result: ReturnType<ExternalController['steer']>): readonly string[] | string =>
+  result.ok
+    ? result.value.flatMap(({ subresource = 'object', body }) =>
         (body as readonly { op: string; path: string; value?: string }[])
           .filter(({ op }) => op !== 'test')
           .map(({ path, value }) => `${subresource}: ${path}=${value ?? ''}`),
       )
-    : steered.problem;
+    : result.problem;
